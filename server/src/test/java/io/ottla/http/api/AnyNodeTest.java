@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.cluster.membership.Build;
+import io.ottla.http.server.StableLeaders;
 import io.ottla.testkit.EventSource;
 import io.ottla.testkit.HangTimeout;
 import java.io.BufferedReader;
@@ -12,7 +14,6 @@ import java.io.InputStreamReader;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -40,10 +41,9 @@ class AnyNodeTest {
 
   @BeforeAll
   static void startNodes() throws Exception {
-    InstantSource clock = InstantSource.system();
-    nodes = EmbeddedNodes.bootstrap(directory, clock, clock, clock);
+    nodes = EmbeddedNodes.bootstrapWithStableLeaders(directory, Build.CURRENT);
     nodes.createCluster("c1");
-    nodes.addNode(directory);
+    nodes.addNode(directory, EmbeddedNodes.settingsWith(StableLeaders.settings()));
   }
 
   @AfterAll

@@ -33,6 +33,11 @@ import java.util.Optional;
 
 /** An in-process, single-node deployment with an HTTP server on an ephemeral port. */
 final class EmbeddedDeployment implements AutoCloseable {
+  static final Duration RETENTION_INTERVAL = Duration.ofMillis(50);
+
+  /** Long, because no test reads the SQL tables, and writing them is costly. */
+  static final Duration CATALOG_INTERVAL = Duration.ofSeconds(10);
+
   private final Deployment deployment;
   private final Services services;
   private final HttpServer server;
@@ -102,8 +107,7 @@ final class EmbeddedDeployment implements AutoCloseable {
   /** Opens a deployment on the given disk, with an optional bucket. */
   static EmbeddedDeployment open(Path dataDirectory, Disk disk, Optional<BucketSettings> bucket)
       throws IOException {
-    Duration interval = Duration.ofMillis(50);
-    var settings = new BrokerSettings(replicationSettings(), 100, 50, interval, interval);
+    BrokerSettings settings = settings(RETENTION_INTERVAL);
     return open(
         dataDirectory,
         disk,
@@ -115,13 +119,7 @@ final class EmbeddedDeployment implements AutoCloseable {
   private static EmbeddedDeployment open(
       Path dataDirectory, Disk disk, DiskReserve reserve, HttpServer.Config config)
       throws IOException {
-    Duration interval = Duration.ofMillis(50);
-    return open(
-        dataDirectory,
-        disk,
-        reserve,
-        config,
-        new BrokerSettings(replicationSettings(), 100, 50, interval, interval));
+    return open(dataDirectory, disk, reserve, config, settings(RETENTION_INTERVAL));
   }
 
   private static EmbeddedDeployment open(
@@ -144,37 +142,18 @@ final class EmbeddedDeployment implements AutoCloseable {
         config.security().authenticators().isOpen() ? Map.of() : namedFilters());
   }
 
-  /**
-   * Returns the small test limits combined with the production election timeouts. With the test
-   * timeouts, a short stall on a busy machine triggers elections, and consumers lose their
-   * positions.
-   */
+  /** Opens a deployment that backs up to the given store at short intervals. */
   static EmbeddedDeployment openWithBucket(Path dataDirectory, ObjectStore store)
       throws IOException {
     Duration interval = Duration.ofMillis(100);
     return open(
         dataDirectory,
-        new BrokerSettings(replicationSettings(), 100, 50, interval, interval)
-            .withBucket(BucketSettings.of(store).withBackupInterval(interval)));
+        settings(interval).withBucket(BucketSettings.of(store).withBackupInterval(interval)));
   }
 
-  private static ReplicationSettings replicationSettings() {
-    ReplicationSettings production = ReplicationSettings.production();
-    ReplicationSettings tests = ReplicationSettings.forTests();
-    return new ReplicationSettings(
-        production.electionTimeoutMin(),
-        production.electionTimeoutMax(),
-        tests.firstElectionTimeoutMin(),
-        tests.firstElectionTimeoutMax(),
-        tests.journalSegmentBytes(),
-        tests.journalPreallocateBytes(),
-        tests.checkpointIntervalBytes(),
-        tests.checkpointInterval(),
-        tests.lagRetentionBytes(),
-        tests.lagRetentionEntries(),
-        tests.stallTimeout(),
-        tests.leaderBalanceInterval(),
-        tests.erasureDeadline());
+  private static BrokerSettings settings(Duration retentionInterval) {
+    return new BrokerSettings(
+        ReplicationSettings.forTests(), 100, 50, retentionInterval, CATALOG_INTERVAL);
   }
 
   /** Returns the filters that the read grants of a secured deployment can refer to. */

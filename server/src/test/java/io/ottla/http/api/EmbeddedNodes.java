@@ -14,6 +14,7 @@ import io.ottla.cluster.placement.TopologyCommand.BeginReassignment;
 import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.http.server.HttpServer;
+import io.ottla.http.server.StableLeaders;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.memory.MemoryBudget;
@@ -22,7 +23,6 @@ import io.ottla.service.Services;
 import io.ottla.testkit.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -71,7 +71,15 @@ final class EmbeddedNodes implements AutoCloseable {
                   clock,
                   settings,
                   DiskReserve.automatic()),
-              () -> join(directory, joinAddresses, address, clock, server, build));
+              () ->
+                  join(
+                      directory,
+                      joinAddresses,
+                      address,
+                      clock,
+                      server,
+                      build,
+                      settings.replication()));
       Services services = EmbeddedDeployment.startServices(deployment, clock, Map.of());
       server.serve(services);
       return new Node(deployment, services, server);
@@ -83,7 +91,8 @@ final class EmbeddedNodes implements AutoCloseable {
         String address,
         InstantSource clock,
         HttpServer server,
-        Build build)
+        Build build,
+        ReplicationSettings replication)
         throws IOException {
       try {
         return Optional.of(
@@ -98,7 +107,7 @@ final class EmbeddedNodes implements AutoCloseable {
                     new SystemDisk(),
                     DiskReserve.automatic(),
                     clock,
-                    ReplicationSettings.production(),
+                    replication,
                     NodeConfig.NodePolicy.DEFAULT),
                 build,
                 () -> false,
@@ -130,20 +139,27 @@ final class EmbeddedNodes implements AutoCloseable {
   /** Bootstraps a deployment whose nodes have the given memory. */
   static EmbeddedNodes bootstrap(Path directory, MemoryBudget memory, InstantSource... clocks)
       throws IOException, InterruptedException {
-    return bootstrap(directory, memory, Build.CURRENT, clocks);
+    return bootstrap(directory, settingsWith(memory), Build.CURRENT, clocks);
   }
 
-  /** Bootstraps a deployment whose nodes have the given memory and report the given build. */
-  static EmbeddedNodes bootstrap(
-      Path directory, MemoryBudget memory, Build build, InstantSource... clocks)
+  /** Bootstraps three nodes with long election timeouts, for tests in which no leader fails. */
+  static EmbeddedNodes bootstrapWithStableLeaders(Path directory, Build build)
       throws IOException, InterruptedException {
-    return bootstrap(directory, settingsWith(memory), build, clocks);
+    InstantSource clock = InstantSource.system();
+    return bootstrap(directory, settingsWith(StableLeaders.settings()), build, clock, clock, clock);
   }
 
   private static BrokerSettings settingsWith(MemoryBudget memory) {
-    Duration interval = Duration.ofMillis(50);
-    return new BrokerSettings(ReplicationSettings.production(), 100, 50, interval, interval)
-        .withMemory(memory);
+    return settingsWith(ReplicationSettings.production()).withMemory(memory);
+  }
+
+  static BrokerSettings settingsWith(ReplicationSettings replication) {
+    return new BrokerSettings(
+        replication,
+        100,
+        50,
+        EmbeddedDeployment.RETENTION_INTERVAL,
+        EmbeddedDeployment.CATALOG_INTERVAL);
   }
 
   /** Bootstraps a deployment whose nodes have the given settings and report the given build. */

@@ -36,6 +36,7 @@ class ErasureTest {
   @TempDir private Path data;
 
   @Test
+  @Tag("merge")
   void deletedEventsLeaveAllFilesOfAQuietServer() throws IOException {
     try (var server = EmbeddedDeployment.open(data, settings())) {
       Api api = server.api();

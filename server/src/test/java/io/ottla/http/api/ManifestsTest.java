@@ -3,6 +3,7 @@ package io.ottla.http.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.testkit.Seeds;
+import io.ottla.testkit.TestScale;
 import java.util.Map;
 import java.util.Random;
 import java.util.stream.Collectors;
@@ -228,7 +229,7 @@ class ManifestsTest {
   void dryRunPredictsRandomChangesAndRepeatingThemChangesNothing() {
     long seed = Seeds.current();
     Random random = new Random(seed);
-    for (int round = 0; round < 40; round++) {
+    for (int round = 0; round < TestScale.of(20, 40); round++) {
       String yaml = randomManifest(random);
       String description = "seed " + seed + ":\n" + yaml;
       String before = export("");

@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.FutureTask;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -59,7 +60,7 @@ class OpenApiTest {
   private static RawConnection connection;
 
   @BeforeAll
-  static void runExamples() throws IOException {
+  static void runExamples() throws Exception {
     api = ApiDescription.parse(DEPLOYMENT.api().get("/openapi.yaml").text());
     generator = new RequestGenerator(api, FIXED_FIELDS);
     validator = new OpenApiResponseValidator(api);
@@ -73,6 +74,9 @@ class OpenApiTest {
             // Earlier examples restart a broker, and a group is leaderless while leadership returns
             // to it.
             await().untilAsserted(() -> assertSucceeds(example));
+          } else if (example.fields(Location.BODY).stream()
+              .anyMatch(field -> field.name().equals("kafka_port"))) {
+            assertSucceedsWithoutKafkaListeners(example);
           } else {
             assertSucceeds(example);
           }
@@ -84,6 +88,24 @@ class OpenApiTest {
   private static void assertSucceeds(ApiRequest example) throws IOException {
     RawResponse response = sendWithRetry(example);
     assertThat(response.status()).as("%s returned %s", example, response).isBetween(200, 299);
+  }
+
+  /** Ends the server's wait for Kafka listeners, which this fixture does not start. */
+  private static void assertSucceedsWithoutKafkaListeners(ApiRequest example) throws Exception {
+    var request =
+        new FutureTask<>(
+            () -> {
+              assertSucceeds(example);
+              return true;
+            });
+    Thread.startVirtualThread(request);
+    await()
+        .until(
+            () -> {
+              DEPLOYMENT.disableKafkaPorts();
+              return request.isDone();
+            });
+    request.get();
   }
 
   @AfterAll

@@ -3,10 +3,10 @@ package io.ottla.http.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.cluster.membership.Build;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
@@ -28,8 +28,7 @@ class SplitTest {
 
   @BeforeEach
   void startNodes() throws Exception {
-    InstantSource clock = InstantSource.system();
-    nodes = EmbeddedNodes.bootstrap(directory, clock, clock, clock);
+    nodes = EmbeddedNodes.bootstrapWithStableLeaders(directory, Build.CURRENT);
     nodes.createCluster("c1");
   }
 

@@ -6,13 +6,11 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.membership.Build;
-import io.ottla.platform.memory.MemoryBudget;
 import io.ottla.replication.RaftBroker;
 import io.ottla.security.authorization.Permissions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.Callable;
 import org.junit.jupiter.api.AfterAll;
@@ -37,10 +35,7 @@ class UpgradeTest {
 
   @BeforeAll
   static void startOldNodes() throws Exception {
-    InstantSource clock = InstantSource.system();
-    nodes =
-        EmbeddedNodes.bootstrap(
-            directory, MemoryBudget.ofThisProcess(), OLD_BUILD, clock, clock, clock);
+    nodes = EmbeddedNodes.bootstrapWithStableLeaders(directory, OLD_BUILD);
     nodes.createCluster("c1");
     assertThat(post("/topic", "{\"name\":\"t\",\"partitions\":3}").status()).isIn(201, 409);
   }

@@ -27,6 +27,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -127,6 +128,7 @@ class BodyCostTest {
 
   @ParameterizedTest
   @MethodSource("routes")
+  @Tag("merge")
   void routeCpuTimeIsLinearInBodySize(Route route) {
     List<String> parameters = List.of("7", "7", "7");
     RequestHeaders headers = RequestHeaders.of(Map.of());

@@ -17,7 +17,6 @@ import io.ottla.http.wire.head.MediaType;
 import io.ottla.http.wire.response.ForwardedResponse;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.disk.SystemDisk;
-import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.replication.rpc.PeerConnection;
 import io.ottla.testkit.Api;
 import io.ottla.testkit.FreePorts;
@@ -125,7 +124,7 @@ class RequestForwardingTest {
             new SystemDisk(),
             DiskReserve.automatic(),
             InstantSource.system(),
-            ReplicationSettings.production(),
+            StableLeaders.settings(),
             NodeConfig.NodePolicy.DEFAULT),
         () -> false,
         _ -> {});

@@ -312,6 +312,7 @@ class UploadTest {
   }
 
   @Test
+  @Tag("merge")
   void splitsRandomLinesOfAllSizes() throws IOException {
     Random random = new Random(7);
     List<String> values = new ArrayList<>();

@@ -9,6 +9,7 @@ import io.ottla.security.authorization.Grant;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.security.authorization.Permissions.Role;
 import io.ottla.security.token.Tokens.CreatedToken;
+import io.ottla.testkit.TestScale;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -165,7 +166,7 @@ class TokensTest {
 
   @Test
   void concurrentUpdatesAreNotLost() throws Exception {
-    int count = 40;
+    int count = TestScale.of(12, 40);
     try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
       for (int i = 0; i < count; i++) {
         String name = "token-" + i;

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.Random;
 import java.util.zip.Deflater;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -155,6 +156,7 @@ class BodyDecoderTest {
 
   @ParameterizedTest
   @EnumSource(names = {"ZLIB", "ZSTD"})
+  @Tag("merge")
   void rejectsDecompressionBomb(Format format) throws IOException {
     byte[] bomb = format.encode(new byte[90 << 20]);
 
