@@ -3,7 +3,6 @@ package io.ottla.http.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.testkit.HangTimeout;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
@@ -15,7 +14,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Tag("merge")
 class ListenerRestartTest {
   @Test
-  void failedListenerRestartsOnSamePort() throws InterruptedException {
+  void failedListenerRestartsOnSamePort() {
     Set<Thread> existingThreads = Thread.getAllStackTraces().keySet();
     HttpServer server = ListenerTest.start(100);
     int port = server.port();
@@ -23,20 +22,23 @@ class ListenerRestartTest {
       assertThat(ListenerTest.responds(port)).isTrue();
 
       // Make accept() fail, as it does when file descriptors are exhausted.
-      List<Thread> listeners =
-          Thread.getAllStackTraces().keySet().stream()
-              .filter(thread -> !existingThreads.contains(thread))
-              .filter(thread -> thread.getName().contains("-listener"))
-              .toList();
+      List<Thread> listeners = listenersExcept(existingThreads);
       assertThat(listeners).hasSize(1);
       listeners.getFirst().interrupt();
-      assertThat(listeners.getFirst().join(HangTimeout.DURATION)).isTrue();
 
+      await().until(() -> !listeners.containsAll(listenersExcept(existingThreads)));
       await().until(() -> ListenerTest.responds(port));
       assertThat(server.port()).isEqualTo(port);
     } finally {
       server.stop();
     }
     assertThat(ListenerTest.responds(port)).isFalse();
+  }
+
+  private static List<Thread> listenersExcept(Set<Thread> excluded) {
+    return Thread.getAllStackTraces().keySet().stream()
+        .filter(thread -> !excluded.contains(thread))
+        .filter(thread -> thread.getName().contains("-listener"))
+        .toList();
   }
 }

@@ -8,14 +8,14 @@ public final class StableLeaders {
   private StableLeaders() {}
 
   /**
-   * Returns the production settings with election timeouts that a busy machine does not reach.
-   * After the first election, leadership changes only by a transfer.
+   * Returns the production settings with election timeouts that a busy machine does not reach. Even
+   * longer ones would delay the start of each node.
    */
   public static ReplicationSettings settings() {
     ReplicationSettings production = ReplicationSettings.production();
     return new ReplicationSettings(
-        Duration.ofSeconds(10),
-        Duration.ofSeconds(20),
+        Duration.ofSeconds(3),
+        Duration.ofSeconds(5),
         production.firstElectionTimeoutMin(),
         production.firstElectionTimeoutMax(),
         production.journalSegmentBytes(),
