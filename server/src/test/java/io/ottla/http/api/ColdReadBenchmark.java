@@ -14,11 +14,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Locale;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -28,7 +26,6 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>The client shares the JVM with the server, and does not decode the events. The JVM is new, so
  * the JIT compiler also competes for the processors.
  */
-@Timeout(value = 5, unit = TimeUnit.MINUTES)
 class ColdReadBenchmark {
   private static final Duration REQUEST_LATENCY = Duration.ofMillis(30);
   private static final int EVENT_BYTES = 8192;

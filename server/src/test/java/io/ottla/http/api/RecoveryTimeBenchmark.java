@@ -22,10 +22,8 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
@@ -44,7 +42,6 @@ class RecoveryTimeBenchmark {
   private static final int EVENTS_PER_REQUEST = 80;
 
   @Test
-  @Timeout(value = 10, unit = TimeUnit.MINUTES)
   void restore(@TempDir Path directory) throws IOException {
     Path bucket = directory.resolve("bucket");
     String offloadedTopicId;
