@@ -4,15 +4,16 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.cluster.membership.Build;
+import io.ottla.http.server.StableLeaders;
 import io.ottla.testkit.EventSource;
+import io.ottla.testkit.HangTimeout;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -21,8 +22,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
@@ -30,7 +31,7 @@ import tools.jackson.databind.JsonNode;
  * Tests that any node can serve any request. There are four nodes and one cell, so one node has no
  * replicas. Requests are sent round-robin.
  */
-@Timeout(180)
+@Tag("merge")
 class AnyNodeTest {
   @TempDir private static Path directory;
   private static EmbeddedNodes nodes;
@@ -40,10 +41,9 @@ class AnyNodeTest {
 
   @BeforeAll
   static void startNodes() throws Exception {
-    InstantSource clock = InstantSource.system();
-    nodes = EmbeddedNodes.bootstrap(directory, clock, clock, clock);
+    nodes = EmbeddedNodes.bootstrapWithStableLeaders(directory, Build.CURRENT);
     nodes.createCluster("c1");
-    nodes.addNode(directory);
+    nodes.addNode(directory, EmbeddedNodes.settingsWith(StableLeaders.settings()));
   }
 
   @AfterAll
@@ -96,7 +96,7 @@ class AnyNodeTest {
 
           assertThat(
                   stream
-                      .readEvent(EmbeddedNodes.TIMEOUT)
+                      .readEvent(HangTimeout.DURATION)
                       .orElseThrow()
                       .json()
                       .required("value")
@@ -179,7 +179,6 @@ class AnyNodeTest {
     publish(77);
     for (int node : nodes.ids()) {
       await()
-          .atMost(EmbeddedNodes.TIMEOUT)
           .ignoreExceptions()
           .until(
               () -> {
@@ -281,7 +280,6 @@ class AnyNodeTest {
     send("POST", "/node/1/drain", "{}").ok(200);
     send("POST", "/node/2/drain", "{}").problem(422, "not_enough_nodes");
     await()
-        .atMost(EmbeddedNodes.TIMEOUT)
         .untilAsserted(
             () -> {
               assertThat(get("/node").findValuesAsString("voter"))
@@ -308,7 +306,6 @@ class AnyNodeTest {
 
   private static void awaitFourthNodeUnused(int askedNode) {
     await()
-        .atMost(EmbeddedNodes.TIMEOUT)
         .untilAsserted(
             () -> {
               assertThat(nodes.api(askedNode).get("/node").ok(200).findValuesAsString("command"))
@@ -321,16 +318,13 @@ class AnyNodeTest {
   @Test
   void clusterListsQuarantinedDirectoriesOfAllNodes() throws IOException {
     for (int node : nodes.ids()) {
-      await()
-          .atMost(EmbeddedNodes.TIMEOUT)
-          .until(() -> !nodes.deployment(node).onlineClusters().isEmpty());
+      await().until(() -> !nodes.deployment(node).onlineClusters().isEmpty());
       Files.createDirectory(
           directory.resolve(
               "node-" + node + "/c1/broker-2.quarantined-0001-20260101T000000Z-older-copy"));
     }
 
     await()
-        .atMost(EmbeddedNodes.TIMEOUT)
         .untilAsserted(
             () ->
                 assertThat(get("/cluster/c1").get("quarantined").findValuesAsString("node"))
@@ -358,8 +352,6 @@ class AnyNodeTest {
   private Api.Response send(String method, String path, String body) {
     Api api = nodes.api(1 + nextNode.getAndIncrement() % 4);
     return await()
-        .atMost(EmbeddedNodes.TIMEOUT)
-        .pollDelay(Duration.ZERO)
         .until(
             () ->
                 api.send(

@@ -13,7 +13,6 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashSet;
@@ -25,6 +24,7 @@ import java.util.regex.Pattern;
 import java.util.zip.GZIPInputStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -75,6 +75,7 @@ class ConsoleTest {
   }
 
   @Test
+  @Tag("merge")
   void pageRendersInBrowserUnderContentSecurityPolicy(@TempDir Path directory) throws Exception {
     Optional<Path> browser = Chromium.find();
     assumeThat(browser).as("no Chromium or Chrome on the PATH").isPresent();
@@ -82,7 +83,6 @@ class ConsoleTest {
         Chromium.start(
             browser.get(), directory.resolve("profile"), DEPLOYMENT.url().resolve("/"))) {
       Awaitility.await()
-          .atMost(Duration.ofSeconds(30))
           .until(() -> chromium.evaluate("document.querySelectorAll('#app *').length").asInt() > 0);
     }
   }

@@ -14,17 +14,15 @@ import io.ottla.cluster.placement.TopologyCommand.BeginReassignment;
 import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.http.server.HttpServer;
+import io.ottla.http.server.StableLeaders;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.memory.MemoryBudget;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.service.Services;
-import io.ottla.service.webhook.EndpointPolicy;
-import io.ottla.service.webhook.WebhookClient;
 import io.ottla.testkit.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,8 +38,6 @@ import java.util.concurrent.Future;
 
 /** An in-process, multi-node deployment in which each node has its own HTTP server. */
 final class EmbeddedNodes implements AutoCloseable {
-  /** Timeout for awaited conditions, long enough for a heavily loaded machine. */
-  static final Duration TIMEOUT = Duration.ofMinutes(2);
 
   private final Map<Integer, Node> running = new ConcurrentSkipListMap<>();
   private final List<String> joinAddresses;
@@ -75,10 +71,16 @@ final class EmbeddedNodes implements AutoCloseable {
                   clock,
                   settings,
                   DiskReserve.automatic()),
-              () -> join(directory, joinAddresses, address, clock, server, build));
-      Services services =
-          Services.of(
-              deployment, clock, new WebhookClient(new EndpointPolicy(true, List.of())), Map.of());
+              () ->
+                  join(
+                      directory,
+                      joinAddresses,
+                      address,
+                      clock,
+                      server,
+                      build,
+                      settings.replication()));
+      Services services = EmbeddedDeployment.startServices(deployment, clock, Map.of());
       server.serve(services);
       return new Node(deployment, services, server);
     }
@@ -89,7 +91,8 @@ final class EmbeddedNodes implements AutoCloseable {
         String address,
         InstantSource clock,
         HttpServer server,
-        Build build)
+        Build build,
+        ReplicationSettings replication)
         throws IOException {
       try {
         return Optional.of(
@@ -104,7 +107,7 @@ final class EmbeddedNodes implements AutoCloseable {
                     new SystemDisk(),
                     DiskReserve.automatic(),
                     clock,
-                    ReplicationSettings.production(),
+                    replication,
                     NodeConfig.NodePolicy.DEFAULT),
                 build,
                 () -> false,
@@ -136,20 +139,27 @@ final class EmbeddedNodes implements AutoCloseable {
   /** Bootstraps a deployment whose nodes have the given memory. */
   static EmbeddedNodes bootstrap(Path directory, MemoryBudget memory, InstantSource... clocks)
       throws IOException, InterruptedException {
-    return bootstrap(directory, memory, Build.CURRENT, clocks);
+    return bootstrap(directory, settingsWith(memory), Build.CURRENT, clocks);
   }
 
-  /** Bootstraps a deployment whose nodes have the given memory and report the given build. */
-  static EmbeddedNodes bootstrap(
-      Path directory, MemoryBudget memory, Build build, InstantSource... clocks)
+  /** Bootstraps three nodes with long election timeouts, for tests in which no leader fails. */
+  static EmbeddedNodes bootstrapWithStableLeaders(Path directory, Build build)
       throws IOException, InterruptedException {
-    return bootstrap(directory, settingsWith(memory), build, clocks);
+    InstantSource clock = InstantSource.system();
+    return bootstrap(directory, settingsWith(StableLeaders.settings()), build, clock, clock, clock);
   }
 
   private static BrokerSettings settingsWith(MemoryBudget memory) {
-    Duration interval = Duration.ofMillis(50);
-    return new BrokerSettings(ReplicationSettings.production(), 100, 50, interval, interval)
-        .withMemory(memory);
+    return settingsWith(ReplicationSettings.production()).withMemory(memory);
+  }
+
+  static BrokerSettings settingsWith(ReplicationSettings replication) {
+    return new BrokerSettings(
+        replication,
+        100,
+        50,
+        EmbeddedDeployment.RETENTION_INTERVAL,
+        EmbeddedDeployment.CATALOG_INTERVAL);
   }
 
   /** Bootstraps a deployment whose nodes have the given settings and report the given build. */
@@ -207,7 +217,6 @@ final class EmbeddedNodes implements AutoCloseable {
   /** Creates a cluster with a broker on each node, and waits until all nodes are ready. */
   void createCluster(String name) {
     await()
-        .atMost(TIMEOUT)
         .until(
             () -> {
               int status = api(1).post("/cluster", "{\"name\":\"" + name + "\"}").status();
@@ -219,9 +228,7 @@ final class EmbeddedNodes implements AutoCloseable {
   /** Waits until the replicas of all running nodes are in sync. */
   void awaitInSync() {
     for (int node : running.keySet()) {
-      await()
-          .atMost(TIMEOUT)
-          .until(() -> api(node).get("/health/ready?scope=node").status() == 200);
+      await().until(() -> api(node).get("/health/ready?scope=node").status() == 200);
     }
   }
 
@@ -230,16 +237,18 @@ final class EmbeddedNodes implements AutoCloseable {
     return running.get(node).deployment().nodes().orElseThrow();
   }
 
-  /** Returns the controller's node id, spinning until a controller is elected. */
+  /** Returns the controller's node id, and waits for an election if there is none. */
   int controllerId() {
-    while (true) {
-      for (Map.Entry<Integer, Node> entry : running.entrySet()) {
-        if (entry.getValue().deployment().nodes().orElseThrow().quorum().isController()) {
-          return entry.getKey();
-        }
-      }
-      Thread.onSpinWait();
-    }
+    return findController()
+        .orElseGet(() -> await().until(this::findController, Optional::isPresent).orElseThrow());
+  }
+
+  private Optional<Integer> findController() {
+    return running.entrySet().stream()
+        .filter(
+            entry -> entry.getValue().deployment().nodes().orElseThrow().quorum().isController())
+        .map(Map.Entry::getKey)
+        .findFirst();
   }
 
   /** Transfers controller leadership to another node and returns that node's id. */
@@ -252,8 +261,6 @@ final class EmbeddedNodes implements AutoCloseable {
   /** Transfers controller leadership to the given node and waits for the transfer to complete. */
   void moveControllerTo(int node) {
     await()
-        .atMost(TIMEOUT)
-        .pollDelay(Duration.ZERO)
         .until(
             () -> {
               nodes(controllerId()).quorum().transferLeadershipTo(node);
@@ -271,7 +278,6 @@ final class EmbeddedNodes implements AutoCloseable {
         .changeTopology(
             new BeginReassignment(broker, node, view.topology().cellAssignments(broker)));
     await()
-        .atMost(TIMEOUT)
         .until(
             () ->
                 ids().stream()

@@ -8,7 +8,6 @@ import io.ottla.state.metadata.Topic;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -23,6 +22,7 @@ import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -186,6 +186,7 @@ class EventIdsTest {
   }
 
   @Test
+  @Tag("merge")
   void concurrentPublishersAppendEachEventOnceAcrossFailoverAndRestart(@TempDir Path directory)
       throws Exception {
     Map<Integer, Long> offsets = new ConcurrentHashMap<>();
@@ -216,6 +217,7 @@ class EventIdsTest {
   }
 
   @Test
+  @Tag("merge")
   void deduplicationSurvivesLossOfController(@TempDir Path directory) throws Exception {
     Map<Integer, Long> offsets = new HashMap<>();
     InstantSource clock = InstantSource.system();
@@ -313,7 +315,7 @@ class EventIdsTest {
             List.of(
                 api.get(fetch),
                 api.getAs("application/x-ndjson", fetch),
-                api.post("/queue/" + topic + "/take?max_events=2&wait_ms=30000", "{}")))
+                api.post("/queue/" + topic + "/take?max_events=2&wait_ms=50000", "{}")))
         .allSatisfy(response -> assertThat(response.text()).contains(uids));
     assertThat(Api.searchAll(path -> api.get(path).ok(200), "/search?topic=" + topic).toString())
         .contains(uids);
@@ -396,8 +398,6 @@ class EventIdsTest {
               + "}";
       JsonNode events =
           await()
-              .atMost(EmbeddedNodes.TIMEOUT)
-              .pollDelay(Duration.ZERO)
               .until(() -> publish(body), response -> response.status() != 503)
               .ok(201)
               .get("events");

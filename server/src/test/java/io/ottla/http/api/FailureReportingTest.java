@@ -7,9 +7,7 @@ import io.ottla.cluster.directory.space.DiskReserve;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.OptionalLong;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
@@ -19,25 +17,26 @@ class FailureReportingTest {
   /** A free-space reserve that no disk can satisfy. */
   private static final DiskReserve HUGE_RESERVE = new DiskReserve(OptionalLong.of(1L << 60));
 
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
-
   @TempDir Path directory;
 
-  @BeforeEach
-  void createCluster() throws IOException {
+  private void createCluster(int brokers) throws IOException {
     try (EmbeddedDeployment deployment = EmbeddedDeployment.open(directory)) {
-      deployment.api().post("/cluster", "{\"name\":\"c1\"}").ok(201);
+      deployment
+          .api()
+          .post("/cluster", "{\"name\":\"c1\",\"num_brokers\":" + brokers + "}")
+          .ok(201);
       deployment.api().post("/topic", "{\"name\":\"t\",\"partitions\":1}").ok(201);
       deployment.api().post("/events", "{\"topic\":\"t\",\"value\":1}").ok(201);
     }
   }
 
   private static void awaitReady(Api api) {
-    await().atMost(TIMEOUT).until(() -> api.get("/health/ready").status() == 200);
+    await().until(() -> api.get("/health/ready").status() == 200);
   }
 
   @Test
   void diskBelowReserveRejectsWritesWithDiskFullAndServesReads() throws IOException {
+    createCluster(1);
     try (EmbeddedDeployment deployment = EmbeddedDeployment.open(directory, HUGE_RESERVE)) {
       Api api = deployment.api();
       awaitReady(api);
@@ -58,6 +57,7 @@ class FailureReportingTest {
 
   @Test
   void onlyFailedBrokerReportsReason() throws IOException {
+    createCluster(3);
     for (String name : new String[] {"broker.json", "broker.copy"}) {
       Path file = directory.resolve("c1/broker-2").resolve(name);
       Files.delete(file);

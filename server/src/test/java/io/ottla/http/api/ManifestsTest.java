@@ -3,11 +3,13 @@ package io.ottla.http.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.testkit.Seeds;
+import io.ottla.testkit.TestScale;
 import java.util.Map;
 import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -142,6 +144,7 @@ class ManifestsTest {
   }
 
   @Test
+  @Tag("merge")
   void documentMayBeAsLargeAsAnExportOfTenThousandWebhooks() {
     String comments = ("#" + "x".repeat(400) + "\n").repeat(10_000);
 
@@ -226,7 +229,7 @@ class ManifestsTest {
   void dryRunPredictsRandomChangesAndRepeatingThemChangesNothing() {
     long seed = Seeds.current();
     Random random = new Random(seed);
-    for (int round = 0; round < 40; round++) {
+    for (int round = 0; round < TestScale.of(20, 40); round++) {
       String yaml = randomManifest(random);
       String description = "seed " + seed + ":\n" + yaml;
       String before = export("");

@@ -6,29 +6,26 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.membership.Build;
-import io.ottla.platform.memory.MemoryBudget;
 import io.ottla.replication.RaftBroker;
 import io.ottla.security.authorization.Permissions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.Callable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /** The steps of a rolling upgrade of three nodes, in order. */
-@Timeout(180)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag("merge")
 class UpgradeTest {
   private static final int OLD_LEVEL = FeatureLevel.LATEST - 1;
   private static final Build OLD_BUILD = new Build("old", OLD_LEVEL);
@@ -38,10 +35,7 @@ class UpgradeTest {
 
   @BeforeAll
   static void startOldNodes() throws Exception {
-    InstantSource clock = InstantSource.system();
-    nodes =
-        EmbeddedNodes.bootstrap(
-            directory, MemoryBudget.ofThisProcess(), OLD_BUILD, clock, clock, clock);
+    nodes = EmbeddedNodes.bootstrapWithStableLeaders(directory, OLD_BUILD);
     nodes.createCluster("c1");
     assertThat(post("/topic", "{\"name\":\"t\",\"partitions\":3}").status()).isIn(201, 409);
   }
@@ -259,12 +253,10 @@ class UpgradeTest {
 
   /** Sends a request to node 2, again after each 503, because leaders change during these tests. */
   private static Api.Response post(String path, String body) {
-    return await()
-        .atMost(EmbeddedNodes.TIMEOUT)
-        .until(() -> nodes.api(2).post(path, body), response -> response.status() != 503);
+    return await().until(() -> nodes.api(2).post(path, body), response -> response.status() != 503);
   }
 
   private static void awaitCondition(Callable<Boolean> condition) {
-    await().atMost(EmbeddedNodes.TIMEOUT).pollDelay(Duration.ZERO).until(condition);
+    await().until(condition);
   }
 }

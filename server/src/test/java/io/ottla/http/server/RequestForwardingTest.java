@@ -1,6 +1,7 @@
 package io.ottla.http.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.helidon.webserver.CloseConnectionException;
 import io.ottla.cluster.directory.space.DiskReserve;
@@ -16,10 +17,10 @@ import io.ottla.http.wire.head.MediaType;
 import io.ottla.http.wire.response.ForwardedResponse;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.disk.SystemDisk;
-import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.replication.rpc.PeerConnection;
 import io.ottla.testkit.Api;
 import io.ottla.testkit.FreePorts;
+import io.ottla.testkit.Loopback;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -27,7 +28,6 @@ import java.net.Socket;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,19 +40,22 @@ import java.util.concurrent.Future;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests request forwarding to the controller, with three in-process nodes and no clusters. */
+@Tag("merge")
 class RequestForwardingTest {
   private static final int NODE_COUNT = 3;
 
   /** Connection limit per client address on each node. */
   private static final int CONNECTIONS_PER_ADDRESS = 6;
 
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  /** Not 127.0.0.1, from which a server probes its own listener. */
+  private static final String CLIENT_ADDRESS = "127.0.0.3";
 
   @TempDir private Path directory;
 
@@ -84,7 +87,6 @@ class RequestForwardingTest {
       servers.add(server);
     }
     Awaitility.await()
-        .atMost(TIMEOUT)
         .until(() -> nodes.stream().allMatch(node -> node.quorum().controllerId().isPresent()));
   }
 
@@ -122,7 +124,7 @@ class RequestForwardingTest {
             new SystemDisk(),
             DiskReserve.automatic(),
             InstantSource.system(),
-            ReplicationSettings.production(),
+            StableLeaders.settings(),
             NodeConfig.NodePolicy.DEFAULT),
         () -> false,
         _ -> {});
@@ -158,7 +160,6 @@ class RequestForwardingTest {
    */
   private Reply handleAfterLosingLeadership(Nodes node) {
     Awaitility.await()
-        .atMost(TIMEOUT)
         .until(
             () -> {
               node.quorum().stepDown();
@@ -201,7 +202,6 @@ class RequestForwardingTest {
     for (int node = 1; node <= NODE_COUNT; node++) {
       try (Api api = api(node)) {
         Awaitility.await()
-            .atMost(TIMEOUT)
             .until(
                 () -> {
                   int controller = controllerId();
@@ -214,6 +214,7 @@ class RequestForwardingTest {
 
   @Test
   void addressConnectionLimitAppliesPerNode() throws Exception {
+    assumeTrue(Loopback.canBind(CLIENT_ADDRESS), "this machine cannot bind " + CLIENT_ADDRESS);
     List<RawHttp> connections = new ArrayList<>();
     try {
       for (HttpServer server : servers) {
@@ -223,7 +224,7 @@ class RequestForwardingTest {
                   new Socket(
                       InetAddress.getLoopbackAddress(),
                       server.port(),
-                      InetAddress.ofLiteral("127.0.0.3"),
+                      InetAddress.ofLiteral(CLIENT_ADDRESS),
                       0));
           connections.add(http);
 
