@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.state.partition.PartitionId;
+import io.ottla.testkit.HangTimeout;
 import java.util.List;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class PartitionWaitersTest {
-  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final long TIMEOUT_NANOS = HangTimeout.DURATION.toNanos();
 
   private final PartitionWaiters waiters = new PartitionWaiters();
   private final UUID topic = UUID.randomUUID();

@@ -13,6 +13,7 @@ import io.ottla.state.partition.KafkaBatches;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.producer.DedupToken;
 import io.ottla.storage.record.Compression;
+import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.Seeds;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -22,14 +23,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 class AccumulatorTest {
   private static final UUID TOPIC = new UUID(7, 7);
-  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final long TIMEOUT_NANOS = HangTimeout.DURATION.toNanos();
   private static final AccumulatorLimits LIMITS =
       new AccumulatorLimits(
           64 * 1024, 128 * 1024, 256 * 1024, Duration.ofMillis(3), Duration.ofMillis(50));

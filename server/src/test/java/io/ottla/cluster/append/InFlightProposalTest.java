@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.append.Accumulator.InFlightProposal;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
+import io.ottla.testkit.HangTimeout;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -25,7 +26,7 @@ class InFlightProposalTest {
   @Test
   void returnsOutcomeThatArrivesBeforeTimeout() {
     ProposalOutcome rejected = new ProposalOutcome.NotAppended("by the test");
-    proposal.expireAfter(Duration.ofMinutes(1));
+    proposal.expireAfter(HangTimeout.DURATION);
 
     submission.complete(rejected);
 

@@ -12,6 +12,7 @@ import io.ottla.state.partition.CommandResult.Reason;
 import io.ottla.state.partition.CommandResult.Unknown;
 import io.ottla.state.partition.DataCommand;
 import io.ottla.storage.record.Compression;
+import io.ottla.testkit.HangTimeout;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.AbstractList;
@@ -21,20 +22,17 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * Verifies that after any failure in a proposal, its appends complete and the accumulator
  * continues.
  */
-@Timeout(60)
 class ProposalFailureTest {
   private static final UUID TOPIC = new UUID(7, 7);
-  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final long TIMEOUT_NANOS = HangTimeout.DURATION.toNanos();
 
   private final ScriptedGroup group = new ScriptedGroup();
   private final AtomicBoolean failNextSubmit = new AtomicBoolean();

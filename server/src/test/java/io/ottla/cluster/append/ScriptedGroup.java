@@ -11,6 +11,7 @@ import io.ottla.state.producer.SequenceDedupToken.Mark;
 import io.ottla.state.producer.SequenceProgress;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.StoredRecord;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -148,10 +149,10 @@ public final class ScriptedGroup implements ReplicationGroup {
     listeners.forEach(Runnable::run);
   }
 
-  /** Returns the next submission, and fails if none arrives within 10 seconds. */
+  /** Returns the next submission, and fails if none arrives. */
   public Submission next() {
     try {
-      Submission next = submissions.poll(10, TimeUnit.SECONDS);
+      Submission next = submissions.poll(HangTimeout.SECONDS, TimeUnit.SECONDS);
       if (next == null) {
         throw new AssertionError("no entry was submitted");
       }

@@ -26,12 +26,10 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -39,7 +37,6 @@ import org.junit.jupiter.api.io.TempDir;
  * with the heap, so a small one keeps the forged objects small.
  */
 @Tag("soak")
-@Timeout(value = 10, unit = TimeUnit.MINUTES)
 class ArchiveMemoryTest {
   @TempDir Path directory;
 

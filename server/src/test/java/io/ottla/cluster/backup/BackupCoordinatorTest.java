@@ -197,7 +197,7 @@ class BackupCoordinatorTest {
     cluster.walPermits.drainPermits();
     cluster.writeToAll();
     var round = CompletableFuture.supplyAsync(cluster::tryRound, Thread::startVirtualThread);
-    await().atMost(Duration.ofSeconds(30)).until(() -> cluster.walPermits.getQueueLength() == 3);
+    await().until(() -> cluster.walPermits.getQueueLength() == 3);
 
     cluster.walPermits.release();
 
@@ -211,7 +211,7 @@ class BackupCoordinatorTest {
     cluster.participant(1).requestSnapshot(1);
     store.inject(Fault.STALL);
     var round = CompletableFuture.supplyAsync(cluster::tryRound, Thread::startVirtualThread);
-    await().atMost(Duration.ofSeconds(30)).until(() -> store.stalledCount() > 0);
+    await().until(() -> store.stalledCount() > 0);
 
     cluster.advance(Duration.ofMinutes(1));
     long lagMs = cluster.coordinator().status().lagMs();
@@ -460,7 +460,7 @@ class BackupCoordinatorTest {
 
     cluster.failOver();
     cluster.participant(1).recordDeletion();
-    await().atMost(Duration.ofMinutes(1)).until(() -> !archive.newest().orElseThrow().isLive());
+    await().until(() -> !archive.newest().orElseThrow().isLive());
   }
 
   @Test

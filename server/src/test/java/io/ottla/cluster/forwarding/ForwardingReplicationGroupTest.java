@@ -13,11 +13,11 @@ import io.ottla.replication.rpc.PeerConnection;
 import io.ottla.replication.rpc.PeerServer;
 import io.ottla.replication.rpc.PeerService;
 import io.ottla.replication.rpc.SocketService;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -129,7 +129,7 @@ class ForwardingReplicationGroupTest {
 
     group.onStatuses(Map.of(2, leaderStatus(2, 1)));
 
-    assertThat(notified.await(30, TimeUnit.SECONDS)).isTrue();
+    assertThat(notified.await(HangTimeout.SECONDS, TimeUnit.SECONDS)).isTrue();
   }
 
   @Test
@@ -155,17 +155,17 @@ class ForwardingReplicationGroupTest {
                 return response.join();
               });
       try (PeerConnection connection =
-          PeerConnection.open(
-              server.address(), Optional.empty(), "leader", Duration.ofSeconds(30))) {
+          PeerConnection.open(server.address(), Optional.empty(), "leader", HangTimeout.DURATION)) {
         peers.connection = Optional.of(connection);
         group.onStatuses(Map.of(2, leaderStatus(UNRESPONSIVE_BROKER, 1)));
         CompletableFuture<ProposalOutcome> outcome = group.submit(1, ByteBuffer.allocate(1));
-        assertThat(received.await(30, TimeUnit.SECONDS)).isTrue();
+        assertThat(received.await(HangTimeout.SECONDS, TimeUnit.SECONDS)).isTrue();
 
         electSuccessor.run();
 
         assertThat(connection.isOpen()).isFalse();
-        assertThat(outcome.get(30, TimeUnit.SECONDS)).isInstanceOf(ProposalOutcome.Unknown.class);
+        assertThat(outcome.get(HangTimeout.SECONDS, TimeUnit.SECONDS))
+            .isInstanceOf(ProposalOutcome.Unknown.class);
       } finally {
         response.complete(Frame.allocate(1, 0));
       }
@@ -173,7 +173,7 @@ class ForwardingReplicationGroupTest {
   }
 
   private ProposalOutcome submit(long term) throws Exception {
-    return group.submit(term, ByteBuffer.allocate(1)).get(30, TimeUnit.SECONDS);
+    return group.submit(term, ByteBuffer.allocate(1)).get(HangTimeout.SECONDS, TimeUnit.SECONDS);
   }
 
   private static ClusterStatus leaderStatus(int broker, long term) {

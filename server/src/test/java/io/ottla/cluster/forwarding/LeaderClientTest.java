@@ -15,6 +15,7 @@ import io.ottla.replication.rpc.PeerService;
 import io.ottla.replication.rpc.PeerService.ConnectionHandler;
 import io.ottla.replication.rpc.RpcCodec;
 import io.ottla.state.partition.CommandResult;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -22,7 +23,6 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -63,7 +63,7 @@ class LeaderClientTest {
                         new InetSocketAddress(LOOPBACK, proxy.getLocalPort()),
                         Optional.empty(),
                         "s",
-                        Duration.ofSeconds(20)));
+                        HangTimeout.DURATION));
         outcomes.add(client.submit(ByteBuffer.allocate(4).putInt(0, outcomes.size())));
         client.close();
         assertThat(client.submit(ByteBuffer.allocate(4)))
@@ -97,7 +97,7 @@ class LeaderClientTest {
               new Leadership(2, 1),
               () ->
                   PeerConnection.open(
-                      leader.address(), Optional.empty(), "s", Duration.ofSeconds(20)));
+                      leader.address(), Optional.empty(), "s", HangTimeout.DURATION));
 
       failure.set(new IOException("Input/output error"));
       assertQueryFails(client, ErrorCode.NODE_CALL_FAILED, "node 2 failed: Input/output error");

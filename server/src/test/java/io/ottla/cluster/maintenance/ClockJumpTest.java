@@ -21,6 +21,7 @@ import io.ottla.state.metadata.TopicSetting;
 import io.ottla.state.partition.LogOffsets;
 import io.ottla.storage.log.Logs;
 import io.ottla.storage.record.BatchValidationResult;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -34,14 +35,12 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Tests seven-day retention and producer expiry while the wall clock jumps. */
 @Execution(ExecutionMode.CONCURRENT)
-@Timeout(120)
 class ClockJumpTest {
   private static final int EVENTS = 30;
   private static final long EIGHT_DAYS_MS = Duration.ofDays(8).toMillis();
@@ -101,7 +100,7 @@ class ClockJumpTest {
                       Optional.empty(),
                       "t",
                       List.of(event),
-                      Duration.ofSeconds(20),
+                      HangTimeout.DURATION,
                       Optional.empty())));
     }
   }
@@ -127,9 +126,7 @@ class ClockJumpTest {
   }
 
   private static void awaitAllDeleted(TestDeployment deployment) {
-    await()
-        .atMost(Duration.ofSeconds(20))
-        .until(() -> offsets(deployment).logStartOffset() == EVENTS);
+    await().until(() -> offsets(deployment).logStartOffset() == EVENTS);
   }
 
   private void createClusterAndTopic(TestDeployment deployment) {

@@ -34,7 +34,6 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Execution(ExecutionMode.SAME_THREAD)
 class MaintenanceCostTest {
   private static final int PARTITIONS = 20;
-  private static final Duration TIMEOUT = Duration.ofMinutes(1);
   private static final Duration DAY = Duration.ofDays(1);
 
   private final AtomicInteger reads = new AtomicInteger();
@@ -113,7 +112,7 @@ class MaintenanceCostTest {
       awaitReadsPerAppend(
           () -> {
             long passes = reconciler.completedPasses();
-            await().atMost(TIMEOUT).until(() -> reconciler.completedPasses() > passes);
+            await().until(() -> reconciler.completedPasses() > passes);
           },
           0);
       var configs = leader().configs();
@@ -122,14 +121,13 @@ class MaintenanceCostTest {
           new DataCommand.AlterPartition(
               topicId, 1, new PartitionConfig(600, Long.MAX_VALUE, -1, -1, false)));
 
-      await().atMost(TIMEOUT).until(() -> leader().configs().equals(configs));
+      await().until(() -> leader().configs().equals(configs));
     }
   }
 
   /** The first run of a task in each term reads all partitions, so this waits for a later one. */
   private void awaitReadsPerAppend(Runnable task, int expected) {
     await()
-        .atMost(TIMEOUT)
         .untilAsserted(
             () -> {
               reads.set(0);

@@ -26,6 +26,7 @@ import io.ottla.storage.record.Delay;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
+import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.Seeds;
 import io.ottla.testkit.TestScale;
 import java.io.IOException;
@@ -56,7 +57,6 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
  */
 @Execution(ExecutionMode.CONCURRENT)
 class SegmentCorruptionTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   @TempDir Path data;
 
@@ -216,7 +216,6 @@ class SegmentCorruptionTest {
               () -> true,
               new ScrubThrottler(1 << 30));
       await()
-          .atMost(TIMEOUT)
           .until(
               () -> {
                 scrubber.step();
@@ -266,7 +265,6 @@ class SegmentCorruptionTest {
       flipBit(segmentFile(2), intact.length - 10);
 
       await()
-          .atMost(TIMEOUT)
           .untilAsserted(
               () -> {
                 var _ = checkTopic(deployment);
@@ -445,7 +443,11 @@ class SegmentCorruptionTest {
               new ProduceEvents(deployment.deployment(), InstantSource.system())
                   .produce(
                       new ProduceRequest(
-                          Optional.empty(), "t", List.of(event), TIMEOUT, Optional.empty())));
+                          Optional.empty(),
+                          "t",
+                          List.of(event),
+                          HangTimeout.DURATION,
+                          Optional.empty())));
       var committed = (ProduceResult.EventResult.Committed) result.events().getFirst();
       assertThat(committed.offset()).isEqualTo(acked.size());
       acked.add(text);
@@ -466,7 +468,6 @@ class SegmentCorruptionTest {
 
   private static int leader(TestDeployment deployment) {
     return await()
-        .atMost(TIMEOUT)
         .until(() -> group(deployment).replication().leadership(), Optional::isPresent)
         .orElseThrow()
         .brokerId();
@@ -482,7 +483,6 @@ class SegmentCorruptionTest {
   /** Waits until the broker's replica contains all acknowledged events. */
   private void awaitReplica(TestDeployment deployment, int broker) {
     await()
-        .atMost(Duration.ofSeconds(30))
         .until(
             () ->
                 reader(deployment, broker)

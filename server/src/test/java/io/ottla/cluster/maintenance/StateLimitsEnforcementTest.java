@@ -40,6 +40,7 @@ import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateUsage;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.Producer;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
@@ -62,7 +63,6 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("soak")
 class StateLimitsEnforcementTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(20);
   private static final long AMPLE_BYTES = 1L << 30;
 
   /**
@@ -213,7 +213,9 @@ class StateLimitsEnforcementTest {
       assertThat(error.code().retriable()).isTrue();
       assertThat(error.attributes()).hasAtLeastOneElementOfType(ErrorDetail.RetryAfter.class);
       value(publishWithoutSequence(deployment));
-      value(cluster(deployment).submit(new MetadataCommand.UnregisterConsumer(first), TIMEOUT));
+      value(
+          cluster(deployment)
+              .submit(new MetadataCommand.UnregisterConsumer(first), HangTimeout.DURATION));
       value(createConsumer(consumerService));
     }
   }
@@ -324,7 +326,9 @@ class StateLimitsEnforcementTest {
     Event event =
         new Event(0, null, ByteBuffer.wrap(text.getBytes(UTF_8)), List.of(), Event.NO_TIMESTAMP);
     return new ProduceEvents(deployment.deployment(), clock)
-        .produce(new ProduceRequest(Optional.empty(), "t", List.of(event), TIMEOUT, producer));
+        .produce(
+            new ProduceRequest(
+                Optional.empty(), "t", List.of(event), HangTimeout.DURATION, producer));
   }
 
   private static Cluster cluster(TestDeployment deployment) {

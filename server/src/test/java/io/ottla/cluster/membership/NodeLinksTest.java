@@ -13,6 +13,7 @@ import io.ottla.replication.rpc.Frame;
 import io.ottla.replication.rpc.PeerConnection;
 import io.ottla.replication.rpc.PeerServer;
 import io.ottla.replication.transport.ClusterNetwork;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -26,7 +27,6 @@ import org.junit.jupiter.api.Test;
 
 /** Tests which connections node 1 of a two-node deployment accepts. */
 class NodeLinksTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(20);
   private static final int ANY_KIND = 1;
 
   private final UUID localNode = UUID.randomUUID();
@@ -70,7 +70,7 @@ class NodeLinksTest {
   private PeerConnection connectAs(UUID node) throws IOException {
     String service =
         RaftInbox.serviceName(cluster.clusterId(), 1) + "/" + localNode + "/0/" + node + "/0";
-    return PeerConnection.open(server.address(), Optional.empty(), service, TIMEOUT);
+    return PeerConnection.open(server.address(), Optional.empty(), service, HangTimeout.DURATION);
   }
 
   @Test
@@ -78,7 +78,8 @@ class NodeLinksTest {
     try (PeerConnection connection = connectAs(lostNode)) {
       links.update(file.memberOf(file.deploymentId(), List.of(localNode, replacement), List.of(2)));
 
-      assertThatThrownBy(() -> connection.call(Frame.of(ANY_KIND, new byte[0]), TIMEOUT))
+      assertThatThrownBy(
+              () -> connection.call(Frame.of(ANY_KIND, new byte[0]), HangTimeout.DURATION))
           .isInstanceOf(IOException.class);
       assertThat(connection.isOpen()).isFalse();
     }

@@ -11,10 +11,10 @@ import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
 import io.ottla.testkit.FreePorts;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -64,7 +64,6 @@ class NodesTest {
       }
     }
     Awaitility.await()
-        .atMost(Duration.ofSeconds(30))
         .until(() -> nodes.stream().allMatch(node -> node.quorum().controllerId().isPresent()));
   }
 
@@ -142,11 +141,9 @@ class NodesTest {
         2, open(dataDirectory(joinList.get(2)), newAddress, List.of(joinList.get(0), newAddress)));
 
     for (Nodes node : nodes) {
-      Awaitility.await()
-          .atMost(Duration.ofSeconds(30))
-          .until(() -> node.states().get(2).url().equals("http://" + newAddress));
+      Awaitility.await().until(() -> node.states().get(2).url().equals("http://" + newAddress));
     }
-    Awaitility.await().atMost(Duration.ofSeconds(30)).until(nodes.get(2).quorum()::isInSync);
+    Awaitility.await().until(nodes.get(2).quorum()::isInSync);
   }
 
   @Test
@@ -161,7 +158,6 @@ class NodesTest {
       String address = joinList.get(1);
       Future<Nodes> starting = executor.submit(() -> open(dataDirectory("new"), address, joinList));
       Awaitility.await()
-          .atMost(Duration.ofSeconds(30))
           .ignoreExceptions() // until the new node is seen and a controller is elected
           .until(
               () -> {
@@ -169,7 +165,7 @@ class NodesTest {
                 return true;
               });
 
-      nodes.set(1, starting.get(30, TimeUnit.SECONDS));
+      nodes.set(1, starting.get(HangTimeout.SECONDS, TimeUnit.SECONDS));
     }
     assertThat(nodes.get(1).members().id()).isEqualTo(2);
   }
@@ -200,13 +196,13 @@ class NodesTest {
     client.replaceNode(4, Optional.empty());
 
     for (Future<Nodes> replacement : starting) {
-      nodes.add(replacement.get(30, TimeUnit.SECONDS));
+      nodes.add(replacement.get(HangTimeout.SECONDS, TimeUnit.SECONDS));
     }
     assertThat(nodes).map(node -> node.members().id()).containsExactly(1, 2, 3, 4);
   }
 
   private static void eventually(Callable<Boolean> condition) {
-    Awaitility.await().atMost(Duration.ofSeconds(30)).until(condition);
+    Awaitility.await().until(condition);
   }
 
   private static Path copyTree(Path from, Path to) throws IOException {
@@ -232,7 +228,6 @@ class NodesTest {
   private UUID createClusterOn(int index, String name) {
     ClusterIdentity identity = cluster(name);
     Awaitility.await()
-        .atMost(Duration.ofSeconds(30))
         .ignoreExceptions() // until a controller is elected
         .untilAsserted(() -> nodes.get(index).controllerClient().create(identity, 0, List.of(1)));
     return identity.clusterId();

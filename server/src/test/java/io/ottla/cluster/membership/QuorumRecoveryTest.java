@@ -10,7 +10,6 @@ import io.ottla.testkit.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -152,7 +151,6 @@ class QuorumRecoveryTest {
     }
     start(1, 2, 3);
     await()
-        .atMost(Duration.ofMinutes(1))
         .ignoreException(CommandRejectedException.class) // while an election is still expected
         .until(() -> recovery(1).plan(Set.of()).lost().isEmpty());
 
@@ -191,7 +189,7 @@ class QuorumRecoveryTest {
   }
 
   private static void eventually(Callable<Boolean> condition) {
-    await().atMost(Duration.ofMinutes(1)).pollDelay(Duration.ZERO).until(condition);
+    await().until(condition);
   }
 
   private Path dataDirectory(int node) throws IOException {

@@ -32,7 +32,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
@@ -40,11 +39,9 @@ import org.junit.jupiter.api.parallel.Isolated;
  * Tests three new TLS nodes, each behind a proxy that can delay traffic. The certificate is valid
  * only for the proxies' host, so no call can bypass them.
  */
-@Timeout(value = 4, unit = TimeUnit.MINUTES)
 @Tag("soak")
 @Isolated("a command's timeout allows one delayed handshake, but not an election as well")
 class SlowNodesTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
   @TempDir private Path directory;
 
@@ -97,7 +94,6 @@ class SlowNodesTest {
       start(port);
     }
     Awaitility.await()
-        .atMost(TIMEOUT)
         .until(
             () -> nodes.size() == 3 && nodes.stream().allMatch(local -> local.quorum().isInSync()));
   }
@@ -172,7 +168,6 @@ class SlowNodesTest {
     start(ports.getFirst());
 
     Awaitility.await()
-        .atMost(Duration.ofSeconds(20))
         .until(() -> waitReason, text -> text.contains(ConnectException.class.getSimpleName()));
   }
 }

@@ -33,7 +33,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -43,7 +42,6 @@ import org.junit.jupiter.params.provider.EnumSource;
  * the voter's move. The quorum must commit while that node stays away, and have three voters again
  * after its replacement.
  */
-@Timeout(180)
 class VoterMoveTest {
   private static final int TARGET = 4;
   private static final String TOKENS_BEFORE = "before";
@@ -310,7 +308,6 @@ class VoterMoveTest {
   /** Waits for a controller that a majority confirms, and returns its id. */
   private int controller() {
     return Awaitility.await("a controller")
-        .atMost(Duration.ofSeconds(40))
         .until(this::findController, Optional::isPresent)
         .orElseThrow();
   }
@@ -337,7 +334,7 @@ class VoterMoveTest {
   }
 
   private static void eventually(Callable<Boolean> condition) {
-    Awaitility.await().atMost(Duration.ofSeconds(60)).until(condition);
+    Awaitility.await().until(condition);
   }
 
   private Nodes anyNode() {

@@ -16,6 +16,7 @@ import io.ottla.state.partition.PartitionReader;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -25,7 +26,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -37,7 +37,6 @@ import java.util.Optional;
  * Publishes to topic {@code t} of a cluster and tracks the acknowledged events. Not thread-safe.
  */
 final class AckedEvents {
-  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   private final String clusterName;
   private final Map<String, String> acked = new HashMap<>();
@@ -55,7 +54,11 @@ final class AckedEvents {
       var event = new Event(null, null, bytes, List.of(), Event.NO_TIMESTAMP);
       var request =
           new ProduceRequest(
-              Optional.of(clusterName), "t", List.of(event), TIMEOUT, Optional.empty());
+              Optional.of(clusterName),
+              "t",
+              List.of(event),
+              HangTimeout.DURATION,
+              Optional.empty());
       ProduceResult result =
           value(
               new ProduceEvents(deployment.deployment(), InstantSource.system()).produce(request));
@@ -67,7 +70,6 @@ final class AckedEvents {
   /** Waits until the topic contains exactly the acknowledged events. */
   void awaitAll(TestDeployment deployment) {
     await()
-        .atMost(Duration.ofSeconds(30))
         .untilAsserted(
             () -> assertThat(readAll(deployment)).containsExactlyInAnyOrderEntriesOf(acked));
   }
@@ -78,7 +80,6 @@ final class AckedEvents {
    */
   void acceptLoss(TestDeployment deployment, int maxLost) {
     await()
-        .atMost(Duration.ofSeconds(30))
         .untilAsserted(
             () -> {
               Map<String, String> readable = readAll(deployment);
@@ -131,7 +132,6 @@ final class AckedEvents {
     Cluster cluster = deployment.deployment().find(clusterName).orElseThrow();
     int groups = cluster.dataGroups().size();
     await()
-        .atMost(Duration.ofSeconds(30))
         .until(
             () -> {
               for (int group = 0; group <= groups; group++) {

@@ -11,10 +11,10 @@ import io.ottla.service.produce.ProduceEvents.ProduceRequest;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.partition.LeaderReplica;
 import io.ottla.state.partition.PartitionId;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
@@ -99,12 +99,11 @@ class AlterTopicTest {
                     Optional.empty(),
                     "t",
                     List.of(event),
-                    Duration.ofSeconds(30),
+                    HangTimeout.DURATION,
                     Optional.empty())));
       }
 
       await()
-          .atMost(Duration.ofSeconds(20))
           .untilAsserted(
               () ->
                   assertThat(

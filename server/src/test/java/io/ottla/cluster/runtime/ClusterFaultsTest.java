@@ -23,6 +23,7 @@ import io.ottla.state.partition.PartitionReader;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -47,7 +48,6 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
  */
 @Execution(ExecutionMode.CONCURRENT)
 class ClusterFaultsTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   @TempDir Path data;
 
@@ -154,7 +154,7 @@ class ClusterFaultsTest {
   private void publish(TestDeployment deployment, int count) {
     for (int i = 0; i < count; i++) {
       String text = "event-" + counter++;
-      recordAck(text, value(tryPublish(deployment, text, TIMEOUT)));
+      recordAck(text, value(tryPublish(deployment, text, HangTimeout.DURATION)));
     }
   }
 
@@ -166,7 +166,7 @@ class ClusterFaultsTest {
             + new Random(counter)
                 .ints(20_000, 33, 127)
                 .collect(StringBuilder::new, StringBuilder::appendCodePoint, StringBuilder::append);
-    recordAck(text, value(tryPublish(deployment, text, TIMEOUT)));
+    recordAck(text, value(tryPublish(deployment, text, HangTimeout.DURATION)));
   }
 
   private void recordAck(String text, ProduceResult result) {
@@ -189,7 +189,6 @@ class ClusterFaultsTest {
    */
   private static void awaitEqualReplicas(TestDeployment deployment) {
     await()
-        .atMost(Duration.ofSeconds(30))
         .ignoreException(UncheckedIOException.class)
         .untilAsserted(() -> assertEqualReplicas(deployment));
   }

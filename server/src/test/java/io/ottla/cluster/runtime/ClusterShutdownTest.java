@@ -9,7 +9,6 @@ import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Clusters.StopMode;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
@@ -43,7 +42,6 @@ class ClusterShutdownTest {
 
       Thread closer = Thread.ofPlatform().start(cluster::close);
       await()
-          .atMost(Duration.ofSeconds(20))
           .until(
               () ->
                   closer.getState() == Thread.State.TERMINATED
@@ -52,7 +50,7 @@ class ClusterShutdownTest {
       resumeStartup.countDown();
       startup.handle((result, failure) -> result).join();
 
-      await().atMost(Duration.ofSeconds(20)).until(() -> !closer.isAlive());
+      await().until(() -> !closer.isAlive());
       assertThat(cluster.brokers()).allMatch(broker -> broker.state() == BrokerState.STOPPED);
       assertThat(cluster.brokers()).allMatch(broker -> broker.raft().isEmpty());
     }

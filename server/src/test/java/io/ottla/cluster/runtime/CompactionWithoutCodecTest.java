@@ -19,6 +19,7 @@ import io.ottla.state.partition.PartitionId;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatchBuilder;
 import io.ottla.storage.segment.SegmentSummary;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.Method;
@@ -40,7 +41,6 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("soak")
 class CompactionWithoutCodecTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(20);
   private static final int GROUPS = 3;
 
   @TempDir Path data;
@@ -89,7 +89,6 @@ class CompactionWithoutCodecTest {
       deployment.awaitReady();
       Cluster cluster = deployment.deployment().onlineClusters().getFirst();
       return await()
-          .atMost(Duration.ofSeconds(20))
           .until(
               () -> {
                 // A group that has no leader right now is covered by the next sweep.
@@ -198,7 +197,11 @@ class CompactionWithoutCodecTest {
       value(
           produce.produce(
               new ProduceRequest(
-                  Optional.empty(), topic, List.of(event), TIMEOUT, Optional.empty())));
+                  Optional.empty(),
+                  topic,
+                  List.of(event),
+                  HangTimeout.DURATION,
+                  Optional.empty())));
     }
   }
 }

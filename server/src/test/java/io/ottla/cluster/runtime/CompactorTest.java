@@ -31,6 +31,7 @@ import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
 import io.ottla.storage.segment.SegmentSummary;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
@@ -63,7 +64,6 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
  */
 @Execution(ExecutionMode.CONCURRENT)
 class CompactorTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(20);
   private static final Duration TOMBSTONE_RETENTION = Duration.ofMinutes(1);
   private static final int CRC_COVERAGE_START = 21;
 
@@ -333,7 +333,11 @@ class CompactorTest {
               new ProduceEvents(deployment.deployment(), InstantSource.system())
                   .produce(
                       new ProduceRequest(
-                          Optional.empty(), "t", List.of(event), TIMEOUT, Optional.empty())));
+                          Optional.empty(),
+                          "t",
+                          List.of(event),
+                          HangTimeout.DURATION,
+                          Optional.empty())));
       assertThat(result.events().getFirst())
           .isInstanceOf(ProduceResult.EventResult.Committed.class);
       if (text == null) {
@@ -364,7 +368,6 @@ class CompactorTest {
 
   private static void awaitEqualFiles(TestDeployment deployment) {
     await()
-        .atMost(TIMEOUT)
         .ignoreException(UncheckedIOException.class)
         .untilAsserted(() -> assertEqualFiles(deployment));
   }

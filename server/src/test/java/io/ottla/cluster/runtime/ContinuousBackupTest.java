@@ -37,6 +37,7 @@ import io.ottla.storage.bucket.FaultyStore.Fault;
 import io.ottla.storage.bucket.MemoryStore;
 import io.ottla.storage.bucket.ObjectStore;
 import io.ottla.storage.segment.OpenFileCache;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -133,7 +134,7 @@ class ContinuousBackupTest {
       var event = new Event(null, null, ByteBuffer.wrap(bytes), List.of(), Event.NO_TIMESTAMP);
       var request =
           new ProduceRequest(
-              Optional.of("c"), "t", List.of(event), Duration.ofSeconds(30), Optional.empty());
+              Optional.of("c"), "t", List.of(event), HangTimeout.DURATION, Optional.empty());
       value(new ProduceEvents(server.deployment(), InstantSource.system()).produce(request));
       cluster.brokers().getFirst().raft().orElseThrow().checkpoint(1);
     }
@@ -150,7 +151,7 @@ class ContinuousBackupTest {
       var stalled =
           CompletableFuture.supplyAsync(
               () -> cluster.backup().backUpNow(false), Thread::startVirtualThread);
-      await().atMost(Duration.ofSeconds(30)).until(() -> store.stalledCount() > 0);
+      await().until(() -> store.stalledCount() > 0);
       publishLarge(server, cluster, 8);
       store.heal();
       value(stalled.join());
@@ -193,7 +194,7 @@ class ContinuousBackupTest {
       value(server.deployment().deleteCluster("c"));
 
       ClusterArchive archive = ClusterArchive.of(objects, cluster.identity());
-      await().atMost(Duration.ofSeconds(30)).until(() -> !archive.newest().orElseThrow().isLive());
+      await().until(() -> !archive.newest().orElseThrow().isLive());
       assertThat(BackupNames.checkUnused(objects, "c")).isEmpty();
     }
   }
@@ -226,7 +227,7 @@ class ContinuousBackupTest {
       var stalled =
           CompletableFuture.supplyAsync(
               () -> cluster.backup().backUpNow(false), Thread::startVirtualThread);
-      await().atMost(Duration.ofSeconds(30)).until(() -> store.stalledCount() > 0);
+      await().until(() -> store.stalledCount() > 0);
 
       events.publish(server, 3);
 
@@ -266,9 +267,7 @@ class ContinuousBackupTest {
 
       value(new AdministerFeatures(server.deployment()).upgrade(FeatureLevel.BUCKET));
 
-      await()
-          .atMost(Duration.ofSeconds(30))
-          .until(() -> cluster.backup().status().state() == BackupStatus.State.ACTIVE);
+      await().until(() -> cluster.backup().status().state() == BackupStatus.State.ACTIVE);
     }
   }
 
@@ -295,7 +294,6 @@ class ContinuousBackupTest {
       byte[] intact = Files.readAllBytes(segment);
       for (Broker broker : cluster.brokers()) {
         await()
-            .atMost(Duration.ofSeconds(30))
             .untilAsserted(
                 () -> assertThat(segmentIn(broker.directory())).hasBinaryContent(intact));
       }

@@ -2,17 +2,15 @@ package io.ottla.cluster.runtime;
 
 import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.runtime.FaultInjectingDisk.Operation;
 import io.ottla.service.admin.Clusters;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
-import org.awaitility.Awaitility;
-import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -21,7 +19,6 @@ import org.junit.jupiter.api.io.TempDir;
  * same file succeeds.
  */
 class FsyncFailureTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @TempDir Path data;
 
@@ -69,9 +66,5 @@ class FsyncFailureTest {
       events.publish(deployment, 20);
       events.awaitAll(deployment);
     }
-  }
-
-  private static ConditionFactory await() {
-    return Awaitility.await().atMost(TIMEOUT);
   }
 }

@@ -31,6 +31,7 @@ import io.ottla.state.partition.PartitionRead;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
+import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -62,8 +63,6 @@ class FullDiskTest {
   private static final DiskSpace AMPLE_SPACE = new DiskSpace(900_000_000, 1_000_000_000);
   private static final DiskSpace BELOW_RESERVE = new DiskSpace(90_000_000, 1_000_000_000);
   private static final DiskSpace FULL = new DiskSpace(0, 1_000_000_000);
-  private static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(10);
-  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   @TempDir Path data;
 
@@ -81,11 +80,9 @@ class FullDiskTest {
       publish(deployment, 20);
 
       disk.setSpace(_ -> BELOW_RESERVE);
-      await()
-          .atMost(RECOVERY_TIMEOUT)
-          .until(() -> cluster(deployment).diskFullReason().isPresent());
+      await().until(() -> cluster(deployment).diskFullReason().isPresent());
 
-      ServiceError error = error(tryPublish(deployment, "refused", TIMEOUT));
+      ServiceError error = error(tryPublish(deployment, "refused", HangTimeout.DURATION));
       assertThat(error.code()).isEqualTo(ErrorCode.DISK_FULL);
       assertThat(error.code().retriable()).isTrue();
       assertThat(error.appended()).contains(Appended.NO);
@@ -109,7 +106,7 @@ class FullDiskTest {
           .startsWith("publishing is rejected: the disk of broker");
 
       disk.setSpace(_ -> AMPLE_SPACE);
-      await().atMost(RECOVERY_TIMEOUT).until(() -> cluster(deployment).diskFullReason().isEmpty());
+      await().until(() -> cluster(deployment).diskFullReason().isEmpty());
       assertThat(readiness.warnings()).isEmpty();
       publish(deployment, 20);
       assertThat(readAll(deployment)).containsExactlyInAnyOrderEntriesOf(acked);
@@ -127,7 +124,7 @@ class FullDiskTest {
       publish(deployment, 20);
 
       disk.setSpace(directory -> directory.startsWith(second) ? FULL : AMPLE_SPACE);
-      await().atMost(TIMEOUT).until(() -> states(deployment).get(1) == BrokerState.WAITING);
+      await().until(() -> states(deployment).get(1) == BrokerState.WAITING);
       publish(deployment, 20);
       assertThat(description(deployment, 2).reason()).contains("waiting_for_space");
       assertThat(states(deployment))
@@ -199,7 +196,6 @@ class FullDiskTest {
             }
           });
       await()
-          .atMost(TIMEOUT)
           .until(
               () -> {
                 publishIgnoringErrors(deployment);
@@ -240,11 +236,9 @@ class FullDiskTest {
       // Publishing fails, but reads and deletions still work. Retry them, because a broker may be
       // restarting with the space freed by its ballast.
       await()
-          .atMost(RECOVERY_TIMEOUT)
           .ignoreException(NoSuchElementException.class)
           .untilAsserted(() -> assertThat(readAll(deployment)).containsAllEntriesOf(acked));
       await()
-          .atMost(RECOVERY_TIMEOUT)
           .until(
               () ->
                   new Topics(deployment.deployment()).delete(Optional.empty(), "old")
@@ -252,7 +246,7 @@ class FullDiskTest {
 
       Files.delete(filler);
       awaitAllRunning(deployment);
-      await().atMost(RECOVERY_TIMEOUT).until(() -> cluster(deployment).diskFullReason().isEmpty());
+      await().until(() -> cluster(deployment).diskFullReason().isEmpty());
       publish(deployment, 20);
       assertThat(readAll(deployment)).containsAllEntriesOf(acked);
     } finally {
@@ -262,7 +256,6 @@ class FullDiskTest {
 
   private static void awaitBallast(TestDeployment deployment) {
     await()
-        .atMost(TIMEOUT)
         .until(
             () ->
                 cluster(deployment).brokers().stream()
@@ -292,12 +285,11 @@ class FullDiskTest {
 
   private static boolean run(String... command) throws IOException, InterruptedException {
     Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-    return process.waitFor(10, TimeUnit.SECONDS) && process.exitValue() == 0;
+    return process.waitFor(HangTimeout.SECONDS, TimeUnit.SECONDS) && process.exitValue() == 0;
   }
 
   private void awaitAllRunning(TestDeployment deployment) {
     await()
-        .atMost(RECOVERY_TIMEOUT)
         .untilAsserted(
             () ->
                 assertThat(ClusterDescriptions.of(cluster(deployment)).brokers())
@@ -325,7 +317,7 @@ class FullDiskTest {
   private void publish(TestDeployment deployment, int count) {
     for (int i = 0; i < count; i++) {
       String text = "event-" + counter++;
-      recordAck(text, value(tryPublish(deployment, text, TIMEOUT)));
+      recordAck(text, value(tryPublish(deployment, text, HangTimeout.DURATION)));
     }
   }
 

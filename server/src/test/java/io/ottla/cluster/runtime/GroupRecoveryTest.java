@@ -38,7 +38,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
@@ -168,7 +167,6 @@ class GroupRecoveryTest {
       var readiness = new Readiness(deployment.deployment());
       await()
           .during(Duration.ofSeconds(3))
-          .atMost(Duration.ofSeconds(10))
           .until(() -> readiness.reasonsNotReady().stream().anyMatch(r -> r.contains(reason)));
     }
   }
@@ -403,7 +401,6 @@ class GroupRecoveryTest {
   }
 
   @Test
-  @Timeout(180)
   void nextRunCompletesInterruptedRecovery() throws IOException {
     Path data = createCrashedCluster(3);
     damageAllReplicas(data);

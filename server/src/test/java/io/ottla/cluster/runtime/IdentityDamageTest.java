@@ -12,7 +12,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -333,9 +332,7 @@ class IdentityDamageTest {
         leaderlessRuns++;
         return;
       }
-      await(description)
-          .atMost(Duration.ofSeconds(60))
-          .until(readiness::reasonsNotReady, List::isEmpty);
+      await(description).until(readiness::reasonsNotReady, List::isEmpty);
       assertThatCode(() -> events.awaitAll(deployment)).as(description).doesNotThrowAnyException();
       servedRuns++;
     } catch (IOException e) {

@@ -8,6 +8,7 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.admin.TopicDescription;
 import io.ottla.service.admin.Topics;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -32,7 +33,7 @@ class InDoubtTopicTest {
       Deployment deployment = fixture.deployment();
       InDoubtTopicCreations inDoubt = new InDoubtTopicCreations();
       var withShortTimeout = new Topics(deployment, inDoubt, Duration.ofSeconds(2));
-      var withLongTimeout = new Topics(deployment, inDoubt, Duration.ofSeconds(30));
+      var withLongTimeout = new Topics(deployment, inDoubt, HangTimeout.DURATION);
       Cluster cluster = deployment.find("c1").orElseThrow();
       CompletableFuture<Void> firstReturned = new CompletableFuture<>();
       disk.setFault(

@@ -24,22 +24,20 @@ import io.ottla.state.limit.StateUsage;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.producer.IdWindow;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * Sends each typed inter-node request and its response through a real connection, at the largest
@@ -47,7 +45,6 @@ import org.junit.jupiter.api.Timeout;
  */
 class LargestMessagesTest {
   private static final long HEAP_BYTES = 512L << 20;
-  private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
   /** The limits are highest if a node hosts a single broker. */
   private static final StateLimits LIMITS =
@@ -144,7 +141,6 @@ class LargestMessagesTest {
 
   @Test
   @Tag("soak")
-  @Timeout(value = 10, unit = TimeUnit.MINUTES)
   void largestRequestsAndResponsesArrive() throws Exception {
     var dispatcher = new RpcDispatcher();
     var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
@@ -159,7 +155,7 @@ class LargestMessagesTest {
           dispatcher.registerSubtypes(type.getValue(), _ -> response);
           byte[] sent = RpcCodec.encodeRequest(request);
 
-          ByteBuffer received = client.call(Frame.of(2, sent), TIMEOUT).body();
+          ByteBuffer received = client.call(Frame.of(2, sent), HangTimeout.DURATION).body();
 
           assertThat(Math.max(sent.length, received.remaining()))
               .as(type.getKey())

@@ -17,6 +17,7 @@ import io.ottla.state.metadata.MetadataResult;
 import io.ottla.state.metadata.MetadataStateMachine;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.storage.record.Compression;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -142,8 +143,7 @@ class MetadataGroupTest {
     MetadataGroup metadata = new MetadataGroup(new FailoverGroup(), ClusterView.empty(), _ -> {});
 
     assertThat(
-            metadata.submit(
-                new MetadataCommand.InitializeCluster(IDENTITY), Duration.ofSeconds(30)))
+            metadata.submit(new MetadataCommand.InitializeCluster(IDENTITY), HangTimeout.DURATION))
         .isInstanceOf(ServiceResult.Ok.class);
   }
 

@@ -104,7 +104,6 @@ class PowerFailureTest {
         TestDeployment.open(PowerFailureWorkload.config(new SystemDisk(), restored))) {
       deployment.awaitReady();
       await()
-          .atMost(Duration.ofSeconds(20))
           .untilAsserted(() -> assertContainsAll(deployment, layout, guarantees.events(), context));
       AckedEvents newEvents = new AckedEvents(PowerFailureWorkload.CLUSTER);
       deployment.createTopic("t", 3);

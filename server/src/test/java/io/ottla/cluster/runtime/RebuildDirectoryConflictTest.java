@@ -8,7 +8,6 @@ import io.ottla.state.partition.PartitionDirectories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -44,7 +43,6 @@ class RebuildDirectoryConflictTest {
       events.publish(deployment, 30);
       // Broker 3 may lag, because the other two suffice for an ack.
       await()
-          .atMost(Duration.ofSeconds(30))
           .until(
               () ->
                   PartitionDirectories.readOwners(DISK, brokerDirectory)

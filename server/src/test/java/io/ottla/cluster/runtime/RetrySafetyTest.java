@@ -21,6 +21,7 @@ import io.ottla.service.produce.ProduceStream;
 import io.ottla.service.produce.ProducerSequence;
 import io.ottla.service.produce.RegisterProducer;
 import io.ottla.state.metadata.Topic;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -41,7 +42,6 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
  */
 @Execution(ExecutionMode.CONCURRENT)
 class RetrySafetyTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(20);
   private static final int PARTITIONS = 3;
 
   @TempDir Path data;
@@ -184,7 +184,7 @@ class RetrySafetyTest {
                     new ProduceEvents.StreamRequest(
                         Optional.empty(),
                         "t",
-                        TIMEOUT,
+                        HangTimeout.DURATION,
                         Optional.of(new ProducerSequence(producer, 0)))));
     return stream.append(List.of(new ProduceStream.NumberedEvent(0, event(0, text)))).orElseThrow();
   }
@@ -263,7 +263,7 @@ class RetrySafetyTest {
                 Optional.empty(),
                 "t",
                 List.of(event(sequence, text)),
-                TIMEOUT,
+                HangTimeout.DURATION,
                 Optional.of(new ProducerSequence(producer, sequence))));
   }
 

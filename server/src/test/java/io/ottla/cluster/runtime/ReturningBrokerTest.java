@@ -12,6 +12,7 @@ import io.ottla.service.admin.Topics;
 import io.ottla.service.produce.ProduceEvents;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
 import io.ottla.storage.record.Compression;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -21,7 +22,6 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -39,7 +39,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests how broker 3 catches up after an outage, on a disk that counts only segment bytes. */
 class ReturningBrokerTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(40);
   private static final int EVENT_BYTES = 100_000;
   private static final long SEGMENT_BYTES = 1_050_000;
 
@@ -113,7 +112,7 @@ class ReturningBrokerTest {
     returning.start();
 
     RaftBroker raft = returning.raft().orElseThrow();
-    await().atMost(TIMEOUT).until(() -> raft.rebuildsWaitingForSpace() == 1);
+    await().until(() -> raft.rebuildsWaitingForSpace() == 1);
     disk.setSpace(_ -> DiskSpace.UNBOUNDED);
     awaitSameSegments();
   }
@@ -123,7 +122,7 @@ class ReturningBrokerTest {
     publish(1);
 
     Broker other = cluster.brokers().getFirst();
-    await().atMost(TIMEOUT).until(() -> other.sizeBytes() > usedBytes(other));
+    await().until(() -> other.sizeBytes() > usedBytes(other));
   }
 
   @Test
@@ -138,7 +137,6 @@ class ReturningBrokerTest {
 
     RaftBroker raft = returning.raft().orElseThrow();
     await()
-        .atMost(TIMEOUT)
         .until(
             () ->
                 cluster.copies().fetchedBytes() > SEGMENT_BYTES
@@ -177,7 +175,7 @@ class ReturningBrokerTest {
 
     returning.start();
 
-    await().atMost(TIMEOUT).until(() -> Files.notExists(staging));
+    await().until(() -> Files.notExists(staging));
   }
 
   /**
@@ -208,7 +206,11 @@ class ReturningBrokerTest {
           new ProduceEvents(deployment.deployment(), InstantSource.system())
               .produce(
                   new ProduceRequest(
-                      Optional.empty(), "t", List.of(event), TIMEOUT, Optional.empty())));
+                      Optional.empty(),
+                      "t",
+                      List.of(event),
+                      HangTimeout.DURATION,
+                      Optional.empty())));
     }
   }
 
@@ -218,7 +220,7 @@ class ReturningBrokerTest {
     long index =
         running.stream().mapToLong(raft -> raft.status(group()).appliedIndex()).max().orElseThrow();
     for (RaftBroker raft : running) {
-      await().atMost(TIMEOUT).until(() -> raft.status(group()).appliedIndex() >= index);
+      await().until(() -> raft.status(group()).appliedIndex() >= index);
       raft.preventReplayThrough(group(), index);
     }
   }
@@ -238,7 +240,6 @@ class ReturningBrokerTest {
 
   private void awaitSameSegments() {
     await()
-        .atMost(TIMEOUT)
         .ignoreExceptionsInstanceOf(NoSuchFileException.class)
         .untilAsserted(
             () -> {

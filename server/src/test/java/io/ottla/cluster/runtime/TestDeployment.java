@@ -15,6 +15,7 @@ import io.ottla.service.admin.TopicDescription;
 import io.ottla.service.admin.Topics;
 import io.ottla.state.partition.LeaderReplica;
 import io.ottla.state.partition.PartitionReader;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -107,12 +108,10 @@ public final class TestDeployment implements AutoCloseable {
     return deployment;
   }
 
-  /** Waits up to 20 seconds until every group has a leader. */
+  /** Waits until every group has a leader. */
   public void awaitReady() {
     var readiness = new Readiness(deployment);
-    Awaitility.await()
-        .atMost(Duration.ofSeconds(20))
-        .until(() -> readiness.reasonsNotReady().isEmpty());
+    Awaitility.await().until(() -> readiness.reasonsNotReady().isEmpty());
   }
 
   /**
@@ -122,7 +121,7 @@ public final class TestDeployment implements AutoCloseable {
    */
   public void awaitPreferredLeaders() {
     awaitReady();
-    assertThatCode(() -> new Readiness(deployment).awaitPreferredLeaders(Duration.ofSeconds(20)))
+    assertThatCode(() -> new Readiness(deployment).awaitPreferredLeaders(HangTimeout.DURATION))
         .doesNotThrowAnyException();
     awaitReady();
   }
@@ -137,19 +136,15 @@ public final class TestDeployment implements AutoCloseable {
    * leaderless while leadership moves back to its preferred broker.
    */
   public static LeaderReplica awaitLeaderReplica(DataGroup group) {
-    return Awaitility.await()
-        .atMost(Duration.ofSeconds(20))
-        .until(group::localLeader, Optional::isPresent)
-        .orElseThrow();
+    return Awaitility.await().until(group::localLeader, Optional::isPresent).orElseThrow();
   }
 
   /**
-   * Runs a maintenance task repeatedly until the condition holds, for up to 40 seconds. One run may
-   * not suffice, because such tasks skip groups that currently have no leader.
+   * Runs a maintenance task repeatedly until the condition holds. One run may not suffice, because
+   * such tasks skip groups that currently have no leader.
    */
   public static void repeatUntil(Runnable task, Callable<Boolean> condition) {
     Awaitility.await()
-        .atMost(Duration.ofSeconds(40))
         .until(
             () -> {
               task.run();
@@ -160,7 +155,6 @@ public final class TestDeployment implements AutoCloseable {
   /** Waits until the group has a leader, and returns its broker id. */
   public static int awaitLeader(DataGroup group) {
     return Awaitility.await()
-        .atMost(Duration.ofSeconds(20))
         .until(() -> group.replication().leadership(), Optional::isPresent)
         .orElseThrow()
         .brokerId();

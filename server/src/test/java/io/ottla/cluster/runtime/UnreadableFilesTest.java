@@ -9,7 +9,6 @@ import io.ottla.service.admin.ClusterDescription.BrokerDescription;
 import io.ottla.service.admin.DescribeClusters;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
@@ -95,7 +94,7 @@ class UnreadableFilesTest {
 
       disk.setFault((_, _) -> {});
 
-      await().atMost(Duration.ofSeconds(30)).until(() -> broker.state() == BrokerState.RUNNING);
+      await().until(() -> broker.state() == BrokerState.RUNNING);
     }
   }
 

@@ -11,6 +11,7 @@ import io.ottla.service.admin.Clusters.StopMode;
 import io.ottla.service.produce.ProduceEvents;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
 import io.ottla.service.produce.ProduceEvents.ProduceResult;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -27,7 +28,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests elections that fail because votes cannot be persisted, for example on a full disk. */
 class VoteWriteFailureTest {
-  private static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(20);
 
   @TempDir private Path data;
 
@@ -36,13 +36,12 @@ class VoteWriteFailureTest {
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c1", 3);
       deployment.createTopic("t", 3);
-      assertThat(publish(deployment, Duration.ofSeconds(10))).isInstanceOf(ServiceResult.Ok.class);
+      assertThat(publish(deployment, HangTimeout.DURATION)).isInstanceOf(ServiceResult.Ok.class);
       List<Path> blockers = blockVoteWrites();
 
       value(new Clusters(deployment.deployment()).stopBroker("c1", 1, StopMode.CRASH));
       await()
           .during(Duration.ofSeconds(3))
-          .atMost(Duration.ofSeconds(6))
           .until(
               () ->
                   publish(deployment, Duration.ofMillis(100)) instanceof ServiceResult.Rejected<?>);
@@ -51,9 +50,8 @@ class VoteWriteFailureTest {
       }
 
       await()
-          .atMost(RECOVERY_TIMEOUT)
           .until(() -> publish(deployment, Duration.ofMillis(500)) instanceof ServiceResult.Ok<?>);
-      await().atMost(RECOVERY_TIMEOUT).until(() -> runningBrokers(deployment) == 2);
+      await().until(() -> runningBrokers(deployment) == 2);
     }
   }
 

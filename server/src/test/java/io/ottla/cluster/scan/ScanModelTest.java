@@ -20,7 +20,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * Compares scanned queues with a model, under lost, late and repeated scans, changed filters,
@@ -35,7 +34,6 @@ class ScanModelTest {
   }
 
   @Tag("soak")
-  @Timeout(600)
   @Test
   void queuesMatchTheModelForManySeeds() {
     run(200);

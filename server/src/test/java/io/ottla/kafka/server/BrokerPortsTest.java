@@ -172,7 +172,7 @@ class BrokerPortsTest {
     var created =
         CompletableFuture.supplyAsync(() -> create("c1", 1, OptionalInt.of(KafkaPorts.ANY)));
     try {
-      await().atMost(Duration.ofMinutes(1)).until(isOpening::isDone);
+      await().until(isOpening::isDone);
       await().during(Duration.ofSeconds(3)).until(() -> !created.isDone());
     } finally {
       mayOpen.complete(true);
@@ -247,9 +247,7 @@ class BrokerPortsTest {
     unwrap(create("c1", 1, OptionalInt.of(KafkaPorts.ANY)));
     stopServer();
     startWithoutPorts();
-    await()
-        .atMost(Duration.ofMinutes(1))
-        .until(() -> deployment.onlineClusters().getFirst().reasonsNotReady().isEmpty());
+    await().until(() -> deployment.onlineClusters().getFirst().reasonsNotReady().isEmpty());
 
     String reason = "cluster c1: the Kafka ports are not open yet";
     assertThat(services.readiness().reasonsNotReady()).contains(reason);
@@ -308,7 +306,6 @@ class BrokerPortsTest {
           producer.send(new ProducerRecord<>("t", partition, "", sent.getLast())).get();
         }
         await()
-            .atMost(Duration.ofMinutes(1))
             .until(
                 () -> {
                   consumer

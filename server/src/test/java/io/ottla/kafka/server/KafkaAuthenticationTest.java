@@ -20,6 +20,7 @@ import io.ottla.security.tls.TlsIdentity;
 import io.ottla.security.token.TokenFile;
 import io.ottla.security.token.TokenRegistry;
 import io.ottla.security.token.Tokens;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
@@ -192,7 +193,7 @@ class KafkaAuthenticationTest {
   private static String authenticate(Map<String, Object> config) throws Exception {
     principalNames.clear();
     try (Admin admin = Admin.create(config)) {
-      assertThat(admin.describeCluster().clusterId().get(60, TimeUnit.SECONDS))
+      assertThat(admin.describeCluster().clusterId().get(HangTimeout.SECONDS, TimeUnit.SECONDS))
           .isEqualTo(CLUSTER_ID);
     }
     return principalNames.element();
@@ -330,7 +331,7 @@ class KafkaAuthenticationTest {
   @Test
   void revokingTokenClosesItsConnections() throws Exception {
     try (Admin admin = Admin.create(saslConfig("PLAIN", "", createToken("revoked")))) {
-      admin.describeCluster().clusterId().get(60, TimeUnit.SECONDS);
+      admin.describeCluster().clusterId().get(HangTimeout.SECONDS, TimeUnit.SECONDS);
       assertThat(fixture.server().openConnections()).isPositive();
 
       tokens.revoke("revoked");
@@ -338,10 +339,12 @@ class KafkaAuthenticationTest {
       assertThatThrownBy(
               () ->
                   Awaitility.await()
-                      .atMost(Duration.ofSeconds(60))
                       .until(
                           () -> {
-                            admin.describeCluster().clusterId().get(60, TimeUnit.SECONDS);
+                            admin
+                                .describeCluster()
+                                .clusterId()
+                                .get(HangTimeout.SECONDS, TimeUnit.SECONDS);
                             return false;
                           }))
           .rootCause()
@@ -354,10 +357,10 @@ class KafkaAuthenticationTest {
     RateLimits limits =
         new RateLimits(OptionalLong.of(2), OptionalLong.empty(), OptionalLong.empty());
     try (Admin admin = Admin.create(saslConfig("PLAIN", "", createToken("slow", limits)))) {
-      admin.describeCluster().clusterId().get(60, TimeUnit.SECONDS);
+      admin.describeCluster().clusterId().get(HangTimeout.SECONDS, TimeUnit.SECONDS);
       long startNanos = System.nanoTime();
       for (int i = 0; i < 5; i++) {
-        admin.describeCluster().clusterId().get(60, TimeUnit.SECONDS);
+        admin.describeCluster().clusterId().get(HangTimeout.SECONDS, TimeUnit.SECONDS);
       }
       assertThat(Duration.ofNanos(System.nanoTime() - startNanos))
           .isGreaterThan(Duration.ofSeconds(1));

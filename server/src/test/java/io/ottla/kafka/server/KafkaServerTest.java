@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Response;
 import io.ottla.kafka.wire.Records;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -32,14 +33,14 @@ import org.junit.jupiter.api.Test;
 
 class KafkaServerTest {
   private static final Duration SHORT_TIMEOUT = Duration.ofMillis(300);
-  private static final Duration LONG_TIMEOUT = Duration.ofMinutes(5);
+  private static final Duration LONG_TIMEOUT = Duration.ofHours(1);
   private static final int LARGE_BYTES = 32 << 20;
 
   private final RandomMessages messages = new RandomMessages(new Random(1));
 
   private static Socket connect(KafkaListener listener) throws IOException {
     Socket socket = new Socket(InetAddress.getLoopbackAddress(), listener.port());
-    socket.setSoTimeout((int) Duration.ofSeconds(60).toMillis());
+    socket.setSoTimeout(HangTimeout.MILLIS);
     return socket;
   }
 

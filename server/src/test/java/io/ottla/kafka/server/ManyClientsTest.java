@@ -49,14 +49,11 @@ class ManyClientsTest {
               .start();
       try {
         Awaitility.await()
-            .atMost(Duration.ofMinutes(5))
             .until(() -> fixture.server().openConnections() == CLIENTS + partialCount);
         assertThat(HostileFramesTest.usedHeapBytes() - heapBefore)
             .isLessThan(MAX_HEAP_GROWTH_BYTES);
 
-        Awaitility.await()
-            .atMost(REQUEST_TIMEOUT.plusSeconds(60))
-            .until(() -> fixture.server().openConnections() == CLIENTS);
+        Awaitility.await().until(() -> fixture.server().openConnections() == CLIENTS);
       } finally {
         clients.destroy();
       }

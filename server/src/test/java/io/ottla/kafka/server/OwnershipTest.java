@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;
@@ -192,9 +191,7 @@ class OwnershipTest {
     server.ok("root", "POST /topic {'name':'keyed','partitions':1}");
     server.ok("root", "POST /queue {'name':'keyed','topics':['keyed'],'ordered':'key'}");
     server.ok("root", "POST /events?topic=keyed [{'key':'k','value':1},{'key':'k','value':2}]");
-    await()
-        .atMost(Duration.ofMinutes(1))
-        .until(() -> server.ok("reader", "GET /queue/keyed").at("/blocked_keys/0").has("key"));
+    await().until(() -> server.ok("reader", "GET /queue/keyed").at("/blocked_keys/0").has("key"));
 
     assertThat(server.ok("monitor", "GET /queue/keyed").at("/blocked_keys/0").propertyNames())
         .contains("offset")
@@ -272,9 +269,7 @@ class OwnershipTest {
     server.ok("root", "POST /events {'topic':'audit','value':1,'id':'foreign'}");
     String describe = "GET /webhook/team-mixed/attempts";
 
-    Awaitility.await()
-        .atMost(Duration.ofMinutes(1))
-        .until(() -> !server.ok("reader", describe).get("attempts").isEmpty());
+    Awaitility.await().until(() -> !server.ok("reader", describe).get("attempts").isEmpty());
 
     assertThat(server.ok("bob", describe).get("attempts")).isEmpty();
     assertThat(server.ok("reader", describe).toString()).doesNotContain("foreign", "refused");

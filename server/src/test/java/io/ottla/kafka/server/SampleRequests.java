@@ -3,6 +3,7 @@ package io.ottla.kafka.server;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.ottla.kafka.wire.Records;
+import io.ottla.testkit.HangTimeout;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -338,7 +339,7 @@ record SampleRequests(
                 Compression.NONE, producerId, (short) 0, sequence, record);
     var partition = new ProduceRequestData.PartitionProduceData();
     Records.put(batch.buffer(), partition);
-    var request = new ProduceRequestData().setAcks((short) -1).setTimeoutMs(60_000);
+    var request = new ProduceRequestData().setAcks((short) -1).setTimeoutMs(HangTimeout.MILLIS);
     request
         .topicData()
         .add(

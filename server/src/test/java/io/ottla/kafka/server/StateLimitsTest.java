@@ -14,7 +14,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
@@ -73,7 +72,6 @@ class StateLimitsTest {
   }
 
   @Tag("soak")
-  @Timeout(600)
   @Test
   void fullDueTimeIndexRejectsOnlyDelayedEvents() throws Exception {
     server.ok("root", "POST /topic {'name':'later','partitions':1}");

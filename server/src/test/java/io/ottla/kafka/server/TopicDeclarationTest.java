@@ -174,7 +174,6 @@ class TopicDeclarationTest {
 
   private static void awaitIsr(TerraformTopic topic, int size) {
     await()
-        .atMost(Duration.ofMinutes(1))
         .untilAsserted(
             () -> {
               assertThat(topic.plan(admin)).isEqualTo(Plan.NO_CHANGE);

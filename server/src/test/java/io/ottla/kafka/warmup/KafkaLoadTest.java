@@ -2,6 +2,7 @@ package io.ottla.kafka.warmup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.testkit.HangTimeout;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.time.Duration;
@@ -18,7 +19,7 @@ class KafkaLoadTest {
               .daemon()
               .start(() -> KafkaLoad.run(address, "t", Duration.ofMillis(100)));
 
-      assertThat(load.join(Duration.ofMinutes(1))).isTrue();
+      assertThat(load.join(HangTimeout.DURATION)).isTrue();
     }
   }
 }

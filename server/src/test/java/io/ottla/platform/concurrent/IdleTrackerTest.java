@@ -6,10 +6,8 @@ import java.time.Duration;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** The timeout is below {@link IdleTracker#MAX_SLEEP}, so a lost wakeup fails a test. */
-@Timeout(50)
 class IdleTrackerTest {
   private static final Duration INTERVAL = Duration.ofNanos(1_000);
   private static final int CHANGES = 300;

@@ -5,11 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(20)
 class MemoryPoolTest {
-  private static final Duration TIMEOUT = Duration.ofMinutes(1);
+  /** Longer than a test may take, so that a reservation that waits for it fails the test. */
+  private static final Duration TIMEOUT = Duration.ofHours(1);
 
   @Test
   void reservationCannotExceedAvailableMemory() {

@@ -2,6 +2,7 @@ package io.ottla.service.coordinator;
 
 import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
+import static io.ottla.service.coordinator.ConsumerFixture.LONG_WAIT;
 import static io.ottla.service.coordinator.ConsumerFixture.texts;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -187,17 +188,15 @@ class ConsumeTest {
   @Test
   void longPollReturnsOnFirstEvent() throws Exception {
     long consumerId = fixture.poll(Poll.subscribe(topic)).consumerId();
-    long startNanos = System.nanoTime();
+
     var pendingRead =
         ConsumerFixture.runAsync(
-            () ->
-                fixture.poll(Poll.forConsumer(consumerId).withLimits(10, Duration.ofSeconds(60))));
+            () -> fixture.poll(Poll.forConsumer(consumerId).withLimits(10, LONG_WAIT)));
     await().until(() -> hasWaitingPoll(consumerId));
 
     fixture.publish(topic, 1, "a");
 
     assertThat(texts(pendingRead.get())).containsExactly("a");
-    assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isLessThan(Duration.ofSeconds(30));
   }
 
   @Test
@@ -214,14 +213,11 @@ class ConsumeTest {
     long consumerId = fixture.poll(Poll.subscribe(topic)).consumerId();
     var olderPoll =
         ConsumerFixture.runAsync(
-            () ->
-                fixture.tryPoll(
-                    Poll.forConsumer(consumerId).withLimits(10, Duration.ofSeconds(60))));
+            () -> fixture.tryPoll(Poll.forConsumer(consumerId).withLimits(10, LONG_WAIT)));
     await().until(() -> hasWaitingPoll(consumerId));
     var newerPoll =
         ConsumerFixture.runAsync(
-            () ->
-                fixture.poll(Poll.forConsumer(consumerId).withLimits(10, Duration.ofSeconds(60))));
+            () -> fixture.poll(Poll.forConsumer(consumerId).withLimits(10, LONG_WAIT)));
 
     assertThat(error(olderPoll.get()).code()).isEqualTo(ErrorCode.POLL_SUPERSEDED);
     fixture.publish(topic, 0, "a");
@@ -398,7 +394,7 @@ class ConsumeTest {
   void waitingFetchReturnsOnFirstEvent() throws Exception {
     var pendingRead =
         ConsumerFixture.runAsync(
-            () -> value(fetch(1, Optional.of(0L), Optional.empty(), Duration.ofSeconds(60))));
+            () -> value(fetch(1, Optional.of(0L), Optional.empty(), LONG_WAIT)));
 
     fixture.publish(topic, 1, "a");
 

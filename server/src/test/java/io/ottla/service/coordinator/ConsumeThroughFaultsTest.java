@@ -2,6 +2,7 @@ package io.ottla.service.coordinator;
 
 import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
+import static io.ottla.service.coordinator.ConsumerFixture.LONG_WAIT;
 import static io.ottla.service.coordinator.ConsumerFixture.texts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -76,9 +77,7 @@ class ConsumeThroughFaultsTest {
       int leader = coordinatorBroker(fixture, first.group());
       var pendingPoll =
           ConsumerFixture.runAsync(
-              () ->
-                  fixture.tryPoll(
-                      Poll.forConsumer(consumerId).withLimits(10, Duration.ofSeconds(30))));
+              () -> fixture.tryPoll(Poll.forConsumer(consumerId).withLimits(10, LONG_WAIT)));
       await()
           .until(
               () ->
@@ -98,7 +97,6 @@ class ConsumeThroughFaultsTest {
         received.addAll(texts(result));
       }
       await()
-          .atMost(Duration.ofSeconds(20))
           .until(
               () -> {
                 if (fixture.tryPoll(Poll.forConsumer(consumerId))
@@ -185,7 +183,6 @@ class ConsumeThroughFaultsTest {
 
   private static <T> T retryUntilOk(Supplier<ServiceResult<T>> operation) {
     return await()
-        .atMost(Duration.ofSeconds(20))
         .until(
             () -> operation.get() instanceof ServiceResult.Ok<T>(T value) ? value : null,
             value -> value != null);

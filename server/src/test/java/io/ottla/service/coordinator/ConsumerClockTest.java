@@ -18,6 +18,7 @@ import io.ottla.state.group.model.MemberClient;
 import io.ottla.state.group.model.StartFrom;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataResult;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -32,8 +33,8 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests that a consumer's age is measured only with the clock that timestamped its registration.
  */
 class ConsumerClockTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(20);
-  private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(45);
+  /** Longer than a test may take, so that only moving the clock ends a session. */
+  private static final Duration SESSION_TIMEOUT = Duration.ofHours(1);
 
   /** Long enough for the coordinators to check for expired sessions several times. */
   private static final Duration OBSERVATION_PERIOD = Duration.ofSeconds(1);
@@ -110,13 +111,11 @@ class ConsumerClockTest {
         time.suspendedMs.set(jumpMs);
         await()
             .during(OBSERVATION_PERIOD)
-            .atMost(TIMEOUT)
             .until(() -> value(groups.describe(Optional.empty(), "g")).equals(initialDescription));
       }
 
       time.elapsedMs.addAndGet(SESSION_TIMEOUT.toMillis());
       await()
-          .atMost(TIMEOUT)
           .until(
               () -> !value(groups.describe(Optional.empty(), "g")).members().getFirst().active());
     }
@@ -141,12 +140,11 @@ class ConsumerClockTest {
               .runtimeFor(deployment.deployment().clusters().getFirst(), "g")
               .groups()
               .orElseThrow();
-      await().atMost(TIMEOUT).until(deployment.deployment().idleTracker()::isIdle);
+      await().until(deployment.deployment().idleTracker()::isIdle);
 
       time.elapsedMs.addAndGet(SESSION_TIMEOUT.toMillis());
 
       await()
-          .atMost(TIMEOUT)
           .until(
               () ->
                   groupView.group("g").orElseThrow().members().values().stream()
@@ -157,7 +155,8 @@ class ConsumerClockTest {
   private static long registerConsumer(ServingCluster cluster) {
     MetadataCommand command =
         new MetadataCommand.RegisterConsumer(Optional.empty(), Owner.ANONYMOUS);
-    var registered = (MetadataResult.ConsumerRegistered) value(cluster.submit(command, TIMEOUT));
+    var registered =
+        (MetadataResult.ConsumerRegistered) value(cluster.submit(command, HangTimeout.DURATION));
     return registered.consumer().id();
   }
 }

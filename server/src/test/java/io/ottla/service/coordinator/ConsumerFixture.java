@@ -35,6 +35,7 @@ import io.ottla.service.produce.ProduceEvents.ProduceRequest;
 import io.ottla.state.group.model.MemberClient;
 import io.ottla.state.group.model.StartFrom;
 import io.ottla.storage.record.StoredRecord;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -46,12 +47,16 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /** The consumer services on top of a test deployment, with a manually advanced clock. */
 final class ConsumerFixture implements AutoCloseable {
   static final ReadLimits DEFAULT_LIMITS = limits(500, Duration.ZERO);
+
+  /** The wait of a read that must end early. It is longer than a test may take. */
+  static final Duration LONG_WAIT = Duration.ofHours(1);
 
   final TestDeployment deployment;
   final AtomicLong nowMs = new AtomicLong(System.currentTimeMillis());
@@ -117,7 +122,7 @@ final class ConsumerFixture implements AutoCloseable {
         new ProduceEvents(directory, InstantSource.system())
             .produce(
                 new ProduceRequest(
-                    Optional.empty(), topic, events, Duration.ofSeconds(20), Optional.empty())));
+                    Optional.empty(), topic, events, HangTimeout.DURATION, Optional.empty())));
   }
 
   /** An immutable builder for the parameters of a poll. */
@@ -226,9 +231,10 @@ final class ConsumerFixture implements AutoCloseable {
         .orElse(-1);
   }
 
-  /** Runs a task on a new virtual thread. */
+  /** Runs a task on a new virtual thread. The result fails if the task hangs. */
   static <T> CompletableFuture<T> runAsync(Supplier<T> task) {
-    return CompletableFuture.supplyAsync(task, Thread::startVirtualThread);
+    return CompletableFuture.supplyAsync(task, Thread::startVirtualThread)
+        .orTimeout(HangTimeout.SECONDS, TimeUnit.SECONDS);
   }
 
   static List<String> texts(PollResult result) {

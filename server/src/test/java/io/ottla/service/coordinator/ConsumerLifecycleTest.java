@@ -2,6 +2,7 @@ package io.ottla.service.coordinator;
 
 import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
+import static io.ottla.service.coordinator.ConsumerFixture.LONG_WAIT;
 import static io.ottla.service.coordinator.ConsumerFixture.texts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -29,6 +30,7 @@ import io.ottla.state.group.model.MemberClient;
 import io.ottla.state.group.model.StartFrom;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataResult;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -48,7 +50,6 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class ConsumerLifecycleTest {
   private static final AtomicInteger TOPIC_COUNTER = new AtomicInteger();
-  private static final Duration LONG_WAIT = Duration.ofSeconds(60);
 
   @TempDir static Path dataDir;
   @AutoClose private static ConsumerFixture fixture;
@@ -249,7 +250,7 @@ class ConsumerLifecycleTest {
                 cluster()
                     .submit(
                         new MetadataCommand.RegisterConsumer(Optional.empty(), Owner.ANONYMOUS),
-                        Duration.ofSeconds(10)));
+                        HangTimeout.DURATION));
     long orphanId = registered.consumer().id();
     fixture.coordinators.deleteOrphanConsumers();
     assertThat(cluster().view().consumer(orphanId)).isPresent();

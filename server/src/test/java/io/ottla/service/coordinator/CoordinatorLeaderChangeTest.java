@@ -2,6 +2,7 @@ package io.ottla.service.coordinator;
 
 import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
+import static io.ottla.service.coordinator.ConsumerFixture.LONG_WAIT;
 import static io.ottla.service.coordinator.ConsumerFixture.texts;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -18,7 +19,6 @@ import io.ottla.state.group.model.MemberClient;
 import io.ottla.state.group.model.StartFrom;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -67,7 +67,7 @@ class CoordinatorLeaderChangeTest {
     fixture.publish("t", 0, "c");
 
     failEachLeaderLookup(
-        () -> fixture.poll(Poll.forConsumer(id).withLimits(500, Duration.ofSeconds(20))),
+        () -> fixture.poll(Poll.forConsumer(id).withLimits(500, LONG_WAIT)),
         result -> {
           assertThat(texts(result)).containsExactly("c");
           assertThat(texts(fixture.poll(Poll.forConsumer(id)))).isEmpty();
@@ -116,7 +116,7 @@ class CoordinatorLeaderChangeTest {
   @Test
   void leaderLossFailsWaitingPollWithoutLosingEvents() {
     long id = fixture.poll(Poll.subscribe("t")).consumerId();
-    Poll longPoll = Poll.forConsumer(id).withLimits(500, Duration.ofSeconds(20));
+    Poll longPoll = Poll.forConsumer(id).withLimits(500, LONG_WAIT);
     WaitingClient loseLeaderWhileWaiting =
         _ -> {
           fixture.publish("t", 0, "c");

@@ -2,6 +2,7 @@ package io.ottla.service.coordinator;
 
 import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
+import static io.ottla.service.coordinator.ConsumerFixture.LONG_WAIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -30,17 +31,13 @@ import java.util.function.Predicate;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests that streams and long polls fail with the appropriate error when their topic or cluster is
  * deleted.
  */
-@Timeout(60)
 class DeletionDuringReadTest {
-  private static final Duration MAX_WAIT = Duration.ofMinutes(10);
-
   @TempDir Path dataDirectory;
   @AutoClose private ConsumerFixture fixture;
 
@@ -63,7 +60,7 @@ class DeletionDuringReadTest {
 
   private static ServiceResult<Chunk> next(EventStream stream) {
     try {
-      return stream.next(MAX_WAIT);
+      return stream.next(LONG_WAIT);
     } catch (InterruptedException e) {
       throw new AssertionError(e);
     }
@@ -82,9 +79,9 @@ class DeletionDuringReadTest {
         ConsumerFixture.runAsync(() -> next(partitionStream));
     private final CompletableFuture<ServiceResult<PollResult>> pollResult =
         ConsumerFixture.runAsync(
-            () -> fixture.tryPoll(Poll.forConsumer(consumerId).withLimits(10, MAX_WAIT)));
+            () -> fixture.tryPoll(Poll.forConsumer(consumerId).withLimits(10, LONG_WAIT)));
     private final CompletableFuture<ServiceResult<FetchResult>> fetchResult =
-        ConsumerFixture.runAsync(() -> fixture.fetchService.fetch(fetchRequest(MAX_WAIT)));
+        ConsumerFixture.runAsync(() -> fixture.fetchService.fetch(fetchRequest(LONG_WAIT)));
 
     private void awaitPollWaiting() {
       var cluster = fixture.deployment.deployment().clusters().getFirst();
@@ -92,10 +89,7 @@ class DeletionDuringReadTest {
       await().until(() -> polls.isWaiting(Long.toString(consumerId)));
     }
 
-    /**
-     * Asserts that all reads fail with the given code. The test timeout interrupts {@code get} long
-     * before a read would reach its maximum wait.
-     */
+    /** Asserts that all reads fail with the given code, instead of waiting. */
     private void assertAllFailWith(ErrorCode code) throws Exception {
       assertThat(error(streamResult.get()).code()).isEqualTo(code);
       assertThat(error(partitionStreamResult.get()).code()).isEqualTo(code);
@@ -203,8 +197,8 @@ class DeletionDuringReadTest {
             value(fixture.streamService.open(ConsumerFixture.request(Poll.subscribe("t"))));
         EventStream partitionStream =
             value(fixture.streamService.open(fetchRequest(Duration.ZERO)))) {
-      assertThat(value(stream.next(MAX_WAIT)).isEmpty()).isFalse();
-      assertThat(value(partitionStream.next(MAX_WAIT)).isEmpty()).isFalse();
+      assertThat(value(stream.next(LONG_WAIT)).isEmpty()).isFalse();
+      assertThat(value(partitionStream.next(LONG_WAIT)).isEmpty()).isFalse();
 
       value(new Topics(fixture.deployment.deployment()).delete(Optional.empty(), "t"));
       fixture.deployment.createTopic("t", 1);

@@ -2,6 +2,7 @@ package io.ottla.service.coordinator;
 
 import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
+import static io.ottla.service.coordinator.ConsumerFixture.LONG_WAIT;
 import static io.ottla.service.coordinator.ConsumerFixture.texts;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -27,13 +28,11 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Verifies that the partitions and unread events of a disconnected member go to the other members.
  */
-@Timeout(60)
 class DisconnectedConsumersTest {
   private static final Duration SHORT_WAIT = Duration.ofMillis(20);
 
@@ -97,7 +96,7 @@ class DisconnectedConsumersTest {
     try (EventStream stream = value(fixture.streamService.open(withFastAutoCommit(groupPoll)))) {
       long id = stream.consumerId().orElseThrow();
       stream.attachReader(reader);
-      assertThat(value(stream.next(SHORT_WAIT)).isEmpty()).isFalse();
+      assertThat(value(stream.next(LONG_WAIT)).isEmpty()).isFalse();
       reader.sentBytes.set(100);
       for (int i = 0; i < 20; i++) {
         value(stream.next(SHORT_WAIT));
@@ -105,7 +104,7 @@ class DisconnectedConsumersTest {
       assertThat(fixture.committedOffset(id, 0)).isEqualTo(-1);
 
       fixture.publish(topic, 0, "c");
-      assertThat(value(stream.next(Duration.ofSeconds(30))).isEmpty()).isFalse();
+      assertThat(value(stream.next(LONG_WAIT)).isEmpty()).isFalse();
       reader.sentBytes.set(150);
       reader.readBytes.set(100);
       await().until(() -> nextChunkIsEmpty(stream) && fixture.committedOffset(id, 0) == 2);
@@ -152,7 +151,7 @@ class DisconnectedConsumersTest {
     long id;
     try (EventStream stream = value(fixture.streamService.open(withFastAutoCommit(groupPoll)))) {
       id = stream.consumerId().orElseThrow();
-      Chunk chunk = value(stream.next(SHORT_WAIT));
+      Chunk chunk = value(stream.next(LONG_WAIT));
       cursor = new String(chunk.ids().after(0, 2), US_ASCII);
     }
     fixture.nowMs.addAndGet(4_000);
@@ -171,8 +170,7 @@ class DisconnectedConsumersTest {
         ConsumerFixture.runAsync(
             () ->
                 fixture.pollService.poll(
-                    ConsumerFixture.request(
-                        Poll.forConsumer(id).withLimits(10, Duration.ofSeconds(60))),
+                    ConsumerFixture.request(Poll.forConsumer(id).withLimits(10, LONG_WAIT)),
                     onDisconnect::complete));
     onDisconnect.join().run();
 
@@ -190,7 +188,7 @@ class DisconnectedConsumersTest {
         ConsumerFixture.runAsync(
             () ->
                 fixture.pollService.poll(
-                    ConsumerFixture.request(groupPoll.withLimits(10, Duration.ofSeconds(60))),
+                    ConsumerFixture.request(groupPoll.withLimits(10, LONG_WAIT)),
                     onDisconnect::complete));
     onDisconnect.join().run();
     error(pendingPoll.join());

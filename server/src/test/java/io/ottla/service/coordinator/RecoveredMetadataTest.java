@@ -39,11 +39,11 @@ import io.ottla.state.partition.KafkaBatches;
 import io.ottla.state.partition.PartitionConfig;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.storage.record.BatchValidationResult;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
@@ -54,7 +54,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -63,7 +62,6 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("soak")
 class RecoveredMetadataTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(20);
   private static final String LAST_ENTRY_MARKER = "the last entry";
   private static final Set<Operation> MUTATING_OPERATIONS =
       Set.of(Operation.CREATE, Operation.WRITE, Operation.FORCE, Operation.RENAME_OR_MKDIR);
@@ -159,7 +157,6 @@ class RecoveredMetadataTest {
       assertThat(topic(fixture, quarantinedName).groupOfPartition()).containsExactly(2, 3, 1, 2);
       await()
           // Retry, because leadership moves back to the preferred brokers after startup.
-          .atMost(TIMEOUT)
           .untilAsserted(
               () ->
                   assertThat(texts(fixture.poll(Poll.subscribe(quarantinedName))))
@@ -179,10 +176,9 @@ class RecoveredMetadataTest {
       var infiniteRetention = topic.config().withRetentionHours(-1);
       submit(fixture, new MetadataCommand.AlterTopic(topic.id(), infiniteRetention, 3));
       await()
-          .atMost(TIMEOUT)
           .until(() -> cluster(fixture).maintenance().reconciler().isServed(topic(fixture, "t")));
       fixture.publish("t", 2, "in a new partition");
-      await().atMost(TIMEOUT).until(() -> configOf(fixture, topic, 0).retentionMs() == -1);
+      await().until(() -> configOf(fixture, topic, 0).retentionMs() == -1);
       crashAndCorruptEntry(fixture, "alter_topic");
     }
     value(recover(disk, dataDir));
@@ -251,7 +247,6 @@ class RecoveredMetadataTest {
   }
 
   @Test
-  @Timeout(300)
   void recoveryInterruptedAtAnyStepIsSafeToRetry() throws Exception {
     long allocatedId;
     try (ConsumerFixture fixture = open()) {
@@ -297,7 +292,7 @@ class RecoveredMetadataTest {
 
     try (ConsumerFixture fixture =
         ConsumerFixture.wrap(TestDeployment.open(TestDeployment.config(failingDisk, dataDir)))) {
-      await().atMost(TIMEOUT).until(() -> attempts.get() > 0);
+      await().until(() -> attempts.get() > 0);
       assertThat(new Readiness(fixture.deployment.deployment()).reasonsNotReady())
           .anyMatch(reason -> reason.contains("recovered manually"));
       assertThat(error(registerHttpProducer(fixture)).code().retriable()).isTrue();
@@ -356,7 +351,6 @@ class RecoveredMetadataTest {
     for (int broker = 1; broker <= brokers; broker++) {
       int id = broker;
       await()
-          .atMost(TIMEOUT)
           .ignoreExceptions()
           .until(() -> findJournalContaining(id, LAST_ENTRY_MARKER).isPresent());
     }
@@ -425,7 +419,7 @@ class RecoveredMetadataTest {
   }
 
   private static void submit(ConsumerFixture fixture, MetadataCommand command) {
-    value(cluster(fixture).submit(command, TIMEOUT));
+    value(cluster(fixture).submit(command, HangTimeout.DURATION));
   }
 
   private static long allocateProducerId(ConsumerFixture fixture) {
@@ -449,7 +443,7 @@ class RecoveredMetadataTest {
             service.validate(cluster(fixture), topic, bytes, true, new SchemaBudget());
     var batches = List.of(new AppendBatches.Batch(topic, 0, bytes, validation));
     return service
-        .begin(cluster(fixture), batches, System.nanoTime() + TIMEOUT.toNanos())
+        .begin(cluster(fixture), batches, System.nanoTime() + HangTimeout.DURATION.toNanos())
         .await()
         .getFirst();
   }

@@ -161,12 +161,9 @@ class RecoveredPartitionTest {
                           leader.transactions().openTransactions().all().stream()
                               .map(transaction -> transaction.producer().producerId())
                               .toList());
-      await()
-          .atMost(Duration.ofSeconds(30))
-          .until(openProducerIds, Optional.of(List.of(1L, 2L))::equals);
+      await().until(openProducerIds, Optional.of(List.of(1L, 2L))::equals);
       coordinators.start();
       await()
-          .atMost(Duration.ofSeconds(30))
           .during(Duration.ofMillis(500))
           .until(openProducerIds, Optional.of(List.of(1L))::equals);
     }
@@ -206,7 +203,6 @@ class RecoveredPartitionTest {
   /** Polls until a result contains records or a skipped range. */
   private static PollResult pollUntilNonEmpty(ConsumerFixture fixture, Poll poll) {
     return await()
-        .atMost(Duration.ofSeconds(30))
         .until(
             () -> fixture.poll(poll.withLimits(500, Duration.ofSeconds(5))),
             result -> !result.records().isEmpty() || !result.skipped().isEmpty());

@@ -16,9 +16,9 @@ import io.ottla.service.consumer.poll.PollEvents.PollResult;
 import io.ottla.service.consumer.stream.EventStream;
 import io.ottla.service.coordinator.ConsumerFixture.Poll;
 import io.ottla.service.coordinator.FaultyResolver.Fault;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -160,7 +160,7 @@ class RejectedProposalTest {
       fixture.publish("t", 0, "a");
       Poll first = Poll.subscribe("t").withManualCommit();
       try (EventStream stream = value(fixture.streamService.open(ConsumerFixture.request(first)))) {
-        value(stream.next(Duration.ofSeconds(20)));
+        value(stream.next(HangTimeout.DURATION));
         var otherTopicPoll =
             new Poll(
                 Optional.of("u"),
@@ -176,7 +176,7 @@ class RejectedProposalTest {
         directory.injectFault(Fault.NONE);
 
         fixture.publish("t", 0, "b");
-        var chunk = value(stream.next(Duration.ofSeconds(20)));
+        var chunk = value(stream.next(HangTimeout.DURATION));
         assertThat(
                 chunk.records().stream()
                     .flatMap(records -> records.records().stream())

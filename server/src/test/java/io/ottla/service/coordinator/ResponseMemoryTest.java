@@ -19,6 +19,7 @@ import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.service.produce.ProduceEvents;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
 import io.ottla.storage.record.Header;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -113,7 +114,7 @@ class ResponseMemoryTest {
                     Optional.empty(),
                     "t",
                     Collections.nCopies(5, event),
-                    Duration.ofSeconds(20),
+                    HangTimeout.DURATION,
                     Optional.empty())));
 
     FetchResult result = value(fetch(0, limits(250_000, new MemoryPool(Long.MAX_VALUE))));

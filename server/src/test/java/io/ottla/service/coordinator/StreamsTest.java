@@ -3,6 +3,7 @@ package io.ottla.service.coordinator;
 import static io.ottla.cluster.runtime.TestDeployment.awaitLeader;
 import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
+import static io.ottla.service.coordinator.ConsumerFixture.LONG_WAIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -27,6 +28,7 @@ import io.ottla.state.group.GroupRequest;
 import io.ottla.state.group.PollStatus;
 import io.ottla.state.group.model.MemberClient;
 import io.ottla.state.partition.DataCommand;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -37,17 +39,14 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests both kinds of event stream: consumer streams, which poll continuously on behalf of a
  * consumer, and partition streams, which tail a single partition.
  */
-@Timeout(60)
 class StreamsTest {
   private static final Duration SHORT_WAIT = Duration.ofMillis(20);
-  private static final Duration LONG_WAIT = Duration.ofSeconds(30);
 
   @TempDir static Path dataDir;
 
@@ -267,10 +266,10 @@ class StreamsTest {
         fixture.publish(groupPoll.topic().orElseThrow(), 0, "a");
         fixture.publish(groupPoll.topic().orElseThrow(), 1, "b");
 
-        assertThat(secondRead).succeedsWithin(Duration.ofSeconds(8));
+        assertThat(secondRead).succeedsWithin(HangTimeout.DURATION);
       }
       firstStream.cancel();
-      assertThat(firstRead).succeedsWithin(LONG_WAIT);
+      assertThat(firstRead).succeedsWithin(HangTimeout.DURATION);
     }
   }
 
@@ -281,14 +280,14 @@ class StreamsTest {
     fixture.publish(groupPoll.topic().orElseThrow(), 0, "a");
     fixture.publish(groupPoll.topic().orElseThrow(), 1, "b");
     try (EventStream firstStream =
-        value(fixture.streamService.open(request(groupPoll, true, Duration.ofMinutes(10))))) {
+        value(fixture.streamService.open(request(groupPoll, true, Duration.ofHours(1))))) {
       assertThat(read(firstStream, 2)).containsExactlyInAnyOrder("a", "b");
       var firstRead = ConsumerFixture.runAsync(() -> readUntilEnd(firstStream));
       try (EventStream secondStream = value(fixture.streamService.open(request(groupPoll, true)))) {
         assertThat(read(secondStream, 1)).isSubsetOf("a", "b");
       }
       firstStream.cancel();
-      assertThat(firstRead).succeedsWithin(LONG_WAIT);
+      assertThat(firstRead).succeedsWithin(HangTimeout.DURATION);
     }
   }
 

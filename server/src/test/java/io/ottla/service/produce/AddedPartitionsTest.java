@@ -11,9 +11,9 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.service.produce.ProduceEvents.StreamRequest;
 import io.ottla.service.produce.ProduceStream.NumberedEvent;
 import io.ottla.state.metadata.MetadataCommand.AlterTopic;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
@@ -23,7 +23,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests deduplication by id for requests that began before partitions were added. */
 class AddedPartitionsTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(20);
   private static final List<NumberedEvent> EVENTS =
       IntStream.range(0, 20)
           .mapToObj(
@@ -38,7 +37,7 @@ class AddedPartitionsTest {
       deployment.createCluster("c1", 1);
       deployment.createTopic("t", 1);
       var produce = new ProduceEvents(deployment.deployment(), InstantSource.system());
-      var upload = new StreamRequest(Optional.empty(), "t", TIMEOUT, Optional.empty());
+      var upload = new StreamRequest(Optional.empty(), "t", HangTimeout.DURATION, Optional.empty());
       TopicRef before = value(deployment.deployment().topic(Optional.empty(), "t"));
       ProduceStream delayedUpload = value(produce.openStream(upload));
       var delayedRequest = new IdDedupSender(before, produce.metrics(), 1);
@@ -47,13 +46,15 @@ class AddedPartitionsTest {
       var _ =
           before
               .cluster()
-              .submit(new AlterTopic(before.topic().id(), before.topic().config(), 2), TIMEOUT);
+              .submit(
+                  new AlterTopic(before.topic().id(), before.topic().config(), 2),
+                  HangTimeout.DURATION);
       ProduceStream retry = value(produce.openStream(upload));
       assertThat(retry.append(EVENTS)).isEmpty();
 
       assertThat(
               delayedRequest
-                  .send(System.nanoTime() + TIMEOUT.toNanos())
+                  .send(System.nanoTime() + HangTimeout.DURATION.toNanos())
                   .error()
                   .map(ServiceError::code))
           .contains(ErrorCode.NOT_READY);

@@ -16,11 +16,11 @@ import io.ottla.state.partition.CommandResult.NotAppended;
 import io.ottla.state.partition.CommandResult.Reason;
 import io.ottla.state.partition.KafkaBatches;
 import io.ottla.storage.record.BatchValidationResult;
+import io.ottla.testkit.HangTimeout;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
@@ -91,7 +91,6 @@ class AppendBatchesTest {
   private CommandResult append(
       TestDeployment deployment, int epoch, int sequence, String... values) {
     return Awaitility.await()
-        .atMost(Duration.ofSeconds(60))
         .until(
             () -> appendOnce(deployment, epoch, sequence, values),
             result ->
@@ -109,7 +108,7 @@ class AppendBatchesTest {
     BatchValidationResult.Valid validation =
         (BatchValidationResult.Valid)
             service.validate(cluster, topic, bytes, true, new SchemaBudget());
-    long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
+    long deadlineNanos = System.nanoTime() + HangTimeout.DURATION.toNanos();
     return service
         .begin(cluster, List.of(new Batch(topic, 0, bytes, validation)), deadlineNanos)
         .await()

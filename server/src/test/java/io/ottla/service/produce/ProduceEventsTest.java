@@ -21,6 +21,7 @@ import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.Header;
+import io.ottla.testkit.HangTimeout;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -350,7 +351,7 @@ class ProduceEventsTest {
 
   private static ProduceRequest request(String topic, List<Event> events) {
     return new ProduceRequest(
-        Optional.empty(), topic, events, Duration.ofSeconds(20), Optional.empty());
+        Optional.empty(), topic, events, HangTimeout.DURATION, Optional.empty());
   }
 
   private static Event event(String key, String value) {

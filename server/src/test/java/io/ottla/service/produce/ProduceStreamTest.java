@@ -20,10 +20,10 @@ import io.ottla.state.metadata.MetadataResult;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.storage.record.Compression;
+import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.Seeds;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,7 +42,6 @@ import org.junit.jupiter.api.Test;
  */
 class ProduceStreamTest {
   private static final int PARTITIONS = 4;
-  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   private final long seed = Seeds.current();
   private final Random random = new Random(seed);
@@ -242,7 +241,7 @@ class ProduceStreamTest {
                 new StreamRequest(
                     Optional.empty(),
                     "liked",
-                    TIMEOUT,
+                    HangTimeout.DURATION,
                     Optional.of(new ProducerSequence(producerId + 1, 0)))));
 
     assertThat(error.code()).isEqualTo(ErrorCode.UNKNOWN_PRODUCER);
@@ -302,14 +301,18 @@ class ProduceStreamTest {
             error(
                     service.openStream(
                         new StreamRequest(
-                            Optional.empty(), "__consumer_offsets", TIMEOUT, Optional.empty())))
+                            Optional.empty(),
+                            "__consumer_offsets",
+                            HangTimeout.DURATION,
+                            Optional.empty())))
                 .code())
         .isEqualTo(ErrorCode.INTERNAL_TOPIC);
   }
 
   private ProduceStream open(Optional<ProducerSequence> sequence) {
     return value(
-        service.openStream(new StreamRequest(Optional.empty(), "liked", TIMEOUT, sequence)));
+        service.openStream(
+            new StreamRequest(Optional.empty(), "liked", HangTimeout.DURATION, sequence)));
   }
 
   private static List<NumberedEvent> body(String name, int from, int to) {

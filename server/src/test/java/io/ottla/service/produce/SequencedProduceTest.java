@@ -25,6 +25,7 @@ import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.Header;
+import io.ottla.testkit.HangTimeout;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -120,7 +121,7 @@ class SequencedProduceTest {
                 new StreamRequest(
                     Optional.empty(),
                     "liked",
-                    Duration.ofSeconds(20),
+                    HangTimeout.DURATION,
                     Optional.of(new ProducerSequence(producerId, 7)))));
     var first =
         CompletableFuture.supplyAsync(
@@ -194,7 +195,7 @@ class SequencedProduceTest {
                 event(0, "a"),
                 new Event(0, null, utf8("b"), List.of(new Header("h", null)), NO_TIMESTAMP)),
             List.of(event(0, "a"), new Event(0, null, null, List.of(), NO_TIMESTAMP)))) {
-      var retry = produceAsync(Duration.ofSeconds(20), 7, differentEvents.toArray(new Event[0]));
+      var retry = produceAsync(HangTimeout.DURATION, 7, differentEvents.toArray(new Event[0]));
       cluster.first.next().succeed();
 
       ServiceError error = error(retry.join());
@@ -247,7 +248,7 @@ class SequencedProduceTest {
         Optional.empty(),
         "liked",
         Stream.of(values).map(value -> event(null, value)).toList(),
-        Duration.ofSeconds(20),
+        HangTimeout.DURATION,
         Optional.empty());
   }
 
@@ -279,7 +280,7 @@ class SequencedProduceTest {
                 Optional.empty(),
                 "liked",
                 List.of(event(0, "a")),
-                Duration.ofSeconds(20),
+                HangTimeout.DURATION,
                 Optional.of(new ProducerSequence(producerId + 1, 0))));
 
     assertThat(error(result).code()).isEqualTo(ErrorCode.UNKNOWN_PRODUCER);
@@ -291,7 +292,7 @@ class SequencedProduceTest {
 
   private CompletableFuture<ServiceResult<ProduceResult>> produceAsync(
       long sequence, Event... events) {
-    return produceAsync(Duration.ofSeconds(20), sequence, events);
+    return produceAsync(HangTimeout.DURATION, sequence, events);
   }
 
   private CompletableFuture<ServiceResult<ProduceResult>> produceAsync(

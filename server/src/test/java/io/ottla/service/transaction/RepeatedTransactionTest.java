@@ -21,6 +21,7 @@ import io.ottla.service.transaction.PublishAndCommit.TransactionRequest;
 import io.ottla.state.metadata.MetadataCommand.AlterTopic;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.transaction.TransactionOutbox.PartSequence;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -37,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 class RepeatedTransactionTest {
   private static final int COORDINATOR = 1;
   private static final int UNAVAILABLE = 2;
-  private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
   private static final List<TopicEvent> EVENTS =
       List.of(new TopicEvent("t", new Event(null, null, null, List.of(), 1)));
 
@@ -65,13 +66,14 @@ class RepeatedTransactionTest {
 
       isBlockedByKey.forEach(
           (key, isBlocked) -> {
-            CommittedTransaction retry = publish(service, key, isBlocked ? Duration.ZERO : TIMEOUT);
+            CommittedTransaction retry =
+                publish(service, key, isBlocked ? Duration.ZERO : HangTimeout.DURATION);
             assertThat(retry.isDuplicate()).isTrue();
             assertThat(retry.isReadable()).as(key).isNotEqualTo(isBlocked);
           });
 
       Topic topic = cluster.view().topic("t").orElseThrow();
-      value(cluster.submit(new AlterTopic(topic.id(), topic.config(), 5), TIMEOUT));
+      value(cluster.submit(new AlterTopic(topic.id(), topic.config(), 5), HangTimeout.DURATION));
       isBlockedByKey.values().removeIf(isBlocked -> !isBlocked);
       assertThat(isBlockedByKey.keySet())
           .noneMatch(key -> publish(service, key, Duration.ZERO).isReadable());
@@ -120,7 +122,7 @@ class RepeatedTransactionTest {
       server.awaitPreferredLeaders();
       ServingCluster cluster = server.deployment().clusters().getFirst();
       PublishAndCommit service = newService(server.deployment());
-      long beforeMs = cluster.clock().millis() - TIMEOUT.toMillis();
+      long beforeMs = cluster.clock().millis() - 10_000;
       var outboxes = new AncestorOutboxes(cluster, AncestorOutboxes.ancestorsOf(3, List.of(1)));
       assertThat(outboxes.awaitDelivery(Long.MAX_VALUE, System.nanoTime())).isTrue();
 

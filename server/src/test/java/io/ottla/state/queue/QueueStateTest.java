@@ -21,7 +21,6 @@ import java.util.function.Function;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -380,7 +379,6 @@ class QueueStateTest {
   }
 
   @Tag("soak")
-  @Timeout(600)
   @Test
   void twoMebibytesHoldThreeHundredThousandScatteredFailures() {
     endOffset = 600_000;
@@ -392,7 +390,6 @@ class QueueStateTest {
 
   /** One delivery fails every millisecond, and half of them are retries. */
   @Tag("soak")
-  @Timeout(600)
   @Test
   void twoMebibytesHoldOutageOverBacklogOfOneMillion() {
     endOffset = 1_000_000;

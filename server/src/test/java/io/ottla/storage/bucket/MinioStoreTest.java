@@ -2,7 +2,7 @@ package io.ottla.storage.bucket;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.time.Duration;
+import io.ottla.testkit.HangTimeout;
 import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -40,7 +40,7 @@ class MinioStoreTest extends ObjectStoreContract {
   void explainsWrongCredentials() {
     var options =
         new S3Store.Options(
-            Optional.of(() -> AwsBasicCredentials.create("wrong", "wrong")), Duration.ofMinutes(1));
+            Optional.of(() -> AwsBasicCredentials.create("wrong", "wrong")), HangTimeout.DURATION);
     try (Bucket bucket = new Bucket(new S3Store(url("ottla"), options))) {
       assertThatThrownBy(bucket::probe).hasMessageContaining("the credentials were rejected");
     }

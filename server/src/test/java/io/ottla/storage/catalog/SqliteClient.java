@@ -2,6 +2,7 @@ package io.ottla.storage.catalog;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.ottla.testkit.HangTimeout;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
@@ -49,7 +50,8 @@ final class SqliteClient {
 
   private static List<String> runCli(Path file, String sql) throws Exception {
     Process process =
-        new ProcessBuilder("sqlite3", "-bail", "-cmd", ".timeout 5000", file.toString(), sql)
+        new ProcessBuilder(
+                "sqlite3", "-bail", "-cmd", ".timeout " + HangTimeout.MILLIS, file.toString(), sql)
             .redirectErrorStream(true)
             .start();
     String output = new String(process.getInputStream().readAllBytes(), UTF_8);

@@ -10,6 +10,7 @@ import io.ottla.storage.bucket.FaultyStore;
 import io.ottla.storage.bucket.FaultyStore.Fault;
 import io.ottla.storage.bucket.MemoryStore;
 import io.ottla.storage.segment.BucketUnavailableException.DownloadPending;
+import io.ottla.testkit.HangTimeout;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -30,7 +31,6 @@ class SegmentCacheTest {
   private static final int LOG_BYTES = 4050;
   private static final RemoteSegment OBJECT =
       new RemoteSegment("key", LOG_BYTES + 20, "hash", LOG_BYTES);
-  private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
   private final SimulatedDisk disk = new SimulatedDisk();
   private final MemoryStore memory = new MemoryStore();
@@ -43,7 +43,7 @@ class SegmentCacheTest {
   void upload() throws IOException {
     new Random(1).nextBytes(content);
     memory.create(OBJECT.key(), content);
-    open(1 << 20, TIMEOUT);
+    open(1 << 20, HangTimeout.DURATION);
   }
 
   private void open(long capacityBytes, Duration timeout) throws IOException {
@@ -74,7 +74,7 @@ class SegmentCacheTest {
 
   @Test
   void concurrentReadsAndEvictionsReturnTheRightBytesWithinTheCapacity() throws IOException {
-    open(5 * CHUNK_BYTES, TIMEOUT);
+    open(5 * CHUNK_BYTES, HangTimeout.DURATION);
 
     IntStream.range(0, 8)
         .mapToObj(
@@ -176,6 +176,6 @@ class SegmentCacheTest {
   }
 
   private static void eventually(ThrowingRunnable assertion) {
-    await().atMost(TIMEOUT).untilAsserted(assertion);
+    await().untilAsserted(assertion);
   }
 }

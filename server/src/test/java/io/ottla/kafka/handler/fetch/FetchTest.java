@@ -255,7 +255,6 @@ class FetchTest {
     FetchRequestData request = request(0, 1, topic, partition(0, 0));
 
     Awaitility.await()
-        .atMost(Duration.ofSeconds(60))
         .untilAsserted(
             () -> {
               Response reply = fetch.handle(broker.call(LATEST_VERSION, request, 1));

@@ -28,6 +28,7 @@ import io.ottla.state.metadata.CleanupPolicy;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.DataCommand;
 import io.ottla.storage.record.Compression;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
@@ -105,7 +106,6 @@ public final class SingleBrokerFixture implements AutoCloseable {
     ports = BrokerPorts.start(deployment, server::listen);
     BrokerEndpoint endpoint =
         Awaitility.await()
-            .atMost(Duration.ofSeconds(60))
             .until(() -> cluster().endpoints().getFirst(), broker -> broker.port().isPresent());
     return endpoint.host() + ":" + endpoint.port().getAsInt();
   }
@@ -150,7 +150,7 @@ public final class SingleBrokerFixture implements AutoCloseable {
             .produceEvents(Permissions.ALL)
             .produce(
                 new ProduceRequest(
-                    Optional.empty(), topic, events, Duration.ofSeconds(30), Optional.empty())));
+                    Optional.empty(), topic, events, HangTimeout.DURATION, Optional.empty())));
   }
 
   /** Advances the partition's log start offset. */
@@ -165,10 +165,9 @@ public final class SingleBrokerFixture implements AutoCloseable {
     return cluster().dataGroup(topic.groupOfPartition().get(partition));
   }
 
-  /** Returns the partition's leader, waiting up to a minute if an election is in progress. */
+  /** Returns the partition's leader, waiting if an election is in progress. */
   public Leadership awaitLeader(Topic topic, int partition) {
     return Awaitility.await()
-        .atMost(Duration.ofSeconds(60))
         .until(() -> dataGroup(topic, partition).replication().leadership(), Optional::isPresent)
         .orElseThrow();
   }

@@ -19,6 +19,7 @@ import io.ottla.service.admin.Clusters.StopMode;
 import io.ottla.service.admin.Topics;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -115,7 +116,7 @@ final class GroupClusterFixture implements AutoCloseable {
             .produceEvents(Permissions.ALL)
             .produce(
                 new ProduceRequest(
-                    Optional.empty(), topic, events, Duration.ofSeconds(30), Optional.empty())));
+                    Optional.empty(), topic, events, HangTimeout.DURATION, Optional.empty())));
   }
 
   /**

@@ -384,7 +384,7 @@ class JavaConsumerGroupTest {
     /** Waits until the members have committed more than 30 further offsets. */
     void awaitCommits() {
       int before = commitCount.get();
-      await().atMost(Duration.ofSeconds(60)).until(() -> commitCount.get() > before + 30);
+      await().until(() -> commitCount.get() > before + 30);
     }
 
     ConsumerRebalanceListener listener(KafkaConsumer<String, String> consumer) {

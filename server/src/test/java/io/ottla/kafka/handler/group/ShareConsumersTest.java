@@ -14,10 +14,10 @@ import io.ottla.service.queue.ServedQueue;
 import io.ottla.state.metadata.Queue.QueueSettings;
 import io.ottla.state.queue.QueueState.QueueCounts;
 import io.ottla.state.queue.RetryPolicy;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -108,7 +108,7 @@ class ShareConsumersTest {
             .queues(Permissions.ALL, Action.MANAGE_QUEUE)
             .createOrUpdate(fixture.cluster(), name, List.of(name), queue -> queue.with(settings)));
     setGroupConfig("share.record.lock.duration.ms", "3600000");
-    await().atMost(Duration.ofMinutes(1)).until(() -> counts().ready() == 2);
+    await().until(() -> counts().ready() == 2);
 
     try (var consumer = consumer()) {
       assertThat(poll(consumer)).extracting(ConsumerRecord::value).containsExactly("1", "3");
@@ -130,7 +130,7 @@ class ShareConsumersTest {
     try (var consumer = consumer()) {
       poll(consumer).forEach(record -> consumer.acknowledge(record, RENEW));
       assertThat(consumer.acquisitionLockTimeoutMs()).contains(1000);
-      await().atMost(Duration.ofMinutes(1)).until(() -> counts().inFlight() == 0);
+      await().until(() -> counts().inFlight() == 0);
 
       assertThat(consumer.commitSync().values().iterator().next())
           .containsInstanceOf(InvalidRecordStateException.class);
@@ -313,7 +313,7 @@ class ShareConsumersTest {
 
   private static Iterable<ConsumerRecord<String, String>> poll(
       KafkaShareConsumer<String, String> consumer) {
-    var records = consumer.poll(Duration.ofSeconds(60));
+    var records = consumer.poll(HangTimeout.DURATION);
     assertThat(records).isNotEmpty();
     return records;
   }

@@ -18,7 +18,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
@@ -34,14 +33,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests Kafka clients whose first two records are offloaded to a bucket that then fails. */
 @Tag("soak")
-@Timeout(value = 5, unit = TimeUnit.MINUTES)
 class BucketOutageTest {
-  private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
 
   private final FaultyStore bucket = new FaultyStore(new MemoryStore());
@@ -80,7 +76,6 @@ class BucketOutageTest {
       assertThat(publish(sequence)).isEqualTo(sequence);
     }
     await()
-        .atMost(TIMEOUT)
         .until(
             () ->
                 broker.dataGroup(topic, 0).anyReader().orElseThrow().remoteEndOffset(topic.id(), 0)
@@ -149,7 +144,6 @@ class BucketOutageTest {
 
   private void pollThroughOutage(List<?> received, Runnable poll) {
     await()
-        .atMost(TIMEOUT)
         .pollInSameThread()
         .until(
             () -> {
@@ -159,7 +153,6 @@ class BucketOutageTest {
     assertThat(received).isEmpty();
     bucket.heal();
     await()
-        .atMost(TIMEOUT)
         .pollInSameThread()
         .until(
             () -> {

@@ -50,7 +50,6 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -79,7 +78,6 @@ class IdempotentProducerFaultTest {
   }
 
   @Test
-  @Timeout(300)
   void writesEachValueExactlyOnceAndInOrder() throws Exception {
     Deployment deployment = closeAfterTest(Deployment.open(config()));
     Services services = closeAfterTest(Services.of(deployment, InstantSource.system()));
@@ -168,7 +166,6 @@ class IdempotentProducerFaultTest {
 
   private static List<BrokerEndpoint> awaitEndpoints(ServingCluster cluster) {
     return Awaitility.await()
-        .atMost(Duration.ofSeconds(60))
         .until(
             cluster::endpoints,
             endpoints -> endpoints.stream().allMatch(endpoint -> endpoint.port().isPresent()));
@@ -201,14 +198,11 @@ class IdempotentProducerFaultTest {
       DataGroup group = cluster.dataGroup(topic.groupOfPartition().get(random.nextInt(BROKERS)));
       int leader =
           Awaitility.await()
-              .atMost(Duration.ofSeconds(60))
               .until(() -> group.replication().leadership(), Optional::isPresent)
               .orElseThrow()
               .brokerId();
       unwrap(services.clusters().stopBroker("c1", leader, StopMode.CRASH));
-      Awaitility.await()
-          .atMost(Duration.ofSeconds(60))
-          .until(() -> group.replication().leadership().isPresent());
+      Awaitility.await().until(() -> group.replication().leadership().isPresent());
       unwrap(services.clusters().startBroker("c1", leader));
     }
   }
@@ -240,7 +234,6 @@ class IdempotentProducerFaultTest {
       PartitionRead.Batches read =
           (PartitionRead.Batches)
               Awaitility.await()
-                  .atMost(Duration.ofSeconds(60))
                   .until(group::leaderReader, Optional::isPresent)
                   .orElseThrow()
                   .read(topic.id(), partition, values.size(), 1 << 20);

@@ -21,11 +21,11 @@ import io.ottla.state.partition.PartitionRead;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -286,10 +286,8 @@ class ProduceTest {
     broker
         .cluster()
         .submit(
-            new MetadataCommand.AlterTopic(topic.id(), appendTimeConfig, 1),
-            Duration.ofSeconds(60));
+            new MetadataCommand.AlterTopic(topic.id(), appendTimeConfig, 1), HangTimeout.DURATION);
     Awaitility.await()
-        .atMost(Duration.ofSeconds(60))
         .until(
             () ->
                 broker
@@ -432,7 +430,7 @@ class ProduceTest {
                     CleanupPolicy.COMPACT,
                     config.maxRecordBytes()),
                 1),
-            Duration.ofSeconds(60));
+            HangTimeout.DURATION);
     byte[] bytes = {1};
 
     PartitionProduceResponse response =
@@ -519,7 +517,7 @@ class ProduceTest {
             .cluster()
             .submit(
                 new MetadataCommand.RegisterProducer("http", Owner.ANONYMOUS),
-                Duration.ofSeconds(60));
+                HangTimeout.DURATION);
     assertThat(registered).isInstanceOf(ServiceResult.Ok.class);
     assertThat(broker.cluster().view().producers())
         .as("id after the reserved block")
@@ -595,7 +593,8 @@ class ProduceTest {
     } else {
       data.setName(topic.name());
     }
-    ProduceRequestData request = new ProduceRequestData().setAcks(acks).setTimeoutMs(60_000);
+    ProduceRequestData request =
+        new ProduceRequestData().setAcks(acks).setTimeoutMs(HangTimeout.MILLIS);
     request.topicData().add(data);
     return request;
   }

@@ -25,6 +25,7 @@ import io.ottla.service.produce.ProduceEvents.ProduceRequest;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.PartitionRead;
 import io.ottla.state.partition.PartitionReader;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
@@ -140,7 +141,7 @@ final class AdminApiFixture implements AutoCloseable {
             .produceEvents(Permissions.ALL)
             .produce(
                 new ProduceRequest(
-                    Optional.empty(), topic, events, Duration.ofSeconds(30), Optional.empty())));
+                    Optional.empty(), topic, events, HangTimeout.DURATION, Optional.empty())));
   }
 
   /**
@@ -162,7 +163,6 @@ final class AdminApiFixture implements AutoCloseable {
               .reader();
       // Wait before reading: a read's offsets can be newer than its bytes.
       Awaitility.await()
-          .atMost(Duration.ofSeconds(60))
           .until(
               () ->
                   reader.read(topic.id(), 0, 0, 1) instanceof PartitionRead.Batches batches
@@ -177,7 +177,6 @@ final class AdminApiFixture implements AutoCloseable {
   int leaderOf(String topic, int partition) {
     int group = topic(topic).orElseThrow().groupOfPartition().get(partition);
     return Awaitility.await()
-        .atMost(Duration.ofSeconds(60))
         .until(() -> cluster().dataGroup(group).replication().leadership(), Optional::isPresent)
         .map(Leadership::brokerId)
         .orElseThrow();

@@ -3,9 +3,9 @@ package io.ottla.kafka.handler.topic;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.security.authorization.Permissions;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
@@ -45,7 +45,7 @@ class DeleteRecordsAndLogDirsTest {
     topic
         .configs()
         .add(new CreatableTopicConfig().setName("cleanup.policy").setValue(cleanupPolicy));
-    var request = new CreateTopicsRequestData().setTimeoutMs(30_000);
+    var request = new CreateTopicsRequestData().setTimeoutMs(HangTimeout.MILLIS);
     request.topics().add(topic);
     cluster.send(7, request, CreateTopicsResponseData.class);
   }
@@ -62,7 +62,7 @@ class DeleteRecordsAndLogDirsTest {
             .toList();
     var request =
         new DeleteRecordsRequestData()
-            .setTimeoutMs(30_000)
+            .setTimeoutMs(HangTimeout.MILLIS)
             .setTopics(List.of(new DeleteRecordsTopic().setName(topic).setPartitions(partitions)));
     return cluster
         .send(version, request, DeleteRecordsResponseData.class, brokerId, Permissions.ALL)
@@ -84,7 +84,6 @@ class DeleteRecordsAndLogDirsTest {
    */
   private static List<Object> deleteAtLeader(int version, String topic, long... offsets) {
     return Awaitility.await()
-        .atMost(Duration.ofSeconds(60))
         .until(
             () -> deleteRecords(version, cluster.leaderOf(topic, 0), topic, offsets),
             results -> !results.contains(Errors.NOT_LEADER_OR_FOLLOWER));

@@ -7,6 +7,7 @@ import io.ottla.state.metadata.CleanupPolicy;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.metadata.TopicSetting;
 import io.ottla.storage.record.Compression;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.nio.ByteBuffer;
@@ -68,7 +69,7 @@ class TopicConfigApisTest {
       String[] parts = setting.split("=", 2);
       topic.configs().add(new CreatableTopicConfig().setName(parts[0]).setValue(parts[1]));
     }
-    var request = new CreateTopicsRequestData().setTimeoutMs(30_000);
+    var request = new CreateTopicsRequestData().setTimeoutMs(HangTimeout.MILLIS);
     request.topics().add(topic);
     var result = cluster.send(7, request, CreateTopicsResponseData.class).topics().find(name);
     assertThat(result.errorMessage()).isNull();

@@ -6,6 +6,7 @@ import io.ottla.storage.bucket.FaultyStore;
 import io.ottla.storage.bucket.FaultyStore.Fault;
 import io.ottla.storage.bucket.MemoryStore;
 import io.ottla.storage.bucket.Operation;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -50,7 +51,7 @@ class BackupListingTest {
     store.create("b-" + UUID.randomUUID() + "/object", new byte[1]);
     store.inject(Fault.UNAVAILABLE, request -> request.key().startsWith("a-"));
 
-    BackupListing listing = BackupListing.read(store, permits, List.of(), Duration.ofMinutes(2));
+    BackupListing listing = BackupListing.read(store, permits, List.of(), HangTimeout.DURATION);
 
     assertThat(listing.error()).isPresent();
     assertThat(listing.clusters()).extracting(BackupListing.Entry::name).containsExactly("b");

@@ -43,6 +43,7 @@ import io.ottla.state.group.classic.KafkaGroupReply.Rejected;
 import io.ottla.state.group.classic.KafkaGroupReply.SyncResult;
 import io.ottla.state.group.model.MemberClient;
 import io.ottla.state.group.model.StartFrom;
+import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -154,7 +155,7 @@ class ClassicMembersTest {
             .produceEvents(Permissions.ALL)
             .produce(
                 new ProduceRequest(
-                    Optional.empty(), TOPIC, events, Duration.ofSeconds(20), Optional.empty())));
+                    Optional.empty(), TOPIC, events, HangTimeout.DURATION, Optional.empty())));
 
     assertThat(poll(consumer).records()).hasSize(1);
   }
@@ -173,7 +174,7 @@ class ClassicMembersTest {
                     Optional.empty(),
                     new AutoCommit(Optional.of(false), Duration.ofSeconds(1)),
                     PollEvents.DEFAULT_SESSION_TIMEOUT,
-                    new ReadLimits(500, 1 << 20, Duration.ofSeconds(5)),
+                    new ReadLimits(500, 1 << 20, HangTimeout.DURATION),
                     Set.of(),
                     MemberClient.UNKNOWN,
                     Optional.empty())));
@@ -201,7 +202,7 @@ class ClassicMembersTest {
       int coordinatorGroup = GroupCoordinators.dataGroupOf(group, 3);
       for (int i = 0; i < 2; i++) {
         int initialCommits = COMMITS.get();
-        await().atMost(Duration.ofSeconds(60)).until(() -> COMMITS.get() > initialCommits + 20);
+        await().until(() -> COMMITS.get() > initialCommits + 20);
         var leadership = cluster().dataGroup(coordinatorGroup).replication().leadership();
         if (leadership.isPresent()) {
           int broker = leadership.get().brokerId();
@@ -340,7 +341,7 @@ class ClassicMembersTest {
     }
 
     void joinAndSync() {
-      await().atMost(Duration.ofSeconds(60)).until(this::tryJoinAndSync);
+      await().until(this::tryJoinAndSync);
     }
 
     boolean commit(int partition, long offset) {

@@ -10,7 +10,6 @@ import io.ottla.storage.record.RecordBatchBuilder;
 import io.ottla.storage.record.RecordBatches;
 import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.awaitility.Awaitility;
@@ -28,7 +27,6 @@ class DecodedBatchTest {
     WeakReference<byte[]> readBuffer = readAndRetainOneBatch(retained);
 
     Awaitility.await()
-        .atMost(Duration.ofSeconds(30))
         .until(
             () -> {
               System.gc();
