@@ -49,7 +49,9 @@ class ArchiveFormatsTest {
     golden.add(
         "a WAL entry", WalObject.encode(1, new Entry(2, 3, 4, ByteBuffer.wrap(new byte[] {5}))));
 
-    assertThat(keys).allMatch(key -> ObjectKeys.generation(key).equals(OptionalLong.of(7)));
+    assertThat(keys)
+        .isNotEmpty()
+        .allMatch(key -> ObjectKeys.generation(key).equals(OptionalLong.of(7)));
     golden.verify();
   }
 

@@ -444,6 +444,7 @@ class CompactionPassTest {
     }
 
     assertThat(closedSegments())
+        .isNotEmpty()
         .allMatch(
             segment -> segment.lastAppendTimeMs() - segment.firstAppendTimeMs() <= retentionMs / 4);
   }

@@ -231,7 +231,8 @@ class FullDiskTest {
       for (int i = 0; i < 50; i++) {
         publishIgnoringErrors(deployment);
       }
-      assertThat(error(tryPublish(deployment, "no", Duration.ofSeconds(2))).code())
+      await().until(() -> cluster(deployment).diskFullReason().isPresent());
+      assertThat(error(tryPublish(deployment, "no", HangTimeout.DURATION)).code())
           .isEqualTo(ErrorCode.DISK_FULL);
       // Publishing fails, but reads and deletions still work. Retry them, because a broker may be
       // restarting with the space freed by its ballast.

@@ -238,7 +238,9 @@ class GroupRecoveryTest {
                       new CheckCluster.CheckRequest(
                           "c1", Optional.empty(), Optional.empty(), Duration.ofHours(1))));
       assertThat(check.equal()).as("%s", check).isTrue();
-      assertThat(check.partitions()).allMatch(partition -> partition.brokers().size() == brokers);
+      assertThat(check.partitions())
+          .isNotEmpty()
+          .allMatch(partition -> partition.brokers().size() == brokers);
     }
     try (var deployment = TestDeployment.open(config(data))) {
       deployment.awaitReady();

@@ -49,8 +49,7 @@ class VoteWriteFailureTest {
         Files.delete(blocker);
       }
 
-      await()
-          .until(() -> publish(deployment, Duration.ofMillis(500)) instanceof ServiceResult.Ok<?>);
+      await().until(() -> publish(deployment, HangTimeout.DURATION) instanceof ServiceResult.Ok<?>);
       await().until(() -> runningBrokers(deployment) == 2);
     }
   }

@@ -22,6 +22,7 @@ import io.ottla.service.admin.ClusterDescription.BrokerDescription;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Clusters.StopMode;
 import io.ottla.testkit.FreePorts;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetAddress;
@@ -67,7 +68,7 @@ class BrokerPortsTest {
   void start() throws IOException {
     defaultPortSocket = new ServerSocket();
     defaultPortSocket.setReuseAddress(true);
-    defaultPortSocket.bind(new InetSocketAddress(LOOPBACK, 0));
+    defaultPortSocket.bind(new InetSocketAddress(LOOPBACK, FreePorts.find(3).getFirst()));
     startServer();
   }
 
@@ -268,8 +269,7 @@ class BrokerPortsTest {
 
   @Test
   void eachBrokerOfClusterOnDefaultPortHasItsAdvertisedAddress() throws IOException {
-    defaultPortSocket.close();
-    defaultPortSocket = new ServerSocket(FreePorts.find(3).getFirst(), 1, LOOPBACK);
+
     restartAdvertising("a.test:1001", "b.test:2002", "c.test:3003");
 
     unwrap(create("c1", 3, OptionalInt.empty()));
@@ -289,7 +289,15 @@ class BrokerPortsTest {
     restartAdvertising(address);
     assertThat(unwrap(create("c1", 3, OptionalInt.empty())).kafkaBootstrap()).contains(address);
     Map<String, Object> settings =
-        Map.of("bootstrap.servers", address, "group.id", "g", "auto.offset.reset", "earliest");
+        KafkaClients.config(
+            address,
+            Map.of(
+                "group.id",
+                "g",
+                "auto.offset.reset",
+                "earliest",
+                "session.timeout.ms",
+                HangTimeout.MILLIS));
     List<String> sent = new ArrayList<>();
     List<String> received = new ArrayList<>();
 
@@ -325,7 +333,7 @@ class BrokerPortsTest {
   }
 
   @Test
-  void portsCanBeChangedAndDisabled() {
+  void portsCanBeChangedAndDisabled() throws IOException {
     List<Integer> initialPorts = openPorts(unwrap(create("c1", 1, OptionalInt.of(KafkaPorts.ANY))));
 
     var result = services.clusters().alter("c1", OptionalInt.of(defaultPortSocket.getLocalPort()));
@@ -340,7 +348,7 @@ class BrokerPortsTest {
     assertThat(closed.kafkaBootstrap()).isEmpty();
     await().until(() -> !isListening(initialPorts.getFirst()));
 
-    int port = initialPorts.getFirst();
+    int port = FreePorts.find(1).getFirst();
     assertThat(openPorts(unwrap(services.clusters().alter("c1", OptionalInt.of(port)))))
         .containsExactly(port);
     assertThat(isListening(port)).isTrue();

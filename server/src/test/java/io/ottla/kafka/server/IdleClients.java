@@ -11,10 +11,13 @@ import java.util.List;
  * may not have enough file descriptors for both ends.
  */
 final class IdleClients {
+  /** The line that the process prints when it has sent the partial requests. */
+  static final String SENT = "sent";
+
   private IdleClients() {}
 
   /**
-   * Opens idle connections, followed by connections that send a partial request.
+   * Opens all connections. After one byte on standard input, some of them send a partial request.
    *
    * @param args the port, the number of idle connections, and the number with a partial request
    */
@@ -24,12 +27,13 @@ final class IdleClients {
     int partialCount = Integer.parseInt(args[2]);
     List<Socket> sockets = new ArrayList<>();
     for (int i = 0; i < idleCount + partialCount; i++) {
-      Socket socket = new Socket(InetAddress.getLoopbackAddress(), port);
-      if (i >= idleCount) {
-        socket.getOutputStream().write(new byte[] {0, 0, 1, 0, 0, 18});
-      }
-      sockets.add(socket);
+      sockets.add(new Socket(InetAddress.getLoopbackAddress(), port));
     }
+    var _ = System.in.read();
+    for (Socket socket : sockets.subList(idleCount, sockets.size())) {
+      socket.getOutputStream().write(new byte[] {0, 0, 1, 0, 0, 18});
+    }
+    System.out.println(SENT);
     var _ = System.in.read(); // blocks until the parent process exits
     for (Socket socket : sockets) {
       socket.close();

@@ -20,14 +20,12 @@ import io.ottla.security.tls.TlsIdentity;
 import io.ottla.security.token.TokenFile;
 import io.ottla.security.token.TokenRegistry;
 import io.ottla.security.token.Tokens;
-import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -37,7 +35,6 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import javax.security.auth.callback.Callback;
 import javax.security.auth.login.AppConfigurationEntry;
 import org.apache.kafka.clients.admin.Admin;
@@ -164,13 +161,11 @@ class KafkaAuthenticationTest {
   }
 
   private static Map<String, Object> tlsConfig() {
-    Map<String, Object> config = new HashMap<>();
-    config.put("bootstrap.servers", "localhost:" + port);
+    Map<String, Object> config = KafkaClients.config("localhost:" + port);
     config.put("security.protocol", "SSL");
     config.put("ssl.truststore.type", "PEM");
     config.put("ssl.truststore.location", authority.certificate().toString());
-    config.put("default.api.timeout.ms", 60_000);
-    config.put("request.timeout.ms", 30_000);
+
     return config;
   }
 
@@ -193,8 +188,7 @@ class KafkaAuthenticationTest {
   private static String authenticate(Map<String, Object> config) throws Exception {
     principalNames.clear();
     try (Admin admin = Admin.create(config)) {
-      assertThat(admin.describeCluster().clusterId().get(HangTimeout.SECONDS, TimeUnit.SECONDS))
-          .isEqualTo(CLUSTER_ID);
+      assertThat(admin.describeCluster().clusterId().get()).isEqualTo(CLUSTER_ID);
     }
     return principalNames.element();
   }
@@ -331,7 +325,7 @@ class KafkaAuthenticationTest {
   @Test
   void revokingTokenClosesItsConnections() throws Exception {
     try (Admin admin = Admin.create(saslConfig("PLAIN", "", createToken("revoked")))) {
-      admin.describeCluster().clusterId().get(HangTimeout.SECONDS, TimeUnit.SECONDS);
+      admin.describeCluster().clusterId().get();
       assertThat(fixture.server().openConnections()).isPositive();
 
       tokens.revoke("revoked");
@@ -341,10 +335,7 @@ class KafkaAuthenticationTest {
                   Awaitility.await()
                       .until(
                           () -> {
-                            admin
-                                .describeCluster()
-                                .clusterId()
-                                .get(HangTimeout.SECONDS, TimeUnit.SECONDS);
+                            admin.describeCluster().clusterId().get();
                             return false;
                           }))
           .rootCause()
@@ -357,10 +348,10 @@ class KafkaAuthenticationTest {
     RateLimits limits =
         new RateLimits(OptionalLong.of(2), OptionalLong.empty(), OptionalLong.empty());
     try (Admin admin = Admin.create(saslConfig("PLAIN", "", createToken("slow", limits)))) {
-      admin.describeCluster().clusterId().get(HangTimeout.SECONDS, TimeUnit.SECONDS);
+      admin.describeCluster().clusterId().get();
       long startNanos = System.nanoTime();
       for (int i = 0; i < 5; i++) {
-        admin.describeCluster().clusterId().get(HangTimeout.SECONDS, TimeUnit.SECONDS);
+        admin.describeCluster().clusterId().get();
       }
       assertThat(Duration.ofNanos(System.nanoTime() - startNanos))
           .isGreaterThan(Duration.ofSeconds(1));

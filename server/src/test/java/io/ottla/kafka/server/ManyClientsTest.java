@@ -2,7 +2,7 @@ package io.ottla.kafka.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -18,12 +18,12 @@ import org.junit.jupiter.api.parallel.Isolated;
 class ManyClientsTest {
   private static final int CLIENTS = Integer.getInteger("ottla.kafka.clients", 200);
   private static final long MAX_HEAP_GROWTH_BYTES = 64 << 20;
-  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(CLIENTS > 1_000 ? 60 : 2);
+  private static final Duration REQUEST_TIMEOUT = Duration.ofMillis(CLIENTS > 1_000 ? 60_000 : 300);
 
   @Test
-  void idleClientsUseLittleHeapAndPartialRequestsTimeOut() throws IOException {
+  void idleClientsUseLittleHeapAndPartialRequestsTimeOut() throws Exception {
     KafkaServer.Timeouts timeouts =
-        new KafkaServer.Timeouts(Duration.ofMinutes(10), REQUEST_TIMEOUT, Duration.ofSeconds(30));
+        new KafkaServer.Timeouts(Duration.ofHours(1), REQUEST_TIMEOUT, Duration.ofHours(1));
     try (KafkaServerFixture fixture = new KafkaServerFixture(List.of(), timeouts)) {
       int port = fixture.listen().port();
       long heapBefore = HostileFramesTest.usedHeapBytes();
@@ -39,7 +39,7 @@ class ManyClientsTest {
                               .getProtectionDomain()
                               .getCodeSource()
                               .getLocation()
-                              .getPath())
+                              .toURI())
                       .toString(),
                   IdleClients.class.getName(),
                   Integer.toString(port),
@@ -50,6 +50,16 @@ class ManyClientsTest {
       try {
         Awaitility.await()
             .until(() -> fixture.server().openConnections() == CLIENTS + partialCount);
+
+        clients.getOutputStream().write(0);
+        clients.getOutputStream().flush();
+        assertThat(
+                clients
+                    .inputReader(StandardCharsets.UTF_8)
+                    .lines()
+                    .anyMatch(IdleClients.SENT::equals))
+            .isTrue();
+
         assertThat(HostileFramesTest.usedHeapBytes() - heapBefore)
             .isLessThan(MAX_HEAP_GROWTH_BYTES);
 

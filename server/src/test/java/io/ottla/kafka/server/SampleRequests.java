@@ -321,11 +321,15 @@ record SampleRequests(
         ofTopic(
             ApiKeys.DELETE_RECORDS,
             2,
-            new DeleteRecordsRequestData().setTopics(List.of(recordsTopic)).setTimeoutMs(1_000)),
+            new DeleteRecordsRequestData()
+                .setTopics(List.of(recordsTopic))
+                .setTimeoutMs(HangTimeout.MILLIS)),
         ofTopic(
             ApiKeys.DELETE_TOPICS,
             5,
-            new DeleteTopicsRequestData().setTopicNames(List.of(topic)).setTimeoutMs(1_000)));
+            new DeleteTopicsRequestData()
+                .setTopicNames(List.of(topic))
+                .setTimeoutMs(HangTimeout.MILLIS)));
   }
 
   /** Returns a Produce request with one record for partition 0, in epoch 0 of the producer. */

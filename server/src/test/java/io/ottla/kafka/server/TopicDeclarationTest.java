@@ -98,7 +98,7 @@ class TopicDeclarationTest {
             OptionalDouble.of(-1),
             OptionalInt.empty());
     assertThat(services.clusters().create(cluster).toOptional()).isPresent();
-    clientConfig = Map.of("bootstrap.servers", address);
+    clientConfig = KafkaClients.config(address);
     admin = Admin.create(clientConfig);
   }
 

@@ -42,7 +42,9 @@ class DecidedRecordsTest {
   void recordsOfOneGroupAreSplitIfTooLargeForOneEntry() {
     List<EncodedRecords> chunks = EncodedRecords.encodeInChunks(offsetRecords("g", 80));
 
-    assertThat(chunks).allMatch(chunk -> chunk.sizeBytes() <= EncodedRecords.MAX_BYTES);
+    assertThat(chunks)
+        .isNotEmpty()
+        .allMatch(chunk -> chunk.sizeBytes() <= EncodedRecords.MAX_BYTES);
     assertThat(chunks.stream().mapToInt(chunk -> chunk.events().size()).sum()).isEqualTo(80);
   }
 

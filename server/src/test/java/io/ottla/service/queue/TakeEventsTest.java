@@ -124,7 +124,7 @@ class TakeEventsTest {
 
   private static ServedQueue createQueue(Services services, boolean ordered) {
     var settings =
-        new QueueSettings(QueueSettings.EARLIEST, 30_000, RetryPolicy.DEFAULT, ordered, false);
+        new QueueSettings(QueueSettings.EARLIEST, 3_600_000, RetryPolicy.DEFAULT, ordered, false);
     return value(
         services
             .queues(Permissions.ALL, Action.OPERATE)

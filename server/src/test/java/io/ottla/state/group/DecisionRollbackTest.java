@@ -120,7 +120,9 @@ class DecisionRollbackTest {
 
     context.rejectPending();
 
-    assertThat(revoking).allSatisfy(p -> assertThat(context.position("g", p)).hasValue(3));
+    assertThat(revoking)
+        .isNotEmpty()
+        .allSatisfy(p -> assertThat(context.position("g", p)).hasValue(3));
   }
 
   @Test

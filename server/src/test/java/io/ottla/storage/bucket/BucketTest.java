@@ -62,7 +62,9 @@ class BucketTest extends ObjectStoreContract {
 
     Bucket.Counters gets = bucket.counters().get(Operation.GET);
     assertThat(List.of(gets.requests(), gets.errors(), gets.bytes())).containsExactly(3L, 1L, 15L);
-    assertThat(faults.requests()).allMatch(request -> request.operation() == Operation.GET);
+    assertThat(faults.requests())
+        .isNotEmpty()
+        .allMatch(request -> request.operation() == Operation.GET);
   }
 
   @Test

@@ -15,10 +15,8 @@ import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Isolated;
 
 /** Validates Ottla's segments and indexes with Kafka's {@code DumpLogSegments} tool. */
-@Isolated("captures System.out and System.err")
 class DumpLogSegmentsTest {
   private static final LogConfig CONFIG = new LogConfig(60_000, 3_600_000, 1_000);
 

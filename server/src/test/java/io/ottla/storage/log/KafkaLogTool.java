@@ -1,6 +1,8 @@
 package io.ottla.storage.log;
 
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -37,7 +39,8 @@ final class KafkaLogTool {
    * Runs the tool on the files in a log directory that have one of the given suffixes, and returns
    * its combined stdout and stderr.
    */
-  static String dump(Path directory, List<String> suffixes, String... options) throws Exception {
+  static synchronized String dump(Path directory, List<String> suffixes, String... options)
+      throws Exception {
     String files;
     try (var paths = Files.list(directory)) {
       files =
@@ -52,9 +55,8 @@ final class KafkaLogTool {
     PrintStream stdout = System.out;
     PrintStream stderr = System.err;
     ByteArrayOutputStream output = new ByteArrayOutputStream();
-    PrintStream capture = new PrintStream(output, true, StandardCharsets.UTF_8);
-    System.setOut(capture);
-    System.setErr(capture);
+    System.setOut(captureCurrentThread(output, stdout));
+    System.setErr(captureCurrentThread(output, stderr));
     try {
       DumpLogSegments.main(arguments.toArray(String[]::new));
     } finally {
@@ -62,5 +64,27 @@ final class KafkaLogTool {
       System.setErr(stderr);
     }
     return output.toString(StandardCharsets.UTF_8);
+  }
+
+  /**
+   * Returns a stream that leaves the output of other threads, such as concurrent tests, in the
+   * original stream.
+   */
+  private static PrintStream captureCurrentThread(OutputStream capture, OutputStream original) {
+    Thread owner = Thread.currentThread();
+    OutputStream byThread =
+        new OutputStream() {
+          @Override
+          public void write(int b) throws IOException {
+            write(new byte[] {(byte) b}, 0, 1);
+          }
+
+          @Override
+          public void write(byte[] bytes, int offset, int length) throws IOException {
+            (owner.equals(Thread.currentThread()) ? capture : original)
+                .write(bytes, offset, length);
+          }
+        };
+    return new PrintStream(byThread, true, StandardCharsets.UTF_8);
   }
 }

@@ -192,6 +192,7 @@ class LogTieringTest {
           .isTrue();
       assertThat(log.timestamps().firstTimestampMs(100).orElseThrow()).isBetween(1098L, 1102L);
       assertThat(log.timestamps().histogram(List.of(0L, 1200L, 2000L), 50))
+          .isNotEmpty()
           .allSatisfy(count -> assertThat(count).isBetween(198L, 202L));
       assertThat(log.reader().sizeBytesFrom(0)).isEqualTo(log.sizeBytes());
 

@@ -49,6 +49,8 @@ class TimestampHistogramTest {
     List<Long> counts = histogram.count(new long[] {0, 500_000}, 3);
 
     assertThat(lookups).hasValue(5);
-    assertThat(counts).allSatisfy(count -> assertThat(count).isBetween(99_000L, 101_000L));
+    assertThat(counts)
+        .isNotEmpty()
+        .allSatisfy(count -> assertThat(count).isBetween(99_000L, 101_000L));
   }
 }

@@ -7,7 +7,6 @@ import io.ottla.storage.record.BatchValidationResult.Invalid;
 import io.ottla.storage.record.BatchValidationResult.Reason;
 import io.ottla.storage.record.BatchValidationResult.Valid;
 import io.ottla.testkit.Seeds;
-import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,7 +18,6 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.MutableRecordBatch;
 import org.apache.kafka.common.record.internal.Record;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -27,7 +25,6 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Tests that both Ottla and Kafka can decode every accepted batch, and that invalid batches are
  * rejected with the correct error.
  */
-@Isolated("measures allocations, and validation buffers are shared across the process")
 class BatchValidatorTest {
   private static final BatchValidator.Rules PERMISSIVE =
       new BatchValidator.Rules(false, 1 << 20, RecordBatch.MAX_BYTES, true, TimestampRange.ALL);
@@ -216,24 +213,6 @@ class BatchValidatorTest {
     assertThat(faultOf(bomb)).isEqualTo(Reason.TOO_LARGE);
   }
 
-  @ParameterizedTest
-  @EnumSource(Compression.class)
-  void validationDoesNotAllocatePerRecord(Compression compression) {
-    List<StoredRecord> records = new ArrayList<>();
-    for (int i = 0; i < 20_000; i++) {
-      records.add(record());
-    }
-    ByteBuffer batch = wrapInBatch(compression, encodeRecords(records), records.size());
-    faultOf(batch);
-    var threadBean = (com.sun.management.ThreadMXBean) ManagementFactory.getThreadMXBean();
-    long before = threadBean.getCurrentThreadAllocatedBytes();
-
-    assertThat(faultOf(batch)).isNull();
-
-    assertThat(threadBean.getCurrentThreadAllocatedBytes() - before)
-        .isLessThan(100_000L + 2L * batch.remaining());
-  }
-
   private static Reason faultForAttributes(int bits) {
     return faultAfter(b -> b.putShort(BatchFormat.ATTRIBUTES, (short) bits), true);
   }
@@ -256,7 +235,7 @@ class BatchValidatorTest {
     return faultOf(batch);
   }
 
-  private static Reason faultOf(ByteBuffer batch) {
+  static Reason faultOf(ByteBuffer batch) {
     return switch (BatchValidator.validate(batch, PERMISSIVE)) {
       case BatchValidationResult.Rewritten _ -> throw new AssertionError("rewritten");
       case Valid _ -> null;
@@ -281,7 +260,7 @@ class BatchValidatorTest {
     return copy(RandomRecords.buildBatch(Compression.NONE, List.of(record(), record())));
   }
 
-  private static StoredRecord record() {
+  static StoredRecord record() {
     return new StoredRecord(0, 1_700_000_000_000L, bytes(2), bytes(9), List.of());
   }
 
@@ -289,7 +268,7 @@ class BatchValidatorTest {
     return ByteBuffer.allocate(count);
   }
 
-  private static byte[] encodeRecords(List<StoredRecord> records) {
+  static byte[] encodeRecords(List<StoredRecord> records) {
     ByteBuffer batch = RandomRecords.buildBatch(Compression.NONE, records);
     byte[] uncompressed = new byte[batch.remaining() - BatchFormat.HEADER_BYTES];
     batch.get(BatchFormat.HEADER_BYTES, uncompressed);
@@ -300,7 +279,7 @@ class BatchValidatorTest {
    * Wraps arbitrary record bytes in a batch with a valid header and checksum. The returned buffer
    * has a nonzero array offset.
    */
-  private static ByteBuffer wrapInBatch(Compression compression, byte[] records, int count) {
+  static ByteBuffer wrapInBatch(Compression compression, byte[] records, int count) {
     GrowableBuffer compressed = new GrowableBuffer(1024, Integer.MAX_VALUE);
     Codec.of(compression).compress(records, 0, records.length, compressed);
     ByteBuffer frame = ByteBuffer.allocate(5 + BatchFormat.HEADER_BYTES + compressed.length());

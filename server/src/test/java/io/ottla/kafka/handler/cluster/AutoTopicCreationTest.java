@@ -8,6 +8,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.ottla.kafka.handler.fetch.SingleBrokerFixture;
+import io.ottla.kafka.server.KafkaClients;
 import io.ottla.security.authorization.Permissions;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -45,7 +46,7 @@ class AutoTopicCreationTest {
   @BeforeAll
   static void open() throws IOException {
     broker = new SingleBrokerFixture(directory);
-    clientConfig = Map.of("bootstrap.servers", broker.listen(true));
+    clientConfig = KafkaClients.config(broker.listen(true));
   }
 
   @AfterAll

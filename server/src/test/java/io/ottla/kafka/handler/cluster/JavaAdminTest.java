@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.kafka.handler.fetch.SingleBrokerFixture;
+import io.ottla.kafka.server.KafkaClients;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
 import org.apache.kafka.clients.admin.LogDirDescription;
@@ -34,7 +34,7 @@ class JavaAdminTest {
   @BeforeAll
   static void open() throws IOException {
     broker = new SingleBrokerFixture(directory);
-    admin = Admin.create(Map.of("bootstrap.servers", broker.listen()));
+    admin = Admin.create(KafkaClients.config(broker.listen()));
   }
 
   @AfterAll

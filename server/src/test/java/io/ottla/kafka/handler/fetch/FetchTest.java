@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Response;
+import io.ottla.kafka.server.KafkaClients;
 import io.ottla.kafka.wire.Records;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.security.authorization.Permissions;
@@ -271,7 +272,7 @@ class FetchTest {
   void abortedRecordsAtEndOfPartitionYieldControlRecord() throws Exception {
     Topic topic = broker.createTopic("aborted", 1);
     Map<String, Object> settings =
-        Map.of("bootstrap.servers", broker.listen(), "transactional.id", "aborted");
+        KafkaClients.config(broker.listen(), Map.of("transactional.id", "aborted"));
     try (var producer =
         new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
       producer.initTransactions();

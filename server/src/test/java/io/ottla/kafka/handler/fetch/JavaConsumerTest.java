@@ -2,15 +2,15 @@ package io.ottla.kafka.handler.fetch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.kafka.server.KafkaClients;
 import io.ottla.state.metadata.Topic;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndTimestamp;
 import org.apache.kafka.common.TopicPartition;
@@ -84,24 +84,19 @@ class JavaConsumerTest {
     }
   }
 
-  /**
-   * Polls until at least {@code count} records have arrived or a minute has passed, and returns
-   * their offsets.
-   */
+  /** Polls until at least {@code count} records have arrived, and returns their offsets. */
   private static List<Long> read(KafkaConsumer<byte[], byte[]> consumer, int count) {
     List<Long> offsets = new ArrayList<>();
-    long deadlineNanos = System.nanoTime() + Duration.ofSeconds(60).toNanos();
-    while (offsets.size() < count && System.nanoTime() < deadlineNanos) {
-      for (ConsumerRecord<byte[], byte[]> record : consumer.poll(Duration.ofSeconds(1))) {
-        offsets.add(record.offset());
-      }
+    while (offsets.size() < count) {
+      var records = consumer.poll(HangTimeout.DURATION);
+      assertThat(records).as("records after %s", offsets).isNotEmpty();
+      records.forEach(record -> offsets.add(record.offset()));
     }
     return offsets;
   }
 
   private static KafkaConsumer<byte[], byte[]> consumer(Map<String, Object> overrides) {
-    Map<String, Object> config = new java.util.HashMap<>(overrides);
-    config.put(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG, bootstrapServers);
+    Map<String, Object> config = KafkaClients.config(bootstrapServers, overrides);
     config.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
     return new KafkaConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer());
   }

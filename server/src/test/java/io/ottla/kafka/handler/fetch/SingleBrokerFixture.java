@@ -4,6 +4,7 @@ import io.ottla.cluster.api.BrokerEndpoint;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.append.Event;
+import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.kafka.request.Call;
@@ -87,7 +88,7 @@ public final class SingleBrokerFixture implements AutoCloseable {
                     Optional.empty(),
                     OptionalInt.empty(),
                     OptionalDouble.empty(),
-                    OptionalInt.of(0))));
+                    OptionalInt.of(KafkaPorts.NONE))));
   }
 
   public ServingCluster cluster() {
@@ -104,6 +105,8 @@ public final class SingleBrokerFixture implements AutoCloseable {
     var config = new KafkaServer.Config("127.0.0.1", "http://127.0.0.1");
     server = KafkaServer.start(config, services, autoCreateTopics);
     ports = BrokerPorts.start(deployment, server::listen);
+    // A cluster that has a port before there is a listener would wait for it to be bound.
+    unwrap(services.clusters().alter("c1", OptionalInt.of(KafkaPorts.ANY)));
     BrokerEndpoint endpoint =
         Awaitility.await()
             .until(() -> cluster().endpoints().getFirst(), broker -> broker.port().isPresent());

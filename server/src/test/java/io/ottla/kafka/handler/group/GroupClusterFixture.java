@@ -33,19 +33,15 @@ import java.util.OptionalDouble;
 import java.util.OptionalInt;
 import java.util.stream.Collectors;
 
-/**
- * An in-process cluster of three brokers with Kafka listeners, for tests of consumer and share
- * groups.
- */
+/** An in-process cluster with Kafka listeners, for tests of consumer and share groups. */
 final class GroupClusterFixture implements AutoCloseable {
-  private static final int BROKERS = 3;
 
   private final Deployment deployment;
   private final KafkaServer server;
   private final BrokerPorts ports;
   final Services services;
 
-  GroupClusterFixture(Path directory) throws IOException {
+  GroupClusterFixture(Path directory, int brokers) throws IOException {
     deployment =
         Deployment.open(
             new Deployment.Config(
@@ -69,7 +65,7 @@ final class GroupClusterFixture implements AutoCloseable {
             .create(
                 new Clusters.NewCluster(
                     "c1",
-                    OptionalInt.of(BROKERS),
+                    OptionalInt.of(brokers),
                     Optional.empty(),
                     OptionalInt.empty(),
                     OptionalDouble.empty(),
@@ -126,7 +122,7 @@ final class GroupClusterFixture implements AutoCloseable {
   void crashCoordinator(String group) {
     Optional<Leadership> leader =
         cluster()
-            .dataGroup(GroupCoordinators.dataGroupOf(group, BROKERS))
+            .dataGroup(GroupCoordinators.dataGroupOf(group, cluster().dataGroups().size()))
             .replication()
             .leadership();
     if (leader.isPresent()) {

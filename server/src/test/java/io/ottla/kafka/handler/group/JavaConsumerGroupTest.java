@@ -3,8 +3,8 @@ package io.ottla.kafka.handler.group;
 import static io.ottla.kafka.handler.group.GroupClusterFixture.unwrap;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
+import io.ottla.kafka.server.KafkaClients;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Permissions;
@@ -20,36 +20,23 @@ import io.ottla.state.group.classic.ClassicRequest.RequestingMember;
 import io.ottla.state.group.model.CommittedOffset;
 import io.ottla.state.group.model.MemberClient;
 import io.ottla.state.group.model.StartFrom;
-import io.ottla.testkit.Seeds;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Random;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ConsumerGroupDescription;
-import org.apache.kafka.clients.consumer.CommitFailedException;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
-import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
-import org.apache.kafka.clients.consumer.RoundRobinAssignor;
-import org.apache.kafka.clients.consumer.StickyAssignor;
 import org.apache.kafka.clients.consumer.SubscriptionPattern;
 import org.apache.kafka.common.GroupState;
 import org.apache.kafka.common.GroupType;
@@ -58,22 +45,21 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.FencedInstanceIdException;
 import org.apache.kafka.common.errors.InconsistentGroupProtocolException;
 import org.apache.kafka.common.errors.InvalidRegularExpression;
-import org.apache.kafka.common.errors.RebalanceInProgressException;
-import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.errors.UnsupportedAssignorException;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests consumer groups on a real cluster with the Kafka Java consumer and admin client. */
 class JavaConsumerGroupTest {
   private static final int PARTITIONS = 6;
   private static final int EVENTS_PER_PARTITION = 50;
   private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
+
+  /** The maximum of the classic protocol. It is longer than a test may take. */
+  private static final int SESSION_TIMEOUT_MS = 30 * 60_000;
 
   /** Configuration for the heartbeat-based consumer group protocol (KIP-848). */
   private static final Map<String, Object> CONSUMER_PROTOCOL =
@@ -88,7 +74,7 @@ class JavaConsumerGroupTest {
 
   @BeforeAll
   static void open() throws IOException {
-    fixture = new GroupClusterFixture(directory);
+    fixture = new GroupClusterFixture(directory, 1);
     fixture.createTopic("t", PARTITIONS);
     for (int i = 0; i < PARTITIONS; i++) {
       fixture.publish("t", i, 0, EVENTS_PER_PARTITION);
@@ -102,23 +88,22 @@ class JavaConsumerGroupTest {
 
   private static KafkaConsumer<String, String> consumer(
       String group, Map<String, Object> overrides) {
-    Map<String, Object> settings = new HashMap<>();
-    settings.put(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG, fixture.bootstrapServers());
+    Map<String, Object> settings = KafkaClients.config(fixture.bootstrapServers());
     settings.put(ConsumerConfig.GROUP_ID_CONFIG, group);
     settings.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
     settings.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, false);
     if (!overrides.containsKey(ConsumerConfig.GROUP_PROTOCOL_CONFIG)) {
-      settings.put(ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG, 6_000);
+      settings.put(ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG, SESSION_TIMEOUT_MS);
       settings.put(ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG, 300);
     }
-    settings.put(ConsumerConfig.MAX_POLL_INTERVAL_MS_CONFIG, 20_000);
+    settings.put(ConsumerConfig.MAX_POLL_INTERVAL_MS_CONFIG, SESSION_TIMEOUT_MS);
     settings.put(ConsumerConfig.METADATA_MAX_AGE_CONFIG, 2_000);
     settings.putAll(overrides);
     return new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer());
   }
 
   private static Admin admin() {
-    return Admin.create(Map.of("bootstrap.servers", fixture.bootstrapServers()));
+    return Admin.create(KafkaClients.config(fixture.bootstrapServers()));
   }
 
   /**
@@ -127,7 +112,7 @@ class JavaConsumerGroupTest {
   private static List<ConsumerRecord<String, String>> read(
       KafkaConsumer<String, String> consumer, int count) {
     List<ConsumerRecord<String, String>> records = new ArrayList<>();
-    long deadlineNanos = System.nanoTime() + Duration.ofSeconds(60).toNanos();
+    long deadlineNanos = System.nanoTime() + HangTimeout.DURATION.toNanos();
     while (records.size() < count && System.nanoTime() < deadlineNanos) {
       consumer.poll(POLL_TIMEOUT).forEach(records::add);
     }
@@ -144,32 +129,15 @@ class JavaConsumerGroupTest {
     }
     try (var consumer = consumer("once", Map.of())) {
       consumer.subscribe(List.of("t"));
-      long deadlineNanos = System.nanoTime() + Duration.ofSeconds(5).toNanos();
+      long deadlineNanos = System.nanoTime() + HangTimeout.DURATION.toNanos();
       while (consumer.assignment().isEmpty() && System.nanoTime() < deadlineNanos) {
         assertThat(consumer.poll(POLL_TIMEOUT).isEmpty()).isTrue();
       }
       assertThat(consumer.assignment()).hasSize(PARTITIONS);
-      assertThat(consumer.poll(Duration.ofSeconds(1)).isEmpty()).isTrue();
+      assertThat(consumer.assignment())
+          .allMatch(partition -> consumer.position(partition) == EVENTS_PER_PARTITION);
+      assertThat(consumer.poll(POLL_TIMEOUT).isEmpty()).isTrue();
     }
-  }
-
-  /** The system test {@code KafkaGroupsIT} covers the other assignors. */
-  @ParameterizedTest
-  @ValueSource(classes = {RoundRobinAssignor.class, StickyAssignor.class})
-  void classicProtocolKeepsOwnershipExclusiveAndCommitsDurableUnderChurn(Class<?> assignor)
-      throws Exception {
-    runMembershipChurn(
-        "random-" + assignor.getSimpleName(),
-        Map.of(
-            ConsumerConfig.PARTITION_ASSIGNMENT_STRATEGY_CONFIG,
-            assignor.getName(),
-            ConsumerConfig.MAX_POLL_RECORDS_CONFIG,
-            1));
-  }
-
-  @Test
-  void consumerProtocolKeepsOwnershipExclusiveAndCommitsDurableUnderChurn() throws Exception {
-    runMembershipChurn("random-newer", CONSUMER_PROTOCOL);
   }
 
   @Test
@@ -304,109 +272,6 @@ class JavaConsumerGroupTest {
     }
   }
 
-  private static void runMembershipChurn(String group, Map<String, Object> settings)
-      throws Exception {
-    long seed = Seeds.current();
-    OwnershipTracker tracker = new OwnershipTracker();
-    AtomicBoolean stopped = new AtomicBoolean();
-    try (ExecutorService executor = Executors.newCachedThreadPool()) {
-      List<Future<?>> members = new ArrayList<>();
-      for (int i = 0; i < 4; i++) {
-        Random random = new Random(seed + i);
-        members.add(
-            executor.submit(
-                () -> {
-                  while (!stopped.get()) {
-                    runMember(group, settings, random, tracker, stopped);
-                  }
-                  return null;
-                }));
-      }
-      for (int i = 0; i < 2; i++) {
-        tracker.awaitCommits();
-        fixture.crashCoordinator(group);
-      }
-      tracker.awaitCommits();
-      stopped.set(true);
-      for (Future<?> member : members) {
-        member.get();
-      }
-    } catch (ExecutionException e) {
-      throw new AssertionError("seed " + seed, e);
-    }
-    assertThat(tracker.committed).isNotEmpty();
-    try (Admin admin = admin()) {
-      Map<TopicPartition, OffsetAndMetadata> stored =
-          admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata().get();
-      tracker.committed.forEach(
-          (partition, offset) ->
-              assertThat(stored.get(partition).offset())
-                  .as("commit of %s, seed %d", partition, seed)
-                  .isGreaterThanOrEqualTo(offset));
-    }
-  }
-
-  /**
-   * Runs one consumer that joins the group, polls and commits a random number of times, and leaves.
-   */
-  private static void runMember(
-      String group,
-      Map<String, Object> settings,
-      Random random,
-      OwnershipTracker tracker,
-      AtomicBoolean stopped) {
-    try (var consumer = consumer(group, settings)) {
-      consumer.subscribe(List.of("t"), tracker.listener(consumer));
-      int polls = 5 + random.nextInt(60);
-      for (int i = 0; i < polls && !stopped.get(); i++) {
-        consumer.poll(POLL_TIMEOUT);
-        Map<TopicPartition, OffsetAndMetadata> positions = new HashMap<>();
-        for (TopicPartition partition : consumer.assignment()) {
-          positions.put(partition, new OffsetAndMetadata(consumer.position(partition)));
-        }
-        try {
-          consumer.commitSync(positions);
-          positions.forEach((p, o) -> tracker.committed.merge(p, o.offset(), Math::max));
-          tracker.commitCount.addAndGet(positions.size());
-        } catch (CommitFailedException | RebalanceInProgressException | RetriableException e) {
-          // The group has rebalanced without this member, which rejoins on its next poll.
-        }
-      }
-    }
-  }
-
-  /** Tracks committed offsets and the owner of each partition in each generation. Thread-safe. */
-  private static final class OwnershipTracker {
-    private final Map<String, String> owners = new ConcurrentHashMap<>();
-    private final Map<TopicPartition, Long> committed = new ConcurrentHashMap<>();
-    private final AtomicInteger commitCount = new AtomicInteger();
-
-    /** Waits until the members have committed more than 30 further offsets. */
-    void awaitCommits() {
-      int before = commitCount.get();
-      await().until(() -> commitCount.get() > before + 30);
-    }
-
-    ConsumerRebalanceListener listener(KafkaConsumer<String, String> consumer) {
-      return new ConsumerRebalanceListener() {
-        @Override
-        public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
-          int generation = consumer.groupMetadata().generationId();
-          String member = consumer.groupMetadata().memberId();
-          for (TopicPartition partition : consumer.assignment()) {
-            String previous = owners.putIfAbsent(generation + ":" + partition, member);
-            assertThat(previous == null || previous.equals(member))
-                .as("%s in generation %d: %s, %s", partition, generation, previous, member)
-                .isTrue();
-          }
-        }
-
-        @Override
-        public void onPartitionsRevoked(Collection<TopicPartition> partitions) {}
-      };
-    }
-  }
-
   @Test
   void staticMemberRestartsWithoutRebalanceAndIsFencedByDuplicate() {
     Map<String, Object> staticConfig = Map.of(ConsumerConfig.GROUP_INSTANCE_ID_CONFIG, "a");
@@ -438,9 +303,11 @@ class JavaConsumerGroupTest {
   @SafeVarargs
   private static void pollUntil(
       java.util.function.BooleanSupplier condition, KafkaConsumer<String, String>... consumers) {
-    long deadlineNanos = System.nanoTime() + Duration.ofSeconds(40).toNanos();
+    long deadlineNanos = System.nanoTime() + HangTimeout.DURATION.toNanos();
     while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime()).as("time").isLessThan(deadlineNanos);
+      assertThat(System.nanoTime())
+          .as("the condition holds before the hang timeout")
+          .isLessThan(deadlineNanos);
       for (var consumer : consumers) {
         consumer.poll(POLL_TIMEOUT);
       }
@@ -475,7 +342,8 @@ class JavaConsumerGroupTest {
   }
 
   private static ServiceResult<ConsumerMembership> createHttpConsumer(String group) {
-    var settings = new ConsumerSettings(List.of("t"), new StartFrom.Earliest(), 45_000, false);
+    var settings =
+        new ConsumerSettings(List.of("t"), new StartFrom.Earliest(), SESSION_TIMEOUT_MS, false);
     return fixture
         .services
         .consumers(Permissions.ALL)
@@ -521,7 +389,8 @@ class JavaConsumerGroupTest {
                           .groupOffsets(Permissions.ALL)
                           .fetch(fixture.cluster(), "tools"))
                   .values())
-          .allMatch(offset -> offset.offset() == 3);
+          .map(CommittedOffset::offset)
+          .containsExactly(3L);
       admin.deleteConsumerGroupOffsets("tools", Set.of(partition)).all().get();
       assertThat(
               unwrap(

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.kafka.server.KafkaClients;
 import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.queue.ServedQueue;
@@ -58,8 +59,8 @@ class ShareConsumersTest {
 
   @BeforeAll
   static void start(@TempDir Path directory) throws IOException {
-    fixture = new GroupClusterFixture(directory);
-    admin = Admin.create(Map.of("bootstrap.servers", fixture.bootstrapServers()));
+    fixture = new GroupClusterFixture(directory, 1);
+    admin = Admin.create(KafkaClients.config(fixture.bootstrapServers()));
   }
 
   @BeforeEach
@@ -67,11 +68,11 @@ class ShareConsumersTest {
     fixture.createTopic(name, 1);
     fixture.publish(name, 0, 0, 4);
     setGroupConfig("share.auto.offset.reset", "earliest");
+    setGroupConfig("share.record.lock.duration.ms", "3600000");
   }
 
   @Test
   void appliesEachAcknowledgeTypeAndReleasesRecordsOfLeavingMember() throws Exception {
-    setGroupConfig("share.record.lock.duration.ms", "3600000");
     try (var consumer = consumer()) {
       var records = poll(consumer);
       assertThat(records).extracting(ConsumerRecord::value).containsExactly("0", "1", "2", "3");
@@ -206,7 +207,7 @@ class ShareConsumersTest {
   void dueTimeHeaderDelaysDeliveryAndConstrainsTheTopic() throws Exception {
     long nowMs = fixture.cluster().clock().millis();
     Map<String, Object> settings =
-        Map.of("bootstrap.servers", fixture.bootstrapServers(), "compression.type", "gzip");
+        KafkaClients.config(fixture.bootstrapServers(), Map.of("compression.type", "gzip"));
     try (var producer =
         new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
       producer.send(recordDueAt(Long.toString(nowMs + 3_600_000))).get();
@@ -298,13 +299,9 @@ class ShareConsumersTest {
 
   private KafkaShareConsumer<String, String> consumer() {
     Map<String, Object> settings =
-        Map.of(
-            "bootstrap.servers",
+        KafkaClients.config(
             fixture.bootstrapServers(),
-            "group.id",
-            name,
-            "share.acknowledgement.mode",
-            "explicit");
+            Map.of("group.id", name, "share.acknowledgement.mode", "explicit"));
     var consumer =
         new KafkaShareConsumer<>(settings, new StringDeserializer(), new StringDeserializer());
     consumer.subscribe(List.of(name));

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.kafka.handler.fetch.SingleBrokerFixture;
 import io.ottla.kafka.request.Response;
+import io.ottla.kafka.server.KafkaClients;
 import io.ottla.state.metadata.Topic;
 import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.FaultyStore;
@@ -55,7 +56,7 @@ class BucketOutageTest {
             .withLocalRetention(Optional.of(Duration.ZERO));
     broker = new SingleBrokerFixture(directory, settings -> settings.withBucket(eager));
     address = broker.listen();
-    try (Admin admin = Admin.create(Map.of("bootstrap.servers", address))) {
+    try (Admin admin = Admin.create(KafkaClients.config(address))) {
       var configs = Map.of("segment.bytes", "1024", "message.timestamp.type", "LogAppendTime");
       admin.createTopics(List.of(new NewTopic("t", 1, (short) 1).configs(configs))).all().get();
       var earliest =
@@ -102,9 +103,7 @@ class BucketOutageTest {
   void consumerKeepsItsPosition() {
     try (var consumer =
         new KafkaConsumer<>(
-            Map.of("bootstrap.servers", address),
-            new StringDeserializer(),
-            new StringDeserializer())) {
+            KafkaClients.config(address), new StringDeserializer(), new StringDeserializer())) {
       var partition = new TopicPartition("t", 0);
       consumer.assign(List.of(partition));
       consumer.seek(partition, 0);
@@ -122,7 +121,7 @@ class BucketOutageTest {
   void shareConsumerUsesUpNoDeliveryAttempts() {
     try (var consumer =
         new KafkaShareConsumer<>(
-            Map.of("bootstrap.servers", address, "group.id", "g"),
+            KafkaClients.config(address, Map.of("group.id", "g")),
             new StringDeserializer(),
             new StringDeserializer())) {
       consumer.subscribe(List.of("t"));

@@ -1,6 +1,7 @@
 package io.ottla.kafka.handler.produce;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.ottla.cluster.api.BrokerEndpoint;
 import io.ottla.cluster.api.DataGroup;
@@ -25,6 +26,7 @@ import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
 import io.ottla.testkit.DisconnectingProxy;
+import io.ottla.testkit.Loopback;
 import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -79,6 +81,7 @@ class IdempotentProducerFaultTest {
 
   @Test
   void writesEachValueExactlyOnceAndInOrder() throws Exception {
+    assumeTrue(Loopback.canBind(PROXY_HOST), "the proxies need the loopback address " + PROXY_HOST);
     Deployment deployment = closeAfterTest(Deployment.open(config()));
     Services services = closeAfterTest(Services.of(deployment, InstantSource.system()));
     ServingCluster cluster = startCluster(deployment, services);
@@ -133,6 +136,10 @@ class IdempotentProducerFaultTest {
    * Creates the cluster and topic, and starts the Kafka listeners with a proxy in front of each.
    */
   private ServingCluster startCluster(Deployment deployment, Services services) throws IOException {
+    KafkaServer server =
+        closeAfterTest(
+            KafkaServer.start(new KafkaServer.Config("127.0.0.1", "http://127.0.0.1"), services));
+    closeAfterTest(BrokerPorts.start(deployment, server::listen));
     unwrap(
         services
             .clusters()
@@ -150,10 +157,6 @@ class IdempotentProducerFaultTest {
             .create(
                 new Topics.TopicRequest(
                     Optional.empty(), "survives", OptionalInt.of(BROKERS), config -> config)));
-    KafkaServer server =
-        closeAfterTest(
-            KafkaServer.start(new KafkaServer.Config("127.0.0.1", "http://127.0.0.1"), services));
-    closeAfterTest(BrokerPorts.start(deployment, server::listen));
     ServingCluster cluster = unwrap(deployment.cluster(Optional.of("c1")));
     for (BrokerEndpoint endpoint : awaitEndpoints(cluster)) {
       int port = endpoint.port().getAsInt();

@@ -521,6 +521,7 @@ class ProduceTest {
     assertThat(registered).isInstanceOf(ServiceResult.Ok.class);
     assertThat(broker.cluster().view().producers())
         .as("id after the reserved block")
+        .isNotEmpty()
         .allSatisfy(producer -> assertThat(producer.id()).isGreaterThan(100));
 
     Response rejected =

@@ -3,6 +3,7 @@ package io.ottla.kafka.handler.produce;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.kafka.handler.fetch.SingleBrokerFixture;
+import io.ottla.kafka.server.KafkaClients;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.DataCommand.ExpireKafkaProducers;
 import io.ottla.state.partition.PartitionRead;
@@ -10,7 +11,6 @@ import io.ottla.storage.record.RecordBatch;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -29,7 +29,7 @@ class UnknownProducerTest {
       Topic topic = broker.createTopic("t", 1);
       try (KafkaProducer<String, String> producer =
           new KafkaProducer<>(
-              Map.of("bootstrap.servers", broker.listen()),
+              KafkaClients.config(broker.listen()),
               new StringSerializer(),
               new StringSerializer())) {
         for (int i = 0; i < 3; i++) {
@@ -54,7 +54,7 @@ class UnknownProducerTest {
       broker.createTopic("t", 1);
       try (KafkaProducer<String, String> producer =
           new KafkaProducer<>(
-              Map.of("bootstrap.servers", broker.listen()),
+              KafkaClients.config(broker.listen()),
               new StringSerializer(),
               new StringSerializer())) {
         producer.send(new ProducerRecord<>("t", "old")).get();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.state.metadata.CleanupPolicy;
 import io.ottla.state.metadata.Topic;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -37,7 +38,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class TopicsTest {
-  private static final int TIMEOUT_MS = 30_000;
 
   private static AdminApiFixture cluster;
 
@@ -68,7 +68,7 @@ class TopicsTest {
   }
 
   private static CreateTopicsRequestData request(CreatableTopic... topics) {
-    var request = new CreateTopicsRequestData().setTimeoutMs(TIMEOUT_MS);
+    var request = new CreateTopicsRequestData().setTimeoutMs(HangTimeout.MILLIS);
     request.topics().addAll(List.of(topics));
     return request;
   }
@@ -163,7 +163,7 @@ class TopicsTest {
   void replicaAssignmentDeterminesPartitionCountAndFactor() {
     CreatableTopicResult created =
         create(7, withAssignments(topic("assigned", -1, -1), 1, 0)).topics().find("assigned");
-    var addPartitions = new CreatePartitionsRequestData().setTimeoutMs(TIMEOUT_MS);
+    var addPartitions = new CreatePartitionsRequestData().setTimeoutMs(HangTimeout.MILLIS);
     var assignment = new CreatePartitionsAssignment().setBrokerIds(List.of(1, 2));
     addPartitions
         .topics()
@@ -191,7 +191,9 @@ class TopicsTest {
     var deleted = delete(names);
 
     assertThat(created.topics()).extracting(CreatableTopicResult::name).containsExactly(names);
-    assertThat(created.topics()).allMatch(result -> result.errorCode() == Errors.NONE.code());
+    assertThat(created.topics())
+        .isNotEmpty()
+        .allMatch(result -> result.errorCode() == Errors.NONE.code());
     assertThat(deleted.responses())
         .hasSize(names.length)
         .allMatch(result -> result.errorCode() == Errors.NONE.code());
@@ -243,7 +245,7 @@ class TopicsTest {
     for (int version = 1; version <= 6; version++) {
       create(7, topic("gone", 1, 1));
       List<String> names = List.of("gone", "never-there", "__consumer_offsets");
-      var request = new DeleteTopicsRequestData().setTimeoutMs(TIMEOUT_MS);
+      var request = new DeleteTopicsRequestData().setTimeoutMs(HangTimeout.MILLIS);
       if (version < 6) {
         request.setTopicNames(names);
       } else {
@@ -275,7 +277,7 @@ class TopicsTest {
 
     create(7, topic("again", 3, 1));
     create(7, topic("between", 1, 1));
-    var addPartitions = new CreatePartitionsRequestData().setTimeoutMs(TIMEOUT_MS);
+    var addPartitions = new CreatePartitionsRequestData().setTimeoutMs(HangTimeout.MILLIS);
     addPartitions.topics().add(new CreatePartitionsTopic().setName("again").setCount(10));
     cluster.send(3, addPartitions, CreatePartitionsResponseData.class);
 
@@ -284,7 +286,9 @@ class TopicsTest {
 
   private static DeleteTopicsResponseData delete(String... names) {
     var request =
-        new DeleteTopicsRequestData().setTimeoutMs(TIMEOUT_MS).setTopicNames(List.of(names));
+        new DeleteTopicsRequestData()
+            .setTimeoutMs(HangTimeout.MILLIS)
+            .setTopicNames(List.of(names));
     return cluster.send(5, request, DeleteTopicsResponseData.class);
   }
 
@@ -293,7 +297,7 @@ class TopicsTest {
     Uuid id = create(7, topic("by-id", 1, 1)).topics().find("by-id").topicId();
     var request =
         new DeleteTopicsRequestData()
-            .setTimeoutMs(TIMEOUT_MS)
+            .setTimeoutMs(HangTimeout.MILLIS)
             .setTopics(
                 List.of(
                     new DeleteTopicState().setName(null).setTopicId(id),
@@ -313,7 +317,7 @@ class TopicsTest {
     create(7, topic("growing", 1, 1), topic("taken-by-hand", 1, 1));
     for (int version = 0; version <= 3; version++) {
       int targetCount = version + 2;
-      var request = new CreatePartitionsRequestData().setTimeoutMs(TIMEOUT_MS);
+      var request = new CreatePartitionsRequestData().setTimeoutMs(HangTimeout.MILLIS);
       request
           .topics()
           .addAll(

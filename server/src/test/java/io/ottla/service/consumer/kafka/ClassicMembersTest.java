@@ -65,14 +65,12 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests the classic consumer group protocol on a real three-broker deployment, with a thread for
- * each member.
+ * Tests the classic consumer group protocol on a real deployment, with a thread for each member.
  */
 class ClassicMembersTest {
   private static final int PARTITIONS = 6;
@@ -82,27 +80,33 @@ class ClassicMembersTest {
   /** The number of successful offset commits. */
   private static final AtomicInteger COMMITS = new AtomicInteger();
 
-  @TempDir static Path dataDirectory;
-  private static TestDeployment deployment;
-  private static Services services;
+  /** The maximum session timeout. It is longer than a test may take. */
+  private static final int LONG_SESSION_MS = 30 * 60_000;
 
-  @BeforeAll
-  static void open() throws IOException {
+  /** Lets a group continue after a crash has lost a member's request to leave. */
+  private static final int SHORT_SESSION_MS = 6_000;
+
+  @TempDir private Path dataDirectory;
+  private TestDeployment deployment;
+  private Services services;
+
+  private void open(int brokers) throws IOException {
     deployment = TestDeployment.open(dataDirectory);
-    deployment.createCluster("c1", 3);
-    deployment.createTopic(TOPIC, PARTITIONS);
     services = Services.of(deployment.deployment(), InstantSource.system());
+    deployment.createCluster("c1", brokers);
+    deployment.createTopic(TOPIC, PARTITIONS);
   }
 
-  @AfterAll
-  static void close() throws IOException {
+  @AfterEach
+  void close() throws IOException {
     services.close();
     deployment.close();
   }
 
   @Test
-  void classicAndHttpMembersSeeSameOffsetsButCannotJoinTogether() throws InterruptedException {
-    Member member = new Member("g", "a");
+  void classicAndHttpMembersSeeSameOffsetsButCannotJoinTogether() throws Exception {
+    open(1);
+    Member member = new Member("g", "a", LONG_SESSION_MS);
     member.joinAndSync();
     member.commit(0, 0);
 
@@ -139,15 +143,16 @@ class ClassicMembersTest {
   }
 
   @Test
-  void httpConsumerResumesAtLogEndIfCommittedOffsetIsPastIt() {
-    Member member = new Member("beyond", "a");
+  void httpConsumerResumesAtLogEndIfCommittedOffsetIsPastIt() throws IOException {
+    open(1);
+    Member member = new Member("beyond", "a", LONG_SESSION_MS);
     member.joinAndSync();
     for (int i = 0; i < PARTITIONS; i++) {
       assertThat(member.commit(i, 1_000_000)).isTrue();
     }
     member.leave();
     long consumer = value(createConsumer("beyond")).consumerId();
-    poll(consumer);
+    poll(consumer, Duration.ZERO);
     List<Event> events =
         List.of(new Event(0, null, Member.bytes("1"), List.of(), Event.NO_TIMESTAMP));
     value(
@@ -157,10 +162,10 @@ class ClassicMembersTest {
                 new ProduceRequest(
                     Optional.empty(), TOPIC, events, HangTimeout.DURATION, Optional.empty())));
 
-    assertThat(poll(consumer).records()).hasSize(1);
+    assertThat(poll(consumer, HangTimeout.DURATION).records()).hasSize(1);
   }
 
-  private static PollResult poll(long consumer) {
+  private PollResult poll(long consumer, Duration maxWait) {
     return value(
         services
             .pollEvents(Permissions.ALL)
@@ -174,7 +179,7 @@ class ClassicMembersTest {
                     Optional.empty(),
                     new AutoCommit(Optional.of(false), Duration.ofSeconds(1)),
                     PollEvents.DEFAULT_SESSION_TIMEOUT,
-                    new ReadLimits(500, 1 << 20, HangTimeout.DURATION),
+                    new ReadLimits(500, 1 << 20, maxWait),
                     Set.of(),
                     MemberClient.UNKNOWN,
                     Optional.empty())));
@@ -182,6 +187,7 @@ class ClassicMembersTest {
 
   @Test
   void assignmentsStayExclusiveAndCommitsSurviveChurnAndFailover() throws Exception {
+    open(3);
     long seed = Seeds.current();
     String group = "random";
     AtomicBoolean stopped = new AtomicBoolean();
@@ -190,7 +196,7 @@ class ClassicMembersTest {
     try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
       List<Future<?>> members = new ArrayList<>();
       for (int i = 0; i < MEMBERS; i++) {
-        Member member = new Member(group, "m" + i);
+        Member member = new Member(group, "m" + i, SHORT_SESSION_MS);
         Random random = new Random(seed + i);
         members.add(
             executor.submit(
@@ -226,9 +232,9 @@ class ClassicMembersTest {
                 .isGreaterThanOrEqualTo(offset));
   }
 
-  private static ServiceResult<io.ottla.service.consumer.ConsumerMembership> createConsumer(
-      String group) {
-    var settings = new ConsumerSettings(List.of(TOPIC), new StartFrom.Earliest(), 45_000, false);
+  private ServiceResult<io.ottla.service.consumer.ConsumerMembership> createConsumer(String group) {
+    var settings =
+        new ConsumerSettings(List.of(TOPIC), new StartFrom.Earliest(), LONG_SESSION_MS, false);
     return services
         .consumers(Permissions.ALL)
         .create(
@@ -236,7 +242,7 @@ class ClassicMembersTest {
                 Optional.empty(), Optional.of(group), settings, MemberClient.UNKNOWN));
   }
 
-  private static ServingCluster cluster() {
+  private ServingCluster cluster() {
     return deployment.deployment().clusters().getFirst();
   }
 
@@ -245,17 +251,19 @@ class ClassicMembersTest {
   }
 
   /** A minimal client of the classic group protocol. */
-  private static final class Member {
+  private final class Member {
     private final String group;
     private final String name;
+    private final int sessionTimeoutMs;
     private String id = "";
     private int generation = -1;
     private List<Integer> partitions = List.of();
     private int joinCount;
 
-    Member(String group, String name) {
+    Member(String group, String name, int sessionTimeoutMs) {
       this.group = group;
       this.name = name;
+      this.sessionTimeoutMs = sessionTimeoutMs;
     }
 
     private RequestingMember identity() {
@@ -274,7 +282,7 @@ class ClassicMembersTest {
                       identity(),
                       name + "-" + joinCount,
                       false,
-                      new JoiningClient(name, "h", 6_000, 5_000),
+                      new JoiningClient(name, "h", sessionTimeoutMs, sessionTimeoutMs - 1_000),
                       "consumer",
                       List.of(new Protocol("range", bytes(name), List.of(TOPIC))))));
     }

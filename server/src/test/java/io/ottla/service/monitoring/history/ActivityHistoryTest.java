@@ -87,7 +87,7 @@ class ActivityHistoryTest {
 
     assertThat(activities.stream().mapToLong(ClusterActivity::detailBytes).sum())
         .isBetween(ActivityHistory.MAX_DETAIL_BYTES / 2L, (long) ActivityHistory.MAX_DETAIL_BYTES);
-    assertThat(activities).allMatch(activity -> activity.total().isPresent());
+    assertThat(activities).isNotEmpty().allMatch(activity -> activity.total().isPresent());
     assertThat(activities.getFirst().ofTopic(topicId(1))).isEmpty();
     assertThat(activities.getFirst().ofTopics(_ -> true)).isEmpty();
     assertThat(activities.getFirst().lag("g")).isEmpty();
