@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.management.ThreadMXBean;
 import io.ottla.content.Filter.Verdict;
 import io.ottla.storage.record.Header;
+import io.ottla.testkit.TestScale;
 import java.lang.management.ManagementFactory;
 import java.util.HashMap;
 import java.util.List;
@@ -31,7 +32,7 @@ class FilterIndexTest {
   @Test
   void candidatesIncludeEveryMatch() {
     Map<Integer, Filter> filters = new HashMap<>();
-    for (int step = 0; step < 400; step++) {
+    for (int step = 0; step < TestScale.of(200, 400); step++) {
       int added = random.nextInt(40);
       filters.put(added, compile(expression(3)).withClaims(CLAIMS));
       index.put(added, filters.get(added));
@@ -106,7 +107,7 @@ class FilterIndexTest {
   /** The reference has the entire value, and an operand that disables the missing field check. */
   @Test
   void projectionAndMissingFieldCheckChangeNoVerdict() {
-    for (int step = 0; step < 200; step++) {
+    for (int step = 0; step < TestScale.of(100, 200); step++) {
       String text = expression(2);
       Filter filter = compile(text);
       Filter reference = compile(text + " || false");

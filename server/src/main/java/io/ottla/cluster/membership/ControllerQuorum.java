@@ -46,7 +46,6 @@ public final class ControllerQuorum {
   private static final Logger LOG = LoggerFactory.getLogger(ControllerQuorum.class);
   private static final Duration SUBMIT_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration RETRY_INTERVAL = Duration.ofMillis(250);
-  private static final Duration MAX_SLEEP = Duration.ofMinutes(1);
   private static final long RETRY_BACKOFF_MILLIS = 50;
 
   private final Membership members;
@@ -266,7 +265,7 @@ public final class ControllerQuorum {
   }
 
   private boolean runOnce() throws InterruptedException {
-    wakeupSignal.await(hasFailed || hasPendingWork() ? RETRY_INTERVAL : MAX_SLEEP);
+    wakeupSignal.await(hasFailed || hasPendingWork() ? RETRY_INTERVAL : IdleTracker.MAX_SLEEP);
     if (closed) {
       stopped.countDown();
       return false;

@@ -22,7 +22,7 @@ public final class KafkaLoad {
   private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
 
   /** Timeouts, in milliseconds, that bound the wait for an unresponsive server. */
-  private static final Map<String, Object> PRODUCER_TIMEOUTS =
+  static final Map<String, Integer> PRODUCER_TIMEOUTS =
       Map.of("max.block.ms", 5_000, "request.timeout.ms", 10_000, "delivery.timeout.ms", 20_000);
 
   private KafkaLoad() {}

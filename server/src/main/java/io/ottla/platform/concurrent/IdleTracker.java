@@ -16,8 +16,12 @@ import org.jspecify.annotations.Nullable;
  * activity, however long its own thread is delayed.
  */
 public final class IdleTracker {
-  /** Maximum time that an idle task sleeps, so that a missed event only delays its work. */
-  public static final Duration MAX_SLEEP = Duration.ofMinutes(1);
+  /**
+   * Maximum time that an idle task sleeps, so that a missed event only delays its work. Tests raise
+   * it with the system property, so that a missed event fails them.
+   */
+  public static final Duration MAX_SLEEP =
+      Duration.ofSeconds(Long.getLong("ottla.idle.sleep.seconds", 60));
 
   /** The interval at which an idle task checks things that cause no event, such as disk space. */
   public static final Duration IDLE_POLL_INTERVAL = Duration.ofSeconds(5);

@@ -27,8 +27,12 @@ public final class FetchBatches {
   /** Maximum size per partition in a response. A single batch may exceed it. */
   public static final int MAX_PARTITION_BYTES = 1 << 20;
 
-  /** Maximum time that a fetch waits for records. */
-  public static final Duration MAX_WAIT = Duration.ofSeconds(60);
+  /**
+   * Maximum time that a fetch waits for records. Tests raise it with the system property, so that a
+   * missed wakeup fails them.
+   */
+  public static final Duration MAX_WAIT =
+      Duration.ofSeconds(Long.getLong("ottla.fetch.wait.seconds", 60));
 
   /** How often a fetch that waits for the bucket checks all its partitions. */
   private static final Duration DOWNLOAD_CHECK_INTERVAL = Duration.ofMillis(5);

@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -35,6 +36,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  *   <li>No server from before a restore continues the backup after it.
  * </ol>
  */
+@Tag("merge")
 class BackupModelTest {
   private static final int SEEDS = 2_000;
   private static final int STEPS = 250;

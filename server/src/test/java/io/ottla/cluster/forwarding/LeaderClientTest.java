@@ -30,6 +30,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -45,6 +46,7 @@ class LeaderClientTest {
   private final Queue<Integer> receivedProposals = new ConcurrentLinkedQueue<>();
 
   @Test
+  @Tag("merge")
   void deliversProposalAtMostOnceAndNeverIfReportedAsNotAppended() throws Exception {
     List<ProposalOutcome> outcomes = new ArrayList<>();
     try (PeerServer leader =

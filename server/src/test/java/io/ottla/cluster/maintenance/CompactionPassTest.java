@@ -24,6 +24,7 @@ import io.ottla.storage.record.StoredRecord;
 import io.ottla.storage.segment.OpenFileCache;
 import io.ottla.storage.segment.SegmentSummary;
 import io.ottla.testkit.Seeds;
+import io.ottla.testkit.TestScale;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -466,7 +467,7 @@ class CompactionPassTest {
   @Test
   void randomHistoriesPreserveLatestValues() throws IOException {
     long seed = Seeds.current();
-    for (int history = 0; history < 30; history++) {
+    for (int history = 0; history < TestScale.of(12, 30); history++) {
       createPartition();
       try {
         runRandomHistory(new Random(seed + history));

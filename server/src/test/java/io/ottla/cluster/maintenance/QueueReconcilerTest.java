@@ -18,6 +18,7 @@ import io.ottla.state.queue.QueueCommand;
 import io.ottla.state.queue.QueueTable;
 import io.ottla.state.queue.RetryPolicy;
 import io.ottla.testkit.Seeds;
+import io.ottla.testkit.TestScale;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,10 +44,11 @@ class QueueReconcilerTest {
     QueueReconciler incremental = new QueueReconciler(metadata::view, () -> true);
     List<DataCommand.OfQueue> delayed = new ArrayList<>();
 
-    for (int step = 1; step <= 1000; step++) {
+    int steps = TestScale.of(400, 1000);
+    for (int step = 1; step <= steps; step++) {
       changeQueue("q" + random.nextInt(6));
-      if (step % 200 == 0) {
-        apply(new MetadataCommand.AlterTopic(TOPIC, CONFIG, 3 + step / 200));
+      if (step % (steps / 5) == 0) {
+        apply(new MetadataCommand.AlterTopic(TOPIC, CONFIG, 3 + step / (steps / 5)));
       }
       List<DataCommand> commands = incremental.diff(1, 1, table);
 

@@ -46,6 +46,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
 import java.util.zip.CRC32C;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -66,6 +67,7 @@ class SegmentCorruptionTest {
   void readRepairsCorruptLeaderFromOtherReplicas() throws IOException {
     try (var deployment = open(3)) {
       publish(deployment, 30);
+      awaitReplicas(deployment);
       int leader = leader(deployment);
       byte[] intact = Files.readAllBytes(segmentFile(leader));
       for (int position : new int[] {8, 10, 23, 61, intact.length / 2, intact.length - 1}) {
@@ -78,12 +80,15 @@ class SegmentCorruptionTest {
   }
 
   @Test
+  @Tag("merge")
   void rebuildFetchesBatchFromAnotherReplicaIfSourceIsCorrupt() throws IOException {
     try (var deployment = open(3)) {
       publish(deployment, 30);
       int leader = leader(deployment);
       int rebuilt = leader % 3 + 1;
       loseReplica(deployment, rebuilt);
+      awaitReplica(deployment, leader);
+      awaitReplica(deployment, rebuilt % 3 + 1);
       byte[] intact = Files.readAllBytes(segmentFile(leader));
       flipBit(segmentFile(leader), 70);
 
@@ -96,6 +101,7 @@ class SegmentCorruptionTest {
   }
 
   @Test
+  @Tag("merge")
   void batchCorruptOnAllReplicasDoesNotBlockRebuildAndIsStillReported() throws IOException {
     try (var deployment = open(3)) {
       publish(deployment, 30);
@@ -153,6 +159,7 @@ class SegmentCorruptionTest {
   }
 
   @Test
+  @Tag("merge")
   void replicasWithDifferentDamageRepairEachOther() throws IOException {
     try (var deployment = open(3)) {
       publish(deployment, 30);
@@ -174,6 +181,7 @@ class SegmentCorruptionTest {
   }
 
   @Test
+  @Tag("merge")
   void repairsRandomCorruptionDuringReadsAndAppends() throws IOException {
     long seed = Seeds.current();
     Random random = new Random(seed);
@@ -257,6 +265,7 @@ class SegmentCorruptionTest {
   }
 
   @Test
+  @Tag("merge")
   void corruptionThatACheckFindsIsRepaired() throws IOException {
     try (var deployment = open(3)) {
       publish(deployment, 30);
@@ -274,6 +283,7 @@ class SegmentCorruptionTest {
   }
 
   @Test
+  @Tag("merge")
   void checkReportsDivergentState() throws IOException {
     try (var deployment = open(3)) {
       publish(deployment, 3);
@@ -297,6 +307,7 @@ class SegmentCorruptionTest {
   }
 
   @Test
+  @Tag("merge")
   void checkReportsUnavailableReplica() throws IOException {
     try (var deployment = open(3)) {
       publish(deployment, 30);
@@ -341,6 +352,7 @@ class SegmentCorruptionTest {
   }
 
   @Test
+  @Tag("merge")
   void timedOutCheckResumesFromCursor() throws IOException {
     try (var deployment = open(3)) {
       deployment.createTopic("u", 4);

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.cluster.directory.identity.FeatureLevel;
-import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.cluster.placement.TopologyCommand;
+import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.state.metadata.ClusterIdentity;
@@ -30,7 +30,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -38,6 +38,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Tests membership and the controller quorum with three nodes in one JVM. */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("merge")
 class NodesTest {
   private static final int NODES = 3;
   private static final int CLUSTERS = 10;
@@ -47,8 +48,32 @@ class NodesTest {
   private final List<Nodes> nodes = new ArrayList<>();
   private final List<String> joinList = new ArrayList<>();
 
-  @BeforeEach
-  void bootstrap() throws Exception {
+  /** Starts nodes that elect a new controller soon after they lose one. */
+  private void bootstrap() throws Exception {
+    bootstrap(ReplicationSettings.production());
+  }
+
+  /** Starts nodes that keep their first controller, however slow the machine is. */
+  private void bootstrapWithoutFailover() throws Exception {
+    ReplicationSettings defaults = ReplicationSettings.production();
+    bootstrap(
+        new ReplicationSettings(
+            HangTimeout.DURATION,
+            HangTimeout.DURATION.multipliedBy(2),
+            defaults.firstElectionTimeoutMin(),
+            defaults.firstElectionTimeoutMax(),
+            defaults.journalSegmentBytes(),
+            defaults.journalPreallocateBytes(),
+            defaults.checkpointIntervalBytes(),
+            defaults.checkpointInterval(),
+            defaults.lagRetentionBytes(),
+            defaults.lagRetentionEntries(),
+            defaults.stallTimeout(),
+            defaults.leaderBalanceInterval(),
+            defaults.erasureDeadline()));
+  }
+
+  private void bootstrap(ReplicationSettings settings) throws Exception {
     for (int port : FreePorts.find(NODES)) {
       joinList.add("127.0.0.1:" + port);
     }
@@ -57,7 +82,9 @@ class NodesTest {
       List<Future<Nodes>> starting =
           joinList.stream()
               .map(
-                  address -> executor.submit(() -> open(dataDirectory(address), address, joinList)))
+                  address ->
+                      executor.submit(
+                          () -> open(dataDirectory(address), address, joinList, settings)))
               .toList();
       for (Future<Nodes> future : starting) {
         nodes.add(future.get());
@@ -74,6 +101,12 @@ class NodesTest {
 
   static Nodes open(Path data, String address, List<String> joinList)
       throws IOException, InterruptedException {
+    return open(data, address, joinList, ReplicationSettings.production());
+  }
+
+  private static Nodes open(
+      Path data, String address, List<String> joinList, ReplicationSettings settings)
+      throws IOException, InterruptedException {
     return Nodes.open(
         new NodeConfig(
             address,
@@ -83,9 +116,9 @@ class NodesTest {
             List.of(data),
             () -> "",
             new SystemDisk(),
-            DiskReserve.automatic(),
+            TestDeployment.NO_RESERVE,
             InstantSource.system(),
-            ReplicationSettings.production(),
+            settings,
             NodeConfig.NodePolicy.DEFAULT),
         () -> false,
         _ -> {});
@@ -121,6 +154,7 @@ class NodesTest {
   /** Otherwise a node that has just lost leadership would treat the cluster creation as failed. */
   @Test
   void createdClusterIsImmediatelyVisibleOnCreatingNode() throws Exception {
+    bootstrapWithoutFailover();
     for (int i = 0; i < CLUSTERS; i++) {
       for (Nodes node : nodes) {
         ClusterIdentity created =
@@ -134,6 +168,7 @@ class NodesTest {
 
   @Test
   void discoversChangedAddressWithoutJoinListUpdate() throws Exception {
+    bootstrap();
     nodes.get(2).close();
     String newAddress = "127.0.0.1:" + FreePorts.find(1).getFirst();
 
@@ -148,6 +183,7 @@ class NodesTest {
 
   @Test
   void replacementJoinsDespiteStaleAddressInJoinList() throws Exception {
+    bootstrap();
     nodes.get(2).close();
     String newAddress = "127.0.0.1:" + FreePorts.find(1).getFirst();
     nodes.set(
@@ -172,6 +208,7 @@ class NodesTest {
 
   @Test
   void twoReplacementsJoinWithoutListingEachOther() throws Exception {
+    bootstrap();
     List<String> addresses = FreePorts.find(3).stream().map(port -> "127.0.0.1:" + port).toList();
     List<String> survivors = joinList.subList(0, 2);
     nodes.add(open(dataDirectory("fourth"), addresses.getFirst(), survivors));
@@ -262,6 +299,7 @@ class NodesTest {
 
   @Test
   void nodeStartedFromStaleDiskImageDoesNotVote() throws Exception {
+    bootstrap();
     Path image = closeAndCopy(2);
     eventually(reopen(2).quorum()::isInSync);
     nodes.get(1).close();
@@ -276,6 +314,7 @@ class NodesTest {
 
   @Test
   void onlyOneOfTwoClonesEverParticipates() throws Exception {
+    bootstrap();
     Path copy = closeAndCopy(2);
     String newAddress = "127.0.0.1:" + FreePorts.find(1).getFirst();
     List<Nodes> clones;
@@ -300,6 +339,7 @@ class NodesTest {
 
   @Test
   void nodeRestartedTwiceInIsolationFormsQuorumWithEitherPeer() throws Exception {
+    bootstrap();
     for (Nodes node : nodes) {
       node.close();
     }
@@ -314,6 +354,7 @@ class NodesTest {
 
   @Test
   void unsupportedFeatureLevelStopsNodeAndPreventsItsRestart() throws Exception {
+    bootstrap();
     int unsupportedLevel = FeatureLevel.LATEST + 1;
     CompletableFuture<String> stopReason = new CompletableFuture<>();
     nodes.getFirst().onIncompatibleFeatureLevel(stopReason::complete);

@@ -51,6 +51,7 @@ class QuorumRecoveryTest {
   }
 
   @Test
+  @Tag("merge")
   void twoSurvivorsRecoverAndTheOldVotersRejoin() throws Exception {
     assertThatThrownBy(() -> recovery(4).execute(Set.of())).hasMessageContaining("quorum works");
     stop(1, 2);

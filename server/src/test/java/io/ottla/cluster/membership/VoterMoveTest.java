@@ -91,6 +91,7 @@ class VoterMoveTest {
   }
 
   @Test
+  @Tag("merge")
   void quorumSurvivesLossOfAnotherVoterBeforeTheCopy() throws Exception {
     loseAnotherVoterAt(Step.COPY);
   }

@@ -19,6 +19,7 @@ import io.ottla.cluster.placement.TopologyCommand.MarkLost;
 import io.ottla.cluster.placement.TopologyCommand.RebuildBroker;
 import io.ottla.cluster.placement.TopologyCommand.ReturnVoter;
 import io.ottla.testkit.Seeds;
+import io.ottla.testkit.TestScale;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -32,6 +33,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -50,6 +52,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  *   <li>If no command is possible, each broker that should leave its node has a reason.
  * </ul>
  */
+@Tag("merge")
 class PlacementModelTest {
   private static final UUID CLUSTER = new UUID(1, 1);
   private static final long DISK_BYTES = 1L << 40;
@@ -79,8 +82,9 @@ class PlacementModelTest {
   @CsvSource({"4, 1", "5, 2", "7, 3"})
   void addsBeforeItRemovesAndExplainsEveryWait(int nodeCount, int cells) {
     bootstrap(nodeCount, cells);
-    for (int round = 0; round < 40 * Integer.getInteger("ottla.rounds", 1); round++) {
-      if (round == 20) {
+    int rounds = TestScale.of(16, 40);
+    for (int round = 0; round < rounds * Integer.getInteger("ottla.rounds", 1); round++) {
+      if (round == rounds / 2) {
         apply(new TopologyCommand.RaiseFeatureLevel(FeatureLevel.VOTER_RETURN));
       }
       for (int step = 0; step < 60; step++) {

@@ -9,6 +9,7 @@ import io.ottla.cluster.placement.ObservedDeployment.Liveness;
 import io.ottla.cluster.placement.ObservedDeployment.ObservedBroker;
 import io.ottla.cluster.placement.ObservedDeployment.ObservedNode;
 import io.ottla.testkit.Seeds;
+import io.ottla.testkit.TestScale;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -53,7 +54,7 @@ class PlacementTest {
     long seed = Seeds.current();
     Random random = new Random(seed);
     bootstrap(6);
-    for (int id = 4; id < 100; id++) {
+    for (int id = 4; id < TestScale.of(30, 100); id++) {
       long[] sizes = random.longs(6, 0, 10L << 30).toArray();
       brokers.replaceAll(
           (name, _) ->

@@ -39,6 +39,7 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -49,6 +50,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * simulated disks that lose unsynced writes. Power can fail at any operation, nodes have stale
  * views, and commands are dropped, delayed or duplicated.
  */
+@Tag("merge")
 class ReassignmentModelTest {
   private static final Path DATA_DIRECTORY = Path.of("/data");
   private static final BrokerName BROKER = new BrokerName(new UUID(1, 1), 1);

@@ -46,6 +46,14 @@ final class AckedEvents {
     this.clusterName = clusterName;
   }
 
+  /** Returns an independent tracker, for a copy of the data directory. */
+  AckedEvents copy() {
+    AckedEvents copy = new AckedEvents(clusterName);
+    copy.acked.putAll(acked);
+    copy.counter = counter;
+    return copy;
+  }
+
   /** Publishes {@code count} events, one per request. Fails unless each is acknowledged. */
   void publish(TestDeployment deployment, int count) {
     for (int i = 0; i < count; i++) {

@@ -37,6 +37,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -72,6 +73,7 @@ class ClusterFaultsTest {
   }
 
   @Test
+  @Tag("merge")
   void rollingRestartLosesNoEvents() throws IOException {
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c1", 3);
@@ -89,6 +91,7 @@ class ClusterFaultsTest {
   }
 
   @Test
+  @Tag("merge")
   void produceWithoutQuorumFailsAndAppendsNothing() throws IOException {
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c1", 3);
@@ -115,6 +118,7 @@ class ClusterFaultsTest {
   }
 
   @Test
+  @Tag("merge")
   void rebuildsBrokerThatLagsBeyondRetainedJournal() throws IOException {
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c1", 3);

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.append.Event;
 import io.ottla.cluster.maintenance.Compactor;
+import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.service.admin.Clusters;
@@ -53,6 +54,7 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -79,26 +81,22 @@ class CompactorTest {
 
   @BeforeEach
   void configure() {
-    Deployment.Config defaults = TestDeployment.config(data);
     InstantSource clock = new TestTime(() -> System.currentTimeMillis() + clockOffsetMs.get());
-    config =
-        new Deployment.Config(
-            defaults.dataDirectories(),
-            defaults.address().host(),
-            defaults.address().port(),
-            defaults.disk(),
-            clock,
-            new BrokerSettings(
-                ReplicationSettings.forTests(),
-                100,
-                50,
-                Duration.ofMillis(50),
-                Duration.ofMillis(50),
-                Duration.ofHours(1),
-                TOMBSTONE_RETENTION));
+    Duration never = Duration.ofHours(1);
+    var settings =
+        new BrokerSettings(
+            ReplicationSettings.forTests(),
+            100,
+            50,
+            Duration.ofMillis(50),
+            never,
+            never,
+            TOMBSTONE_RETENTION);
+    config = TestDeployment.config(new SystemDisk(), clock, settings, data);
   }
 
   @Test
+  @Tag("merge")
   void replicasHaveIdenticalFilesAfterFailoverAndRestart() throws IOException {
     try (var deployment = TestDeployment.open(config)) {
       deployment.createCluster("c1", 3);
@@ -230,6 +228,7 @@ class CompactorTest {
   }
 
   @Test
+  @Tag("merge")
   void repairsCorruptFollowerDuringCompaction() throws IOException {
     try (var deployment = TestDeployment.open(config)) {
       deployment.createCluster("c1", 3);

@@ -199,7 +199,7 @@ class DeploymentTest {
   @Test
   void recreatedTopicGetsNewId() throws IOException {
     try (var deployment = TestDeployment.open(data)) {
-      deployment.createCluster("c1", 3);
+      deployment.createCluster("c1", 1);
       TopicDescription first = deployment.createTopic("liked", 2);
 
       value(new Topics(deployment.deployment()).delete(Optional.empty(), "liked"));

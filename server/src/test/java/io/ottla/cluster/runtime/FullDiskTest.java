@@ -47,6 +47,7 @@ import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -73,7 +74,7 @@ class FullDiskTest {
   @Test
   void belowReserveRejectsWritesButAllowsReadsAndDeletions() throws IOException {
     disk.setSpace(_ -> AMPLE_SPACE);
-    try (var deployment = TestDeployment.open(TestDeployment.config(disk, data))) {
+    try (var deployment = TestDeployment.open(TestDeployment.configWithReserve(disk, data))) {
       deployment.createCluster("c1", 3);
       deployment.createTopic("t", 3);
       deployment.createTopic("old", 1);
@@ -114,10 +115,13 @@ class FullDiskTest {
   }
 
   @Test
+  @Tag("merge")
   void brokerOnFullDiskWaitsAndRestartsWhenSpaceIsAvailable() throws IOException {
     disk.setSpace(_ -> AMPLE_SPACE);
     Path second = Files.createDirectories(data.resolve("second")).toRealPath();
-    var config = TestDeployment.config(disk, data.resolve("first"), second, data.resolve("third"));
+    var config =
+        TestDeployment.configWithReserve(
+            disk, data.resolve("first"), second, data.resolve("third"));
     try (var deployment = TestDeployment.open(config)) {
       deployment.createCluster("c1", 3);
       deployment.createTopic("t", 3);
@@ -139,10 +143,11 @@ class FullDiskTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"No space left on device", "Too many open files"})
+  @Tag("merge")
   void brokersRestartAfterResourceExhaustion(String message) throws IOException {
     long seed = Seeds.current();
-    System.out.println("seed: " + seed);
-    try (var deployment = TestDeployment.open(TestDeployment.config(disk, data))) {
+    disk.setSpace(_ -> AMPLE_SPACE);
+    try (var deployment = TestDeployment.open(TestDeployment.configWithReserve(disk, data))) {
       deployment.createCluster("c1", 3);
       deployment.createTopic("t", 3);
       for (int round = 0; round < 2; round++) {
@@ -183,8 +188,10 @@ class FullDiskTest {
   }
 
   @Test
+  @Tag("merge")
   void brokerWithIoErrorStaysFailedAndReportsReason() throws IOException {
-    try (var deployment = TestDeployment.open(TestDeployment.config(disk, data))) {
+    disk.setSpace(_ -> AMPLE_SPACE);
+    try (var deployment = TestDeployment.open(TestDeployment.configWithReserve(disk, data))) {
       deployment.createCluster("c1", 3);
       deployment.createTopic("t", 3);
       publish(deployment, 5);
@@ -216,11 +223,12 @@ class FullDiskTest {
 
   /** Fills a real file system. Skipped without permission to mount a tmpfs. */
   @Test
+  @Tag("merge")
   void recoversFromFullFileSystem() throws IOException, InterruptedException {
     Path mountPoint = Files.createDirectory(data.resolve("small"));
     assumeTrue(run("mount", "-t", "tmpfs", "-o", "size=128m", "tmpfs", mountPoint.toString()));
     try (var deployment =
-        TestDeployment.open(TestDeployment.config(new SystemDisk(), mountPoint))) {
+        TestDeployment.open(TestDeployment.configWithReserve(new SystemDisk(), mountPoint))) {
       deployment.createCluster("c1", 3);
       deployment.createTopic("t", 3);
       deployment.createTopic("old", 1);

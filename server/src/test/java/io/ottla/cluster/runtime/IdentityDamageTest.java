@@ -16,9 +16,13 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -38,15 +42,40 @@ import org.junit.jupiter.params.provider.ValueSource;
  * run.
  */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("merge")
 class IdentityDamageTest {
   private static final int ITERATIONS = Integer.getInteger("ottla.damages", 2);
 
+  /** The acknowledged events in each template, by the number of brokers. */
+  private static final Map<Integer, AckedEvents> EVENTS = new ConcurrentHashMap<>();
+
+  @TempDir static Path templates;
   @TempDir Path temp;
 
-  private final AckedEvents events = new AckedEvents("c1");
   private final SystemDisk disk = new SystemDisk();
+  private AckedEvents events;
   private int servedRuns;
   private int leaderlessRuns;
+
+  /** Creates data directories, and stale copies of them that lack one startup and some events. */
+  @BeforeAll
+  static void createTemplates() throws IOException {
+    for (int brokers : List.of(1, 3)) {
+      Path current = templates.resolve("current-" + brokers);
+      AckedEvents acked = new AckedEvents("c1");
+      try (var deployment = TestDeployment.open(current)) {
+        deployment.createCluster("c1", brokers);
+        deployment.createTopic("t", 3);
+        acked.publish(deployment, 10);
+      }
+      AckedEvents.copyTree(current, templates.resolve("stale-" + brokers));
+      try (var deployment = TestDeployment.open(current)) {
+        deployment.awaitReady();
+        acked.publish(deployment, 10);
+      }
+      EVENTS.put(brokers, acked);
+    }
+  }
 
   @ParameterizedTest
   @ValueSource(ints = {1, 3})
@@ -168,18 +197,10 @@ class IdentityDamageTest {
     return json.resolveSibling(json.getFileName().toString().replace(".json", ".copy"));
   }
 
-  /** Creates a data directory, and a stale copy of it that lacks one startup and some events. */
   private void createData(int brokers, Path current, Path stale) throws IOException {
-    try (var deployment = TestDeployment.open(current)) {
-      deployment.createCluster("c1", brokers);
-      deployment.createTopic("t", 3);
-      events.publish(deployment, 10);
-    }
-    AckedEvents.copyTree(current, stale);
-    try (var deployment = TestDeployment.open(current)) {
-      deployment.awaitReady();
-      events.publish(deployment, 10);
-    }
+    AckedEvents.copyTree(templates.resolve("current-" + brokers), current);
+    AckedEvents.copyTree(templates.resolve("stale-" + brokers), stale);
+    events = EVENTS.get(brokers).copy();
   }
 
   private IdentityDamage damageRandomly(Random random, int brokers, Path data, Path stale)

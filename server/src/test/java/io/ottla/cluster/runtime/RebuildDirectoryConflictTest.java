@@ -11,7 +11,9 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -22,33 +24,42 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
  * those of the source. A directory's owner is determined by its metadata file, not by its name.
  */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("merge")
 class RebuildDirectoryConflictTest {
   private static final SystemDisk DISK = new SystemDisk();
   private static final List<Path> PARTITION_DIRECTORIES =
       List.of(Path.of("topics/t-0"), Path.of("topics/t-1"), Path.of("topics/t-2"));
 
+  private static final AckedEvents INITIAL_EVENTS = new AckedEvents("c1");
+
+  @TempDir static Path template;
   @TempDir Path data;
 
-  private final AckedEvents events = new AckedEvents("c1");
+  private final AckedEvents events = INITIAL_EVENTS.copy();
   private Path brokerDirectory;
   private Path topics;
 
-  @BeforeEach
-  void createCluster() throws IOException {
-    brokerDirectory = data.resolve("c1/broker-3");
-    topics = brokerDirectory.resolve("topics");
-    try (var deployment = TestDeployment.open(data)) {
+  @BeforeAll
+  static void createCluster() throws IOException {
+    try (var deployment = TestDeployment.open(template)) {
       deployment.createCluster("c1", 3);
       deployment.createTopic("t", 3);
-      events.publish(deployment, 30);
+      INITIAL_EVENTS.publish(deployment, 30);
       // Broker 3 may lag, because the other two suffice for an ack.
       await()
           .until(
               () ->
-                  PartitionDirectories.readOwners(DISK, brokerDirectory)
+                  PartitionDirectories.readOwners(DISK, template.resolve("c1/broker-3"))
                       .keySet()
                       .containsAll(PARTITION_DIRECTORIES));
     }
+  }
+
+  @BeforeEach
+  void copyCluster() throws IOException {
+    AckedEvents.copyTree(template, data);
+    brokerDirectory = data.resolve("c1/broker-3");
+    topics = brokerDirectory.resolve("topics");
   }
 
   private void assertInSyncAfterRestart() throws IOException {

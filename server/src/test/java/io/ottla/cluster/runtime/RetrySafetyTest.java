@@ -31,6 +31,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -88,6 +89,7 @@ class RetrySafetyTest {
   }
 
   @Test
+  @Tag("merge")
   void rebuiltReplicaRetainsProducerState() throws IOException {
     long producer;
     List<ProduceResult> originalResults = new ArrayList<>();
@@ -293,13 +295,11 @@ class RetrySafetyTest {
   }
 
   private Deployment.Config config() {
-    return new Deployment.Config(
-        List.of(data),
-        "127.0.0.1",
-        8080,
+    Duration never = Duration.ofHours(1);
+    return TestDeployment.config(
         new SystemDisk(),
         clock,
-        new BrokerSettings(
-            ReplicationSettings.forTests(), 100, 50, Duration.ofHours(1), Duration.ofMillis(50)));
+        new BrokerSettings(ReplicationSettings.forTests(), 100, 50, never, never),
+        data);
   }
 }

@@ -34,10 +34,12 @@ import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests how broker 3 catches up after an outage, on a disk that counts only segment bytes. */
+@Tag("merge")
 class ReturningBrokerTest {
   private static final int EVENT_BYTES = 100_000;
   private static final long SEGMENT_BYTES = 1_050_000;
@@ -63,7 +65,7 @@ class ReturningBrokerTest {
 
   @BeforeEach
   void fillAndStopBroker() throws IOException {
-    deployment = TestDeployment.open(TestDeployment.config(disk, data));
+    deployment = TestDeployment.open(TestDeployment.configWithReserve(disk, data));
     deployment.createCluster("c1", 3);
     cluster = deployment.deployment().find("c1").orElseThrow();
     returning = cluster.brokers().get(2);

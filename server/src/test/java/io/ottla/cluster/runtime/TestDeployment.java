@@ -3,6 +3,9 @@ package io.ottla.cluster.runtime;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.ottla.cluster.api.DataGroup;
+import io.ottla.cluster.directory.space.DiskReserve;
+import io.ottla.cluster.listener.KafkaAddress;
+import io.ottla.cluster.listener.ServerAddress;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ServiceError;
@@ -24,11 +27,16 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 import org.awaitility.Awaitility;
 
 /** An in-process deployment for tests, with small limits and short maintenance intervals. */
 public final class TestDeployment implements AutoCloseable {
+  public static final DiskReserve NO_RESERVE = new DiskReserve(OptionalLong.of(0));
+
+  private static final Duration SHORT_INTERVAL = Duration.ofMillis(50);
+
   private final Deployment deployment;
 
   private TestDeployment(Deployment deployment) {
@@ -43,7 +51,7 @@ public final class TestDeployment implements AutoCloseable {
   /** Opens a deployment that uses the given clock. */
   public static TestDeployment open(InstantSource clock, Path... dataDirectories)
       throws IOException {
-    return open(config(new SystemDisk(), clock, dataDirectories));
+    return open(config(new SystemDisk(), clock, settings(), dataDirectories));
   }
 
   public static TestDeployment open(Deployment.Config config) throws IOException {
@@ -55,18 +63,50 @@ public final class TestDeployment implements AutoCloseable {
   }
 
   public static Deployment.Config config(Disk disk, Path... dataDirectories) {
-    return config(disk, InstantSource.system(), dataDirectories);
+    return config(disk, InstantSource.system(), settings(), dataDirectories);
   }
 
-  private static Deployment.Config config(Disk disk, InstantSource clock, Path... dataDirectories) {
+  /**
+   * Returns a configuration without a disk reserve. Its brokers write no ballast files, and accept
+   * writes however full the machine's disk is.
+   */
+  public static Deployment.Config config(
+      Disk disk, InstantSource clock, BrokerSettings settings, Path... dataDirectories) {
+    return new Deployment.Config(
+        List.of(dataDirectories),
+        new ServerAddress("127.0.0.1", 8080, KafkaAddress.withoutDefaultPort("127.0.0.1")),
+        disk,
+        clock,
+        settings,
+        NO_RESERVE);
+  }
+
+  /**
+   * Returns the configuration for tests of full disks: with the default reserve, and with frequent
+   * writes to the catalog.
+   */
+  static Deployment.Config configWithReserve(Disk disk, Path... dataDirectories) {
     return new Deployment.Config(
         List.of(dataDirectories),
         "127.0.0.1",
         8080,
         disk,
-        clock,
+        InstantSource.system(),
         new BrokerSettings(
-            ReplicationSettings.forTests(), 100, 50, Duration.ofMillis(50), Duration.ofMillis(50)));
+            ReplicationSettings.forTests(), 100, 50, SHORT_INTERVAL, SHORT_INTERVAL));
+  }
+
+  /**
+   * Returns settings with frequent retention checks. The catalog, which the server never reads, is
+   * not written.
+   */
+  public static BrokerSettings settings() {
+    return settings(ReplicationSettings.forTests());
+  }
+
+  /** Like {@link #settings()}, with the given replication settings. */
+  public static BrokerSettings settings(ReplicationSettings replication) {
+    return new BrokerSettings(replication, 100, 50, SHORT_INTERVAL, Duration.ofHours(1));
   }
 
   /** Opens a deployment that takes checkpoints only on a clean shutdown. */
@@ -76,14 +116,10 @@ public final class TestDeployment implements AutoCloseable {
 
   static Deployment.Config configWithoutCheckpoints(Path data) {
     ReplicationSettings defaults = ReplicationSettings.forTests();
-    Deployment.Config base = config(data);
-    return new Deployment.Config(
-        base.dataDirectories(),
-        base.address().host(),
-        base.address().port(),
-        base.disk(),
-        base.clock(),
-        new BrokerSettings(
+    return config(
+        new SystemDisk(),
+        InstantSource.system(),
+        settings(
             new ReplicationSettings(
                 defaults.electionTimeoutMin(),
                 defaults.electionTimeoutMax(),
@@ -97,11 +133,8 @@ public final class TestDeployment implements AutoCloseable {
                 10_000,
                 defaults.stallTimeout(),
                 defaults.leaderBalanceInterval(),
-                defaults.erasureDeadline()),
-            100,
-            50,
-            Duration.ofMillis(50),
-            Duration.ofMillis(50)));
+                defaults.erasureDeadline())),
+        data);
   }
 
   public Deployment deployment() {

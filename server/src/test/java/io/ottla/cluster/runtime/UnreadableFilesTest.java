@@ -14,6 +14,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BiPredicate;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -24,18 +27,28 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
  * the file.
  */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("merge")
 class UnreadableFilesTest {
+  private static final AckedEvents INITIAL_EVENTS = new AckedEvents("c1");
+
+  @TempDir static Path template;
   @TempDir Path data;
 
-  private final AckedEvents events = new AckedEvents("c1");
+  private final AckedEvents events = INITIAL_EVENTS.copy();
 
-  private void createClusters() throws IOException {
-    try (var deployment = TestDeployment.open(data)) {
+  @BeforeAll
+  static void createClusters() throws IOException {
+    try (var deployment = TestDeployment.open(template)) {
       deployment.createCluster("c1", 3);
       deployment.createTopic("t", 3);
-      events.publish(deployment, 10);
+      INITIAL_EVENTS.publish(deployment, 10);
       deployment.createCluster("c2", 1);
     }
+  }
+
+  @BeforeEach
+  void copyClusters() throws IOException {
+    AckedEvents.copyTree(template, data);
   }
 
   private static FaultInjectingDisk failingDisk(BiPredicate<Operation, Path> shouldFail) {
@@ -55,7 +68,6 @@ class UnreadableFilesTest {
 
   @Test
   void unreadableBrokerFilesFailOnlyThatBroker() throws IOException {
-    createClusters();
     FaultInjectingDisk disk =
         failingDisk(
             (operation, path) ->
@@ -76,7 +88,6 @@ class UnreadableFilesTest {
 
   @Test
   void brokerStartsOnceFileDescriptorsAreAvailable() throws IOException {
-    createClusters();
     FaultInjectingDisk disk = new FaultInjectingDisk();
     disk.setFault(
         (operation, path) -> {
@@ -100,7 +111,6 @@ class UnreadableFilesTest {
 
   @Test
   void unreadableClusterIsOfflineWhileOthersAreServed() throws IOException {
-    createClusters();
     FaultInjectingDisk disk =
         failingDisk(
             (operation, path) ->
@@ -117,7 +127,6 @@ class UnreadableFilesTest {
 
   @Test
   void toleratesOneInaccessibleCopyOfEachIdentityFile() throws IOException {
-    createClusters();
     FaultInjectingDisk disk =
         failingDisk(
             (operation, path) ->
@@ -133,7 +142,6 @@ class UnreadableFilesTest {
 
   @Test
   void startupFailsIfNoCopyOfDeploymentFileIsReadable() throws IOException {
-    createClusters();
     FaultInjectingDisk disk =
         failingDisk((operation, path) -> isNamed(path, "deployment.json", "deployment.copy"));
 
@@ -144,7 +152,6 @@ class UnreadableFilesTest {
 
   @Test
   void recoveryReportContinuesPastUnreadableBroker() throws IOException {
-    createClusters();
     FaultInjectingDisk disk =
         failingDisk(
             (operation, path) ->

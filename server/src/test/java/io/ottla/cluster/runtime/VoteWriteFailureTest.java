@@ -23,10 +23,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests elections that fail because votes cannot be persisted, for example on a full disk. */
+@Tag("merge")
 class VoteWriteFailureTest {
 
   @TempDir private Path data;

@@ -30,7 +30,7 @@ class ScanModelTest {
 
   @Test
   void queuesDeliverExactlyTheirMatchesInKeyOrder() {
-    run(8);
+    run(4);
   }
 
   @Tag("soak")

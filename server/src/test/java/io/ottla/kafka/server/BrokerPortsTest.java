@@ -4,13 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.api.BrokerEndpoint;
-import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.cluster.listener.AdvertisedAddress;
 import io.ottla.cluster.listener.KafkaAddress;
 import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.listener.ServerAddress;
-import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceResult;
@@ -89,13 +88,8 @@ class BrokerPortsTest {
                         "127.0.0.1", advertised, OptionalInt.of(defaultPortSocket.getLocalPort()))),
                 new SystemDisk(),
                 InstantSource.system(),
-                new BrokerSettings(
-                    ReplicationSettings.production(),
-                    100,
-                    50,
-                    Duration.ofMillis(50),
-                    Duration.ofMillis(50)),
-                DiskReserve.automatic()));
+                TestDeployment.settings(ReplicationSettings.production()),
+                TestDeployment.NO_RESERVE));
     services = Services.of(deployment, InstantSource.system());
     server = KafkaServer.start(new KafkaServer.Config("127.0.0.1", "http://127.0.0.1:1"), services);
   }

@@ -9,6 +9,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Random;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.parallel.Isolated;
  * ottla.kafka.frames} sets the number of frames, and {@code ottla.seed} reproduces a run.
  */
 @Isolated("measures heap usage")
+@Tag("merge")
 class HostileFramesTest {
   private static final int FRAMES = Integer.getInteger("ottla.kafka.frames", 20_000);
   private static final long SEED = Seeds.current();

@@ -1,12 +1,10 @@
 package io.ottla.kafka.server;
 
-import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.content.Filter;
 import io.ottla.kafka.request.ListenerBroker;
-import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ServiceResult;
-import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.service.Services;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Topics;
@@ -15,7 +13,6 @@ import io.ottla.service.webhook.WebhookClient;
 import io.ottla.storage.record.Compression;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
@@ -34,20 +31,7 @@ final class KafkaClusterFixture implements AutoCloseable {
   private final Services services;
 
   KafkaClusterFixture(Path directory) throws IOException {
-    deployment =
-        Deployment.open(
-            new Deployment.Config(
-                List.of(directory),
-                "127.0.0.1",
-                8080,
-                new SystemDisk(),
-                InstantSource.system(),
-                new BrokerSettings(
-                    ReplicationSettings.forTests(),
-                    100,
-                    50,
-                    Duration.ofMillis(50),
-                    Duration.ofMillis(50))));
+    deployment = Deployment.open(TestDeployment.config(directory));
     services =
         Services.of(
             deployment,

@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.parallel.Isolated;
  * {@code ottla.kafka.clients} sets the number of idle clients.
  */
 @Isolated("measures heap usage")
+@Tag("merge")
 class ManyClientsTest {
   private static final int CLIENTS = Integer.getInteger("ottla.kafka.clients", 200);
   private static final long MAX_HEAP_GROWTH_BYTES = 64 << 20;

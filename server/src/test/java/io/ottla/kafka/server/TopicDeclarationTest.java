@@ -4,12 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.cluster.listener.AdvertisedAddress;
 import io.ottla.cluster.listener.KafkaAddress;
 import io.ottla.cluster.listener.ServerAddress;
-import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.kafka.server.TerraformTopic.Plan;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.api.ReplicationSettings;
@@ -70,13 +69,6 @@ class TopicDeclarationTest {
     String address = "127.0.0.1:" + port;
     var advertised = AdvertisedAddress.parse(singlePort ? address : "127.0.0.1");
     var kafka = new KafkaAddress("127.0.0.1", List.of(advertised), OptionalInt.of(port));
-    var settings =
-        new BrokerSettings(
-            ReplicationSettings.production(),
-            100,
-            50,
-            Duration.ofSeconds(1),
-            Duration.ofSeconds(1));
     deployment =
         Deployment.open(
             new Deployment.Config(
@@ -84,8 +76,8 @@ class TopicDeclarationTest {
                 new ServerAddress("127.0.0.1", 8080, kafka),
                 new SystemDisk(),
                 InstantSource.system(),
-                settings,
-                DiskReserve.automatic()));
+                TestDeployment.settings(ReplicationSettings.production()),
+                TestDeployment.NO_RESERVE));
     services = Services.of(deployment, InstantSource.system());
     server = KafkaServer.start(new KafkaServer.Config("127.0.0.1", "http://127.0.0.1:1"), services);
     ports = BrokerPorts.start(deployment, server::listen);

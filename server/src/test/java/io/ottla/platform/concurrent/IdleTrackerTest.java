@@ -7,7 +7,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** The timeout is below {@link IdleTracker#MAX_SLEEP}, so a lost wakeup fails a test. */
+/** In tests, {@link IdleTracker#MAX_SLEEP} exceeds their timeout, so a lost wakeup fails them. */
 class IdleTrackerTest {
   private static final Duration INTERVAL = Duration.ofNanos(1_000);
   private static final int CHANGES = 300;

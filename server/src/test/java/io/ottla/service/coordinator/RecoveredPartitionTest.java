@@ -42,6 +42,7 @@ import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -49,6 +50,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests consumers and transactions after a data group lost its latest entries in an unclean
  * recovery.
  */
+@Tag("merge")
 class RecoveredPartitionTest {
   private static final int BROKERS = 3;
   private static final int EVENTS = 20;

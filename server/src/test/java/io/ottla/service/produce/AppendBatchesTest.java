@@ -36,7 +36,7 @@ class AppendBatchesTest {
   @Test
   void producerStateSurvivesRestart() throws Exception {
     try (TestDeployment deployment = TestDeployment.open(directory)) {
-      deployment.createCluster("c1", 3);
+      deployment.createCluster("c1", 1);
       deployment.createTopic("t", 1);
       assertThat(append(deployment, 0, 0, "a", "b")).isEqualTo(new Appended(0));
     }

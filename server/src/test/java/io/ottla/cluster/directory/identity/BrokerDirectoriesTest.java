@@ -13,6 +13,7 @@ import io.ottla.replication.api.GroupSpec;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
 import io.ottla.testkit.Seeds;
+import io.ottla.testkit.TestScale;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -348,7 +349,7 @@ class BrokerDirectoriesTest {
   void powerFailureDuringStartupQuarantinesNoDirectory() throws IOException {
     long seed = Seeds.current();
     Random random = new Random(seed);
-    for (int run = 0; run < 50; run++) {
+    for (int run = 0; run < TestScale.of(20, 50); run++) {
       disk = new SimulatedDisk();
       createCluster(3);
       for (int failure = 0; failure < 3; failure++) {
@@ -378,7 +379,7 @@ class BrokerDirectoriesTest {
   void powerFailureDuringBrokerRecreationStillQuarantinesOldDirectory() throws IOException {
     long seed = Seeds.current();
     Random random = new Random(seed);
-    for (int run = 0; run < 50; run++) {
+    for (int run = 0; run < TestScale.of(20, 50); run++) {
       disk = new SimulatedDisk();
       createCluster(3);
       Disk.OpenMode create = Disk.OpenMode.CREATE;

@@ -42,6 +42,9 @@ import org.junit.jupiter.api.io.TempDir;
 class FetchTest {
   private static final int LATEST_VERSION = 18;
 
+  /** The wait of a fetch that must end early. It is longer than a test may take. */
+  private static final int LONG_WAIT_MS = 3_600_000;
+
   @TempDir private static Path directory;
   private static SingleBrokerFixture broker;
   private final Fetch fetch = new Fetch(new ReadBufferPool(32, 64));
@@ -88,7 +91,7 @@ class FetchTest {
                     broker.append("trickle", 0, 10_000, i);
                   }
                 });
-    FetchRequestData request = request(60_000, 100_000, topic, partition(0, 0));
+    FetchRequestData request = request(LONG_WAIT_MS, 100_000, topic, partition(0, 0));
 
     PartitionData data = firstPartition(fetchFromLeader(LATEST_VERSION, request, topic));
 
@@ -140,7 +143,7 @@ class FetchTest {
       PartitionData data =
           firstPartition(
               fetchFromLeader(
-                  LATEST_VERSION, request(60_000, 1, topic, partition(0, offset)), topic));
+                  LATEST_VERSION, request(LONG_WAIT_MS, 1, topic, partition(0, offset)), topic));
       assertThat(Errors.forCode(data.errorCode())).isEqualTo(Errors.OFFSET_OUT_OF_RANGE);
       assertThat(Records.sizeBytes(data)).isZero();
     }
@@ -167,7 +170,7 @@ class FetchTest {
   @Test
   void reportsUnknownTopicsAndAuthorizationFailuresPerPartition() throws Exception {
     Topic topic = broker.createTopic("known", 1);
-    FetchRequestData request = request(60_000, 1, topic, partition(0, 0), partition(5, 0));
+    FetchRequestData request = request(LONG_WAIT_MS, 1, topic, partition(0, 0), partition(5, 0));
     request.topics().add(new FetchTopic().setTopic("none").setPartitions(List.of(partition(0, 0))));
     int leader = broker.awaitLeader(topic, 0).brokerId();
 
@@ -282,7 +285,7 @@ class FetchTest {
       producer.abortTransaction();
     }
     FetchRequestData request =
-        request(60_000, 1, topic, partition(0, 0))
+        request(LONG_WAIT_MS, 1, topic, partition(0, 0))
             .setIsolationLevel(IsolationLevel.READ_COMMITTED.id());
 
     PartitionData data = firstPartition(fetchFromLeader(LATEST_VERSION, request, topic));

@@ -7,6 +7,7 @@ import io.ottla.cluster.append.Event;
 import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Client;
 import io.ottla.kafka.request.ListenerBroker;
@@ -16,7 +17,6 @@ import io.ottla.kafka.server.KafkaServer;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
-import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.security.authentication.Authentication;
 import io.ottla.security.authentication.Principal;
 import io.ottla.security.authentication.RateLimits;
@@ -34,7 +34,6 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.List;
@@ -64,19 +63,11 @@ public final class SingleBrokerFixture implements AutoCloseable {
       throws IOException {
     deployment =
         Deployment.open(
-            new Deployment.Config(
-                List.of(directory),
-                "127.0.0.1",
-                8080,
+            TestDeployment.config(
                 new SystemDisk(),
                 InstantSource.system(),
-                customize.apply(
-                    new BrokerSettings(
-                        ReplicationSettings.forTests(),
-                        100,
-                        50,
-                        Duration.ofMillis(50),
-                        Duration.ofMillis(50)))));
+                customize.apply(TestDeployment.settings()),
+                directory));
     services = Services.of(deployment, InstantSource.system());
     unwrap(
         services

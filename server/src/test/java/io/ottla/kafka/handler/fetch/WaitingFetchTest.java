@@ -3,6 +3,7 @@ package io.ottla.kafka.handler.fetch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.service.fetch.FetchBatches;
+import io.ottla.testkit.HangTimeout;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.Socket;
@@ -82,10 +83,10 @@ class WaitingFetchTest {
     }
   }
 
-  /** Connects with a read timeout well below the maximum fetch wait. */
+  /** In tests, the maximum fetch wait exceeds the read timeout of this connection. */
   private static Socket connect() throws IOException {
     Socket client = new Socket(address.getHost(), address.getPort());
-    client.setSoTimeout((int) FetchBatches.MAX_WAIT.dividedBy(2).toMillis());
+    client.setSoTimeout(HangTimeout.MILLIS);
     return client;
   }
 

@@ -4,14 +4,12 @@ import io.ottla.cluster.api.BrokerEndpoint;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.append.Event;
 import io.ottla.cluster.listener.KafkaPorts;
-import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.kafka.server.BrokerPorts;
 import io.ottla.kafka.server.KafkaServer;
-import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
-import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
 import io.ottla.service.admin.Clusters;
@@ -24,7 +22,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,20 +39,7 @@ final class GroupClusterFixture implements AutoCloseable {
   final Services services;
 
   GroupClusterFixture(Path directory, int brokers) throws IOException {
-    deployment =
-        Deployment.open(
-            new Deployment.Config(
-                List.of(directory),
-                "127.0.0.1",
-                8080,
-                new SystemDisk(),
-                InstantSource.system(),
-                new BrokerSettings(
-                    ReplicationSettings.forTests(),
-                    100,
-                    50,
-                    Duration.ofMillis(50),
-                    Duration.ofMillis(50))));
+    deployment = Deployment.open(TestDeployment.config(directory));
     services = Services.of(deployment, InstantSource.system());
     server = KafkaServer.start(new KafkaServer.Config("127.0.0.1", "http://127.0.0.1:1"), services);
     ports = BrokerPorts.start(deployment, server::listen);

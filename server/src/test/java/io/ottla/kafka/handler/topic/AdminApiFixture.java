@@ -2,8 +2,8 @@ package io.ottla.kafka.handler.topic;
 
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.append.Event;
-import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.kafka.handler.cluster.AutoTopicCreation;
 import io.ottla.kafka.handler.cluster.ClusterApis;
 import io.ottla.kafka.request.Api;
@@ -11,10 +11,8 @@ import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Client;
 import io.ottla.kafka.request.ListenerBroker;
 import io.ottla.kafka.request.Response;
-import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
-import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.security.authentication.Authentication;
 import io.ottla.security.authentication.Principal;
 import io.ottla.security.authentication.RateLimits;
@@ -31,7 +29,6 @@ import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -58,20 +55,7 @@ final class AdminApiFixture implements AutoCloseable {
   private final Services services;
 
   AdminApiFixture(Path directory) throws IOException {
-    deployment =
-        Deployment.open(
-            new Deployment.Config(
-                List.of(directory),
-                "127.0.0.1",
-                8080,
-                new SystemDisk(),
-                InstantSource.system(),
-                new BrokerSettings(
-                    ReplicationSettings.forTests(),
-                    100,
-                    50,
-                    Duration.ofMillis(50),
-                    Duration.ofMillis(50))));
+    deployment = Deployment.open(TestDeployment.config(directory));
     services = Services.of(deployment, InstantSource.system());
     unwrap(
         services

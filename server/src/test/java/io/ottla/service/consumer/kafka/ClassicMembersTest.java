@@ -66,6 +66,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -186,6 +187,7 @@ class ClassicMembersTest {
   }
 
   @Test
+  @Tag("merge")
   void assignmentsStayExclusiveAndCommitsSurviveChurnAndFailover() throws Exception {
     open(3);
     long seed = Seeds.current();
