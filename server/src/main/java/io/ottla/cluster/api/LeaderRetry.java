@@ -18,9 +18,6 @@ import java.util.function.Supplier;
  * not retried. Stateless.
  */
 public final class LeaderRetry {
-  /** The total retry time: longer than an election, but shorter than client request timeouts. */
-  private static final Duration TIMEOUT = Duration.ofSeconds(5);
-
   /**
    * The delay between attempts. A leadership change ends it early, whereas a coordinator that is
    * waiting for a proposal's outcome has to be polled.
@@ -35,7 +32,8 @@ public final class LeaderRetry {
   private LeaderRetry() {}
 
   /**
-   * Runs the request, retrying for up to five seconds while it fails with {@code NO_LEADER}.
+   * Runs the request, retrying for up to {@link ServingCluster#leaderTimeout} while it fails with
+   * {@code NO_LEADER}.
    *
    * @return the result of the last attempt
    */
@@ -64,7 +62,7 @@ public final class LeaderRetry {
             (isLeaderUnavailable(last) || isLocalError(last, ErrorCode.COORDINATOR_CHANGED))
                 && mayRetry.getAsBoolean();
     ServiceResult<T> result = request.get();
-    return shouldRetry.test(result) && hasTimeLeft(startNanos)
+    return shouldRetry.test(result) && hasTimeLeft(cluster, startNanos)
         ? retry(cluster, request, shouldRetry, startNanos)
         : result;
   }
@@ -76,15 +74,15 @@ public final class LeaderRetry {
       long startNanos) {
     try (Waiter waiter = registerWaiter(cluster)) {
       ServiceResult<T> result = request.get();
-      while (shouldRetry.test(result) && hasTimeLeft(startNanos) && backOff(waiter)) {
+      while (shouldRetry.test(result) && hasTimeLeft(cluster, startNanos) && backOff(waiter)) {
         result = request.get();
       }
       return result;
     }
   }
 
-  private static boolean hasTimeLeft(long startNanos) {
-    return System.nanoTime() - startNanos < TIMEOUT.toNanos();
+  private static boolean hasTimeLeft(ServingCluster cluster, long startNanos) {
+    return System.nanoTime() - startNanos < cluster.leaderTimeout().toNanos();
   }
 
   /** Pauses before the next attempt. Returns false if the thread was interrupted. */

@@ -97,6 +97,14 @@ public interface ServingCluster extends ValueDecoder.SchemaProvider {
     }
   }
 
+  /**
+   * Returns how long a request is retried while there is no leader. Default: five seconds, which is
+   * longer than an election, but shorter than the request timeouts of clients.
+   */
+  default Duration leaderTimeout() {
+    return Duration.ofSeconds(5);
+  }
+
   /** Returns why the latest {@link #awaitCurrentView} failed, if that is known. Never blocks. */
   default Optional<ServiceError> readBarrierError() {
     return Optional.empty();

@@ -27,6 +27,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -36,6 +37,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tries every HTTP route and Kafka API against the objects of another token, and checks that they
  * are neither changed nor revealed. All names that the victim chose contain {@code victim}.
  */
+@Tag("merge")
 class ForeignObjectsTest {
   private static final Map<String, String> PERMISSIONS =
       Map.of(

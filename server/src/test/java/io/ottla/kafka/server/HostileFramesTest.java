@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.kafka.handler.cluster.AutoTopicCreation;
 import io.ottla.kafka.request.Api;
 import io.ottla.testkit.Seeds;
+import io.ottla.testkit.TestScale;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Random;
@@ -20,7 +21,8 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Isolated("measures heap usage")
 @Tag("merge")
 class HostileFramesTest {
-  private static final int FRAMES = Integer.getInteger("ottla.kafka.frames", 20_000);
+  private static final int FRAMES =
+      Integer.getInteger("ottla.kafka.frames", TestScale.of(10_000, 20_000));
   private static final long SEED = Seeds.current();
   private static final long MAX_HEAP_GROWTH_BYTES = 16 << 20;
 

@@ -35,6 +35,7 @@ class StateLimitsTest {
   }
 
   @Test
+  @Tag("merge")
   void addingPartitionsUnderManyQueuesIsRejectedAndCounted() throws Exception {
     server.ok("root", "POST /topic {'name':'jobs','partitions':1}");
     long queues = limitOf(StateKind.QUEUE_PARTITIONS).at("/usage/limit").asLong() / 1_000 + 1;
@@ -54,6 +55,7 @@ class StateLimitsTest {
   }
 
   @Test
+  @Tag("merge")
   void groupMemoryLimitAppliesToTheSumOfAManifestsPartitions() throws Exception {
     server.ok("root", "POST /topic {'name':'a','partitions':1}");
     server.ok("root", "POST /topic {'name':'b','partitions':1}");

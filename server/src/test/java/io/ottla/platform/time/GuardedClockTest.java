@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.time.GuardedClock.TimeSource;
 import io.ottla.testkit.Seeds;
+import io.ottla.testkit.TestScale;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -172,7 +173,7 @@ class GuardedClockTest {
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2, 3})
   void nothingExpiresEarlyUnderRandomWallClock(int retentionIndex) {
-    for (int run = 0; run < 100; run++) {
+    for (int run = 0; run < TestScale.of(30, 100); run++) {
       long seed = Seeds.current() + run;
       new Simulation(seed, false).run(retentionIndex);
     }
@@ -180,7 +181,7 @@ class GuardedClockTest {
 
   @Test
   void everythingExpiresOnTimeUnderAccurateWallClock() {
-    for (int run = 0; run < 200; run++) {
+    for (int run = 0; run < TestScale.of(60, 200); run++) {
       new Simulation(Seeds.current() + run, true).run(1);
     }
   }

@@ -18,6 +18,7 @@ import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataResult;
 import io.ottla.state.partition.LeaderReplica;
 import io.ottla.state.partition.PartitionReader;
+import io.ottla.testkit.HangTimeout;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -217,6 +218,12 @@ final class FaultyResolver implements TopicResolver, AutoCloseable {
         throw new LinkageError("thrown by the test");
       }
       return delegate.view();
+    }
+
+    /** A request can only time out while all proposals are rejected. Otherwise it must succeed. */
+    @Override
+    public Duration leaderTimeout() {
+      return nextFault.get() == Fault.REJECT_ALL ? Duration.ofMillis(100) : HangTimeout.DURATION;
     }
 
     @Override

@@ -34,6 +34,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -107,6 +108,7 @@ class ProduceStreamTest {
   }
 
   @Test
+  @Tag("merge")
   void retriedBodyResumesRegardlessOfChunkBoundaries() {
     injectFaults = true;
     for (int body = 0; body < 60; body++) {

@@ -217,6 +217,7 @@ class ValueValidatorTest {
   }
 
   @Test
+  @Tag("merge")
   void violationIsFoundBeyondTheRecordsThatAreSortedAtOnce() throws Exception {
     String[] values = new String[270_000];
     Arrays.fill(values, "\0\0\0\0\1\2");
@@ -237,6 +238,7 @@ class ValueValidatorTest {
   }
 
   @Test
+  @Tag("merge")
   void schemaCountsAgainInEachSortedPartOfABatch() throws Exception {
     String[] values = new String[270_000];
     Arrays.fill(values, "\0\0\0\0\1\2");

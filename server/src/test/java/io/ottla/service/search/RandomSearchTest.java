@@ -11,6 +11,7 @@ import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.Header;
 import io.ottla.storage.record.RecordBatchBuilder;
 import io.ottla.storage.segment.SegmentSummary;
+import io.ottla.testkit.TestScale;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -77,7 +78,7 @@ class RandomSearchTest {
   }
 
   static IntStream seeds() {
-    return IntStream.range(0, 20);
+    return IntStream.range(0, TestScale.of(8, 20));
   }
 
   @ParameterizedTest

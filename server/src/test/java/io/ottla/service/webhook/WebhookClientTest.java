@@ -4,9 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.platform.disk.SystemDisk;
-import io.ottla.security.tls.CertificateAuthority;
 import io.ottla.security.tls.CertifiedKey;
+import io.ottla.security.tls.TestCertificates;
 import io.ottla.service.webhook.WebhookClient.DeliveryAttempt;
 import io.ottla.state.metadata.Webhook;
 import java.io.ByteArrayInputStream;
@@ -145,10 +144,9 @@ class WebhookClientTest {
 
   @Test
   void requiresTrustedCertificateThatMatchesHost(@TempDir Path directory) throws Exception {
-    Path file =
-        CertificateAuthority.open(new SystemDisk(), directory)
-            .issue("shop", List.of("shop.example"));
-    CertifiedKey key = CertifiedKey.read(file, directory.resolve("shop-key.pem"));
+    TestCertificates.copyTo(directory);
+    Path file = directory.resolve("server.pem");
+    CertifiedKey key = CertifiedKey.read(file, directory.resolve("server-key.pem"));
     KeyStore keyStore = KeyStore.getInstance("PKCS12");
     keyStore.load(null, null);
     keyStore.setKeyEntry(
@@ -158,16 +156,16 @@ class WebhookClientTest {
     SSLContext tls = SSLContext.getInstance("TLS");
     tls.init(keyManagers.getKeyManagers(), null, null);
     String authority = Files.readString(directory.resolve("ca.pem"));
-    String privateKey = Files.readString(directory.resolve("shop-key.pem"));
+    String privateKey = Files.readString(directory.resolve("server-key.pem"));
     assertThat(PrivateAuthorities.validate(authority + privateKey)).isPresent();
     try (ServerSocket server = tls.getServerSocketFactory().createServerSocket(0, 5, LOOPBACK)) {
       serveResponse(server, "HTTP/1.1 200 OK\r\n\r\n");
-      String urlSuffix = ".example:" + server.getLocalPort();
+      String port = ":" + server.getLocalPort();
 
-      assertThat(postTrusting(authority, "https://shop" + urlSuffix).status()).isEqualTo(200);
-      assertThat(postTrusting(authority, "https://bank" + urlSuffix).detail())
+      assertThat(postTrusting(authority, "https://localhost" + port).status()).isEqualTo(200);
+      assertThat(postTrusting(authority, "https://bank.example" + port).detail())
           .contains("matching bank.example");
-      assertThat(post(new WebhookClient(LOOPBACK_POLICY), "https://shop" + urlSuffix, 1).detail())
+      assertThat(post(new WebhookClient(LOOPBACK_POLICY), "https://localhost" + port, 1).detail())
           .contains("certification path");
     }
   }

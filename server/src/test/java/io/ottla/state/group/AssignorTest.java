@@ -25,7 +25,7 @@ class AssignorTest {
   @Test
   void joinMovesMinimumNumberOfPartitions() {
     Seeds.tryEach(
-        20,
+        1_000,
         seed -> {
           Random random = new Random(seed);
           int partitions = 1 + random.nextInt(40);

@@ -33,6 +33,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the individual rules of the classic Kafka group protocol. */
@@ -42,6 +43,7 @@ class ClassicGroupsTest {
   private final KafkaGroupTestContext context = new KafkaGroupTestContext();
 
   @Test
+  @Tag("merge")
   void pendingMemberCanTakeLastSlot() {
     for (int i = 0; i < 999; i++) {
       assertWaiting(join("", Optional.of("a" + i)));
@@ -109,6 +111,7 @@ class ClassicGroupsTest {
   }
 
   @Test
+  @Tag("merge")
   void staticMemberCanRestartInFullGroup() {
     for (int i = 0; i < 1_000; i++) {
       assertWaiting(join("", Optional.of("a" + i)));

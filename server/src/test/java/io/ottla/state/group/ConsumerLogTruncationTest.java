@@ -11,6 +11,7 @@ import io.ottla.state.group.cursor.Cursor;
 import io.ottla.state.group.decision.LogBounds;
 import io.ottla.state.group.model.TopicPartition;
 import io.ottla.testkit.Seeds;
+import io.ottla.testkit.TestScale;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -78,7 +79,7 @@ class ConsumerLogTruncationTest {
   void consumerReceivesEverySurvivingEvent() {
     long seed = Seeds.current();
     Random random = new Random(seed);
-    for (int run = 0; run < 1_000; run++) {
+    for (int run = 0; run < TestScale.of(300, 1_000); run++) {
       ConsumerLogTruncationTest scenario = new ConsumerLogTruncationTest();
       scenario.consume(random);
       assertThat(scenario.received)

@@ -34,7 +34,7 @@ class RandomClassicGroupsTest {
   @Test
   void groupConvergesWithoutDoubleOwnershipOrLostCommits() {
     Seeds.tryEach(
-        20,
+        8,
         seed -> {
           Simulation simulation = new Simulation(seed);
           try {

@@ -27,7 +27,7 @@ class RandomConsumerGroupsTest {
   @Test
   void groupConvergesWithoutDoubleOwnership() {
     Seeds.tryEach(
-        20,
+        6,
         seed -> {
           Simulation simulation = new Simulation(seed);
           try {

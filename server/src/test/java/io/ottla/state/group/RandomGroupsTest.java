@@ -39,7 +39,7 @@ class RandomGroupsTest {
 
   @Test
   void partitionsHaveSingleOwnerAndCommittedOffsetsNeverRegress() {
-    Seeds.tryEach(20, seed -> new Simulation(seed).run());
+    Seeds.tryEach(4, seed -> new Simulation(seed).run());
   }
 
   private static final class Simulation {

@@ -29,7 +29,7 @@ class MetadataStateMachineRandomTest {
 
   @Test
   void viewMatchesModel() {
-    Seeds.tryEach(20, seed -> new Simulation(seed).run());
+    Seeds.tryEach(10, seed -> new Simulation(seed).run());
   }
 
   /** One random command sequence and the state of its reference model. */

@@ -20,6 +20,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -131,6 +132,7 @@ class MetadataUsageTest {
   }
 
   @Test
+  @Tag("merge")
   void partitionCountAndChangedTopicsMatchAComparisonOfViews() throws IOException {
     long seed = Seeds.current();
     Random random = new Random(seed);

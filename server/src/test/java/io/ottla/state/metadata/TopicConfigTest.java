@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.state.partition.PartitionConfig;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.TimestampRange;
+import io.ottla.testkit.TestScale;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,7 +40,7 @@ class TopicConfigTest {
 
   @Test
   void typedSettingsAlwaysAgreeWithOverrides() {
-    for (int seed = 0; seed < 30; seed++) {
+    for (int seed = 0; seed < TestScale.of(10, 30); seed++) {
       Random random = new Random(seed);
       TopicConfig config = DEFAULTS;
       for (int step = 0; step < 100; step++) {

@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests how producer state is checkpointed and how its memory is accounted. */
@@ -108,6 +109,7 @@ class DataGroupCheckpointTest {
   }
 
   @Test
+  @Tag("merge")
   void producerStateStaysWithinItsLimitAndIsCountedAlikeAfterRestarts() throws IOException {
     DataGroupStateMachine reference = open("reference", Optional.empty());
     DataGroupStateMachine restarted = open("restarted", Optional.empty());

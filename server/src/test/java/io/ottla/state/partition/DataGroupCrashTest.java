@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
  */
 class DataGroupCrashTest {
   private static final Path BROKER_DIR = Path.of("/data/c1/broker-1");
-  private static final int RUNS = TestScale.of(20, 80);
+  private static final int RUNS = TestScale.of(12, 80);
   private static final int STEPS = 150;
 
   @Test

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.fasterxml.jackson.annotation.JacksonInject;
 import io.ottla.testkit.Seeds;
+import io.ottla.testkit.TestScale;
 import java.io.File;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -22,9 +23,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class QueueModelTest {
   @Test
+  @Tag("merge")
   void invariantsHoldForRandomSteps() {
     long firstSeed = Seeds.current();
-    for (int i = 0; i < 64; i++) {
+    for (int i = 0; i < TestScale.of(40, 64); i++) {
       new QueueModel(firstSeed + i).run();
     }
   }

@@ -311,6 +311,7 @@ class QueueStateTest {
   }
 
   @Test
+  @Tag("merge")
   void manyQueuesOfOneOwnerCostAnotherOwnerNoEvents() {
     setLimit(32_000);
     endOffset = 2000;

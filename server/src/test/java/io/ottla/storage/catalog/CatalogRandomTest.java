@@ -3,6 +3,7 @@ package io.ottla.storage.catalog;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.testkit.Seeds;
+import io.ottla.testkit.TestScale;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -38,7 +39,7 @@ class CatalogRandomTest {
     Catalog catalog = Catalog.open(file);
     Map<String, String> previousIds = new HashMap<>();
     boolean edited = false;
-    for (int step = 0; step < 60; step++) {
+    for (int step = 0; step < TestScale.of(30, 60); step++) {
       String description = "seed " + seed + " step " + step;
       CatalogFixture rows = randomRows(random);
       assertThat(catalog.update(rows.snapshot())).as(description).isTrue();

@@ -7,6 +7,7 @@ import io.ottla.storage.record.Header;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.StoredRecord;
 import io.ottla.testkit.Seeds;
+import io.ottla.testkit.TestScale;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -23,7 +24,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests that Ottla and the Kafka client library can decode each other's record batches. */
 class KafkaRecordsTest {
-  private static final int ROUNDS = 60;
+  private static final int ROUNDS = TestScale.of(25, 60);
 
   @ParameterizedTest
   @EnumSource(Compression.class)

@@ -35,11 +35,13 @@ class LargeCorruptionTest {
   private final InstrumentedDisk instrumented = new InstrumentedDisk(rawDisk);
 
   @Test
+  @Tag("merge")
   void zeroedSegmentHasBoundedReadAmplification() throws IOException {
     assertBoundedReadAmplification(new byte[2 << 20]);
   }
 
   @Test
+  @Tag("merge")
   void garbageSegmentHasBoundedReadAmplification() throws IOException {
     byte[] garbage = new byte[2 << 20];
     new Random(15).nextBytes(garbage);

@@ -20,6 +20,7 @@ import io.ottla.storage.segment.SegmentNames;
 import io.ottla.storage.segment.SegmentObjects;
 import io.ottla.storage.segment.SegmentSummary;
 import io.ottla.testkit.Seeds;
+import io.ottla.testkit.TestScale;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -63,7 +64,7 @@ class LogTieringTest {
   @Test
   void offloadingAndRecallingPreserveRecordsAndKeepReplicasIdentical() {
     long seed = Seeds.current();
-    for (int history = 0; history < 30; history++) {
+    for (int history = 0; history < TestScale.of(12, 30); history++) {
       try {
         runRandomHistory(new Random(seed + history));
       } catch (IOException | RuntimeException | AssertionError e) {

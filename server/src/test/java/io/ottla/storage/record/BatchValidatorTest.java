@@ -7,6 +7,7 @@ import io.ottla.storage.record.BatchValidationResult.Invalid;
 import io.ottla.storage.record.BatchValidationResult.Reason;
 import io.ottla.storage.record.BatchValidationResult.Valid;
 import io.ottla.testkit.Seeds;
+import io.ottla.testkit.TestScale;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,8 +29,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 class BatchValidatorTest {
   private static final BatchValidator.Rules PERMISSIVE =
       new BatchValidator.Rules(false, 1 << 20, RecordBatch.MAX_BYTES, true, TimestampRange.ALL);
-  private static final int ROUNDS = 40;
-  private static final int MUTATIONS = 4_000;
+  private static final int ROUNDS = TestScale.of(20, 40);
+  private static final int MUTATIONS = TestScale.of(1_500, 4_000);
 
   @ParameterizedTest
   @EnumSource(Compression.class)

@@ -13,6 +13,7 @@ import io.ottla.storage.log.PartitionLog;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -50,6 +51,7 @@ class RebuiltIndexTest {
   }
 
   @Test
+  @Tag("merge")
   void rebuildsClosedSegmentIndexTruncatedAtEntryBoundary() throws IOException {
     assertRebuilt(SegmentNames.OFFSET_INDEX_SUFFIX, OffsetIndex.ENTRY_BYTES, Lookup.BY_OFFSET);
     assertRebuilt(SegmentNames.TIME_INDEX_SUFFIX, TimeIndex.ENTRY_BYTES, Lookup.BY_TIMESTAMP);

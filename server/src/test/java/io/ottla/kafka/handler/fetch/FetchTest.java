@@ -2,11 +2,13 @@ package io.ottla.kafka.handler.fetch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Response;
 import io.ottla.kafka.server.KafkaClients;
 import io.ottla.kafka.wire.Records;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
+import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.fetch.ReadBufferPool;
 import io.ottla.state.metadata.CleanupPolicy;
@@ -51,7 +53,11 @@ class FetchTest {
 
   @BeforeAll
   static void open() throws IOException {
-    broker = new SingleBrokerFixture(directory);
+    Duration interval = Duration.ofMillis(100);
+    Duration never = Duration.ofHours(1);
+    var frequentCompaction =
+        new BrokerSettings(ReplicationSettings.forTests(), 100, 50, never, never, interval, never);
+    broker = new SingleBrokerFixture(directory, _ -> frequentCompaction);
   }
 
   @AfterAll

@@ -37,6 +37,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -244,6 +245,7 @@ class SchemaPlannerTest {
   /** A late command may succeed only if its request is still valid, so the history is serial. */
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3})
+  @Tag("merge")
   void lateAndRepeatedCommandsKeepTheInvariants(int seed) throws IOException {
     record Pending(Supplier<ServiceResult<? extends Plan<?>>> request, MetadataCommand command) {}
 
