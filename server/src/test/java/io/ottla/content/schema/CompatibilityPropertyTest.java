@@ -17,7 +17,6 @@ import com.google.protobuf.Message;
 import com.networknt.schema.InputFormat;
 import com.networknt.schema.SchemaRegistry;
 import com.networknt.schema.SpecificationVersion;
-import io.ottla.testkit.TestScale;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -56,8 +55,9 @@ class CompatibilityPropertyTest {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("merge")
   void noValueDisprovesCompatibility(SchemaFormat format) throws Exception {
-    search(format, 1, TestScale.of(35, 60));
+    search(format, 1, 60);
   }
 
   @Tag("soak")

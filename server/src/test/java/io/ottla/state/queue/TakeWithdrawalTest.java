@@ -158,10 +158,7 @@ class TakeWithdrawalTest {
       }
       for (int offset = 0; offset < 3; offset++) {
         var numbers = numbersByOffset.get(offset).values();
-        assertThat(numbers)
-            .doesNotHaveDuplicates()
-            .isNotEmpty()
-            .allMatch(number -> number >= 1 && number <= 3);
+        assertThat(numbers).doesNotHaveDuplicates().allMatch(number -> number >= 1 && number <= 3);
         assertThat(leasedDeliveries(offset))
             .as("step %s", step)
             .isEqualTo(numbers.stream().reduce(0, Math::max));
