@@ -26,6 +26,7 @@ import io.ottla.storage.record.Delay;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
+import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.Seeds;
 import io.ottla.testkit.TestScale;
 import java.io.IOException;
@@ -45,6 +46,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
 import java.util.zip.CRC32C;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -56,7 +58,6 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
  */
 @Execution(ExecutionMode.CONCURRENT)
 class SegmentCorruptionTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   @TempDir Path data;
 
@@ -66,6 +67,7 @@ class SegmentCorruptionTest {
   void readRepairsCorruptLeaderFromOtherReplicas() throws IOException {
     try (var deployment = open(3)) {
       publish(deployment, 30);
+      awaitReplicas(deployment);
       int leader = leader(deployment);
       byte[] intact = Files.readAllBytes(segmentFile(leader));
       for (int position : new int[] {8, 10, 23, 61, intact.length / 2, intact.length - 1}) {
@@ -78,12 +80,15 @@ class SegmentCorruptionTest {
   }
 
   @Test
+  @Tag("merge")
   void rebuildFetchesBatchFromAnotherReplicaIfSourceIsCorrupt() throws IOException {
     try (var deployment = open(3)) {
       publish(deployment, 30);
       int leader = leader(deployment);
       int rebuilt = leader % 3 + 1;
       loseReplica(deployment, rebuilt);
+      awaitReplica(deployment, leader);
+      awaitReplica(deployment, rebuilt % 3 + 1);
       byte[] intact = Files.readAllBytes(segmentFile(leader));
       flipBit(segmentFile(leader), 70);
 
@@ -96,6 +101,7 @@ class SegmentCorruptionTest {
   }
 
   @Test
+  @Tag("merge")
   void batchCorruptOnAllReplicasDoesNotBlockRebuildAndIsStillReported() throws IOException {
     try (var deployment = open(3)) {
       publish(deployment, 30);
@@ -153,6 +159,7 @@ class SegmentCorruptionTest {
   }
 
   @Test
+  @Tag("merge")
   void replicasWithDifferentDamageRepairEachOther() throws IOException {
     try (var deployment = open(3)) {
       publish(deployment, 30);
@@ -174,6 +181,7 @@ class SegmentCorruptionTest {
   }
 
   @Test
+  @Tag("merge")
   void repairsRandomCorruptionDuringReadsAndAppends() throws IOException {
     long seed = Seeds.current();
     Random random = new Random(seed);
@@ -216,7 +224,6 @@ class SegmentCorruptionTest {
               () -> true,
               new ScrubThrottler(1 << 30));
       await()
-          .atMost(TIMEOUT)
           .until(
               () -> {
                 scrubber.step();
@@ -258,6 +265,7 @@ class SegmentCorruptionTest {
   }
 
   @Test
+  @Tag("merge")
   void corruptionThatACheckFindsIsRepaired() throws IOException {
     try (var deployment = open(3)) {
       publish(deployment, 30);
@@ -266,7 +274,6 @@ class SegmentCorruptionTest {
       flipBit(segmentFile(2), intact.length - 10);
 
       await()
-          .atMost(TIMEOUT)
           .untilAsserted(
               () -> {
                 var _ = checkTopic(deployment);
@@ -276,6 +283,7 @@ class SegmentCorruptionTest {
   }
 
   @Test
+  @Tag("merge")
   void checkReportsDivergentState() throws IOException {
     try (var deployment = open(3)) {
       publish(deployment, 3);
@@ -299,6 +307,7 @@ class SegmentCorruptionTest {
   }
 
   @Test
+  @Tag("merge")
   void checkReportsUnavailableReplica() throws IOException {
     try (var deployment = open(3)) {
       publish(deployment, 30);
@@ -343,6 +352,7 @@ class SegmentCorruptionTest {
   }
 
   @Test
+  @Tag("merge")
   void timedOutCheckResumesFromCursor() throws IOException {
     try (var deployment = open(3)) {
       deployment.createTopic("u", 4);
@@ -445,7 +455,11 @@ class SegmentCorruptionTest {
               new ProduceEvents(deployment.deployment(), InstantSource.system())
                   .produce(
                       new ProduceRequest(
-                          Optional.empty(), "t", List.of(event), TIMEOUT, Optional.empty())));
+                          Optional.empty(),
+                          "t",
+                          List.of(event),
+                          HangTimeout.DURATION,
+                          Optional.empty())));
       var committed = (ProduceResult.EventResult.Committed) result.events().getFirst();
       assertThat(committed.offset()).isEqualTo(acked.size());
       acked.add(text);
@@ -466,7 +480,6 @@ class SegmentCorruptionTest {
 
   private static int leader(TestDeployment deployment) {
     return await()
-        .atMost(TIMEOUT)
         .until(() -> group(deployment).replication().leadership(), Optional::isPresent)
         .orElseThrow()
         .brokerId();
@@ -482,7 +495,6 @@ class SegmentCorruptionTest {
   /** Waits until the broker's replica contains all acknowledged events. */
   private void awaitReplica(TestDeployment deployment, int broker) {
     await()
-        .atMost(Duration.ofSeconds(30))
         .until(
             () ->
                 reader(deployment, broker)

@@ -4,17 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.cluster.directory.identity.FeatureLevel;
-import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.cluster.placement.TopologyCommand;
+import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
 import io.ottla.testkit.FreePorts;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,7 +30,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -38,6 +38,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Tests membership and the controller quorum with three nodes in one JVM. */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("merge")
 class NodesTest {
   private static final int NODES = 3;
   private static final int CLUSTERS = 10;
@@ -47,8 +48,32 @@ class NodesTest {
   private final List<Nodes> nodes = new ArrayList<>();
   private final List<String> joinList = new ArrayList<>();
 
-  @BeforeEach
-  void bootstrap() throws Exception {
+  /** Starts nodes that elect a new controller soon after they lose one. */
+  private void bootstrap() throws Exception {
+    bootstrap(ReplicationSettings.production());
+  }
+
+  /** Starts nodes that keep their first controller, however slow the machine is. */
+  private void bootstrapWithoutFailover() throws Exception {
+    ReplicationSettings defaults = ReplicationSettings.production();
+    bootstrap(
+        new ReplicationSettings(
+            HangTimeout.DURATION,
+            HangTimeout.DURATION.multipliedBy(2),
+            defaults.firstElectionTimeoutMin(),
+            defaults.firstElectionTimeoutMax(),
+            defaults.journalSegmentBytes(),
+            defaults.journalPreallocateBytes(),
+            defaults.checkpointIntervalBytes(),
+            defaults.checkpointInterval(),
+            defaults.lagRetentionBytes(),
+            defaults.lagRetentionEntries(),
+            defaults.stallTimeout(),
+            defaults.leaderBalanceInterval(),
+            defaults.erasureDeadline()));
+  }
+
+  private void bootstrap(ReplicationSettings settings) throws Exception {
     for (int port : FreePorts.find(NODES)) {
       joinList.add("127.0.0.1:" + port);
     }
@@ -57,14 +82,15 @@ class NodesTest {
       List<Future<Nodes>> starting =
           joinList.stream()
               .map(
-                  address -> executor.submit(() -> open(dataDirectory(address), address, joinList)))
+                  address ->
+                      executor.submit(
+                          () -> open(dataDirectory(address), address, joinList, settings)))
               .toList();
       for (Future<Nodes> future : starting) {
         nodes.add(future.get());
       }
     }
     Awaitility.await()
-        .atMost(Duration.ofSeconds(30))
         .until(() -> nodes.stream().allMatch(node -> node.quorum().controllerId().isPresent()));
   }
 
@@ -75,6 +101,12 @@ class NodesTest {
 
   static Nodes open(Path data, String address, List<String> joinList)
       throws IOException, InterruptedException {
+    return open(data, address, joinList, ReplicationSettings.production());
+  }
+
+  private static Nodes open(
+      Path data, String address, List<String> joinList, ReplicationSettings settings)
+      throws IOException, InterruptedException {
     return Nodes.open(
         new NodeConfig(
             address,
@@ -84,9 +116,9 @@ class NodesTest {
             List.of(data),
             () -> "",
             new SystemDisk(),
-            DiskReserve.automatic(),
+            TestDeployment.NO_RESERVE,
             InstantSource.system(),
-            ReplicationSettings.production(),
+            settings,
             NodeConfig.NodePolicy.DEFAULT),
         () -> false,
         _ -> {});
@@ -122,6 +154,7 @@ class NodesTest {
   /** Otherwise a node that has just lost leadership would treat the cluster creation as failed. */
   @Test
   void createdClusterIsImmediatelyVisibleOnCreatingNode() throws Exception {
+    bootstrapWithoutFailover();
     for (int i = 0; i < CLUSTERS; i++) {
       for (Nodes node : nodes) {
         ClusterIdentity created =
@@ -135,6 +168,7 @@ class NodesTest {
 
   @Test
   void discoversChangedAddressWithoutJoinListUpdate() throws Exception {
+    bootstrap();
     nodes.get(2).close();
     String newAddress = "127.0.0.1:" + FreePorts.find(1).getFirst();
 
@@ -142,15 +176,14 @@ class NodesTest {
         2, open(dataDirectory(joinList.get(2)), newAddress, List.of(joinList.get(0), newAddress)));
 
     for (Nodes node : nodes) {
-      Awaitility.await()
-          .atMost(Duration.ofSeconds(30))
-          .until(() -> node.states().get(2).url().equals("http://" + newAddress));
+      Awaitility.await().until(() -> node.states().get(2).url().equals("http://" + newAddress));
     }
-    Awaitility.await().atMost(Duration.ofSeconds(30)).until(nodes.get(2).quorum()::isInSync);
+    Awaitility.await().until(nodes.get(2).quorum()::isInSync);
   }
 
   @Test
   void replacementJoinsDespiteStaleAddressInJoinList() throws Exception {
+    bootstrap();
     nodes.get(2).close();
     String newAddress = "127.0.0.1:" + FreePorts.find(1).getFirst();
     nodes.set(
@@ -161,7 +194,6 @@ class NodesTest {
       String address = joinList.get(1);
       Future<Nodes> starting = executor.submit(() -> open(dataDirectory("new"), address, joinList));
       Awaitility.await()
-          .atMost(Duration.ofSeconds(30))
           .ignoreExceptions() // until the new node is seen and a controller is elected
           .until(
               () -> {
@@ -169,13 +201,14 @@ class NodesTest {
                 return true;
               });
 
-      nodes.set(1, starting.get(30, TimeUnit.SECONDS));
+      nodes.set(1, starting.get(HangTimeout.SECONDS, TimeUnit.SECONDS));
     }
     assertThat(nodes.get(1).members().id()).isEqualTo(2);
   }
 
   @Test
   void twoReplacementsJoinWithoutListingEachOther() throws Exception {
+    bootstrap();
     List<String> addresses = FreePorts.find(3).stream().map(port -> "127.0.0.1:" + port).toList();
     List<String> survivors = joinList.subList(0, 2);
     nodes.add(open(dataDirectory("fourth"), addresses.getFirst(), survivors));
@@ -200,13 +233,13 @@ class NodesTest {
     client.replaceNode(4, Optional.empty());
 
     for (Future<Nodes> replacement : starting) {
-      nodes.add(replacement.get(30, TimeUnit.SECONDS));
+      nodes.add(replacement.get(HangTimeout.SECONDS, TimeUnit.SECONDS));
     }
     assertThat(nodes).map(node -> node.members().id()).containsExactly(1, 2, 3, 4);
   }
 
   private static void eventually(Callable<Boolean> condition) {
-    Awaitility.await().atMost(Duration.ofSeconds(30)).until(condition);
+    Awaitility.await().until(condition);
   }
 
   private static Path copyTree(Path from, Path to) throws IOException {
@@ -232,7 +265,6 @@ class NodesTest {
   private UUID createClusterOn(int index, String name) {
     ClusterIdentity identity = cluster(name);
     Awaitility.await()
-        .atMost(Duration.ofSeconds(30))
         .ignoreExceptions() // until a controller is elected
         .untilAsserted(() -> nodes.get(index).controllerClient().create(identity, 0, List.of(1)));
     return identity.clusterId();
@@ -267,6 +299,7 @@ class NodesTest {
 
   @Test
   void nodeStartedFromStaleDiskImageDoesNotVote() throws Exception {
+    bootstrap();
     Path image = closeAndCopy(2);
     eventually(reopen(2).quorum()::isInSync);
     nodes.get(1).close();
@@ -281,6 +314,7 @@ class NodesTest {
 
   @Test
   void onlyOneOfTwoClonesEverParticipates() throws Exception {
+    bootstrap();
     Path copy = closeAndCopy(2);
     String newAddress = "127.0.0.1:" + FreePorts.find(1).getFirst();
     List<Nodes> clones;
@@ -305,6 +339,7 @@ class NodesTest {
 
   @Test
   void nodeRestartedTwiceInIsolationFormsQuorumWithEitherPeer() throws Exception {
+    bootstrap();
     for (Nodes node : nodes) {
       node.close();
     }
@@ -319,6 +354,7 @@ class NodesTest {
 
   @Test
   void unsupportedFeatureLevelStopsNodeAndPreventsItsRestart() throws Exception {
+    bootstrap();
     int unsupportedLevel = FeatureLevel.LATEST + 1;
     CompletableFuture<String> stopReason = new CompletableFuture<>();
     nodes.getFirst().onIncompatibleFeatureLevel(stopReason::complete);

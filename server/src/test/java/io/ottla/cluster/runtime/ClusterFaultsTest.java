@@ -23,6 +23,7 @@ import io.ottla.state.partition.PartitionReader;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -36,6 +37,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -47,7 +49,6 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
  */
 @Execution(ExecutionMode.CONCURRENT)
 class ClusterFaultsTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   @TempDir Path data;
 
@@ -72,6 +73,7 @@ class ClusterFaultsTest {
   }
 
   @Test
+  @Tag("merge")
   void rollingRestartLosesNoEvents() throws IOException {
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c1", 3);
@@ -89,6 +91,7 @@ class ClusterFaultsTest {
   }
 
   @Test
+  @Tag("merge")
   void produceWithoutQuorumFailsAndAppendsNothing() throws IOException {
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c1", 3);
@@ -115,6 +118,7 @@ class ClusterFaultsTest {
   }
 
   @Test
+  @Tag("merge")
   void rebuildsBrokerThatLagsBeyondRetainedJournal() throws IOException {
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c1", 3);
@@ -154,7 +158,7 @@ class ClusterFaultsTest {
   private void publish(TestDeployment deployment, int count) {
     for (int i = 0; i < count; i++) {
       String text = "event-" + counter++;
-      recordAck(text, value(tryPublish(deployment, text, TIMEOUT)));
+      recordAck(text, value(tryPublish(deployment, text, HangTimeout.DURATION)));
     }
   }
 
@@ -166,7 +170,7 @@ class ClusterFaultsTest {
             + new Random(counter)
                 .ints(20_000, 33, 127)
                 .collect(StringBuilder::new, StringBuilder::appendCodePoint, StringBuilder::append);
-    recordAck(text, value(tryPublish(deployment, text, TIMEOUT)));
+    recordAck(text, value(tryPublish(deployment, text, HangTimeout.DURATION)));
   }
 
   private void recordAck(String text, ProduceResult result) {
@@ -189,7 +193,6 @@ class ClusterFaultsTest {
    */
   private static void awaitEqualReplicas(TestDeployment deployment) {
     await()
-        .atMost(Duration.ofSeconds(30))
         .ignoreException(UncheckedIOException.class)
         .untilAsserted(() -> assertEqualReplicas(deployment));
   }

@@ -31,6 +31,7 @@ import io.ottla.state.partition.PartitionRead;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
+import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -46,6 +47,7 @@ import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -62,8 +64,6 @@ class FullDiskTest {
   private static final DiskSpace AMPLE_SPACE = new DiskSpace(900_000_000, 1_000_000_000);
   private static final DiskSpace BELOW_RESERVE = new DiskSpace(90_000_000, 1_000_000_000);
   private static final DiskSpace FULL = new DiskSpace(0, 1_000_000_000);
-  private static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(10);
-  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   @TempDir Path data;
 
@@ -74,18 +74,16 @@ class FullDiskTest {
   @Test
   void belowReserveRejectsWritesButAllowsReadsAndDeletions() throws IOException {
     disk.setSpace(_ -> AMPLE_SPACE);
-    try (var deployment = TestDeployment.open(TestDeployment.config(disk, data))) {
+    try (var deployment = TestDeployment.open(TestDeployment.configWithReserve(disk, data))) {
       deployment.createCluster("c1", 3);
       deployment.createTopic("t", 3);
       deployment.createTopic("old", 1);
       publish(deployment, 20);
 
       disk.setSpace(_ -> BELOW_RESERVE);
-      await()
-          .atMost(RECOVERY_TIMEOUT)
-          .until(() -> cluster(deployment).diskFullReason().isPresent());
+      await().until(() -> cluster(deployment).diskFullReason().isPresent());
 
-      ServiceError error = error(tryPublish(deployment, "refused", TIMEOUT));
+      ServiceError error = error(tryPublish(deployment, "refused", HangTimeout.DURATION));
       assertThat(error.code()).isEqualTo(ErrorCode.DISK_FULL);
       assertThat(error.code().retriable()).isTrue();
       assertThat(error.appended()).contains(Appended.NO);
@@ -109,7 +107,7 @@ class FullDiskTest {
           .startsWith("publishing is rejected: the disk of broker");
 
       disk.setSpace(_ -> AMPLE_SPACE);
-      await().atMost(RECOVERY_TIMEOUT).until(() -> cluster(deployment).diskFullReason().isEmpty());
+      await().until(() -> cluster(deployment).diskFullReason().isEmpty());
       assertThat(readiness.warnings()).isEmpty();
       publish(deployment, 20);
       assertThat(readAll(deployment)).containsExactlyInAnyOrderEntriesOf(acked);
@@ -117,17 +115,20 @@ class FullDiskTest {
   }
 
   @Test
+  @Tag("merge")
   void brokerOnFullDiskWaitsAndRestartsWhenSpaceIsAvailable() throws IOException {
     disk.setSpace(_ -> AMPLE_SPACE);
     Path second = Files.createDirectories(data.resolve("second")).toRealPath();
-    var config = TestDeployment.config(disk, data.resolve("first"), second, data.resolve("third"));
+    var config =
+        TestDeployment.configWithReserve(
+            disk, data.resolve("first"), second, data.resolve("third"));
     try (var deployment = TestDeployment.open(config)) {
       deployment.createCluster("c1", 3);
       deployment.createTopic("t", 3);
       publish(deployment, 20);
 
       disk.setSpace(directory -> directory.startsWith(second) ? FULL : AMPLE_SPACE);
-      await().atMost(TIMEOUT).until(() -> states(deployment).get(1) == BrokerState.WAITING);
+      await().until(() -> states(deployment).get(1) == BrokerState.WAITING);
       publish(deployment, 20);
       assertThat(description(deployment, 2).reason()).contains("waiting_for_space");
       assertThat(states(deployment))
@@ -142,10 +143,11 @@ class FullDiskTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"No space left on device", "Too many open files"})
+  @Tag("merge")
   void brokersRestartAfterResourceExhaustion(String message) throws IOException {
     long seed = Seeds.current();
-    System.out.println("seed: " + seed);
-    try (var deployment = TestDeployment.open(TestDeployment.config(disk, data))) {
+    disk.setSpace(_ -> AMPLE_SPACE);
+    try (var deployment = TestDeployment.open(TestDeployment.configWithReserve(disk, data))) {
       deployment.createCluster("c1", 3);
       deployment.createTopic("t", 3);
       for (int round = 0; round < 2; round++) {
@@ -186,8 +188,10 @@ class FullDiskTest {
   }
 
   @Test
+  @Tag("merge")
   void brokerWithIoErrorStaysFailedAndReportsReason() throws IOException {
-    try (var deployment = TestDeployment.open(TestDeployment.config(disk, data))) {
+    disk.setSpace(_ -> AMPLE_SPACE);
+    try (var deployment = TestDeployment.open(TestDeployment.configWithReserve(disk, data))) {
       deployment.createCluster("c1", 3);
       deployment.createTopic("t", 3);
       publish(deployment, 5);
@@ -199,7 +203,6 @@ class FullDiskTest {
             }
           });
       await()
-          .atMost(TIMEOUT)
           .until(
               () -> {
                 publishIgnoringErrors(deployment);
@@ -220,11 +223,12 @@ class FullDiskTest {
 
   /** Fills a real file system. Skipped without permission to mount a tmpfs. */
   @Test
+  @Tag("merge")
   void recoversFromFullFileSystem() throws IOException, InterruptedException {
     Path mountPoint = Files.createDirectory(data.resolve("small"));
     assumeTrue(run("mount", "-t", "tmpfs", "-o", "size=128m", "tmpfs", mountPoint.toString()));
     try (var deployment =
-        TestDeployment.open(TestDeployment.config(new SystemDisk(), mountPoint))) {
+        TestDeployment.open(TestDeployment.configWithReserve(new SystemDisk(), mountPoint))) {
       deployment.createCluster("c1", 3);
       deployment.createTopic("t", 3);
       deployment.createTopic("old", 1);
@@ -235,16 +239,15 @@ class FullDiskTest {
       for (int i = 0; i < 50; i++) {
         publishIgnoringErrors(deployment);
       }
-      assertThat(error(tryPublish(deployment, "no", Duration.ofSeconds(2))).code())
+      await().until(() -> cluster(deployment).diskFullReason().isPresent());
+      assertThat(error(tryPublish(deployment, "no", HangTimeout.DURATION)).code())
           .isEqualTo(ErrorCode.DISK_FULL);
       // Publishing fails, but reads and deletions still work. Retry them, because a broker may be
       // restarting with the space freed by its ballast.
       await()
-          .atMost(RECOVERY_TIMEOUT)
           .ignoreException(NoSuchElementException.class)
           .untilAsserted(() -> assertThat(readAll(deployment)).containsAllEntriesOf(acked));
       await()
-          .atMost(RECOVERY_TIMEOUT)
           .until(
               () ->
                   new Topics(deployment.deployment()).delete(Optional.empty(), "old")
@@ -252,7 +255,7 @@ class FullDiskTest {
 
       Files.delete(filler);
       awaitAllRunning(deployment);
-      await().atMost(RECOVERY_TIMEOUT).until(() -> cluster(deployment).diskFullReason().isEmpty());
+      await().until(() -> cluster(deployment).diskFullReason().isEmpty());
       publish(deployment, 20);
       assertThat(readAll(deployment)).containsAllEntriesOf(acked);
     } finally {
@@ -262,7 +265,6 @@ class FullDiskTest {
 
   private static void awaitBallast(TestDeployment deployment) {
     await()
-        .atMost(TIMEOUT)
         .until(
             () ->
                 cluster(deployment).brokers().stream()
@@ -292,12 +294,11 @@ class FullDiskTest {
 
   private static boolean run(String... command) throws IOException, InterruptedException {
     Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-    return process.waitFor(10, TimeUnit.SECONDS) && process.exitValue() == 0;
+    return process.waitFor(HangTimeout.SECONDS, TimeUnit.SECONDS) && process.exitValue() == 0;
   }
 
   private void awaitAllRunning(TestDeployment deployment) {
     await()
-        .atMost(RECOVERY_TIMEOUT)
         .untilAsserted(
             () ->
                 assertThat(ClusterDescriptions.of(cluster(deployment)).brokers())
@@ -325,7 +326,7 @@ class FullDiskTest {
   private void publish(TestDeployment deployment, int count) {
     for (int i = 0; i < count; i++) {
       String text = "event-" + counter++;
-      recordAck(text, value(tryPublish(deployment, text, TIMEOUT)));
+      recordAck(text, value(tryPublish(deployment, text, HangTimeout.DURATION)));
     }
   }
 

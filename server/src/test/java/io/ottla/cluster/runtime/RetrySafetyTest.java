@@ -21,6 +21,7 @@ import io.ottla.service.produce.ProduceStream;
 import io.ottla.service.produce.ProducerSequence;
 import io.ottla.service.produce.RegisterProducer;
 import io.ottla.state.metadata.Topic;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -30,6 +31,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -41,7 +43,6 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
  */
 @Execution(ExecutionMode.CONCURRENT)
 class RetrySafetyTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(20);
   private static final int PARTITIONS = 3;
 
   @TempDir Path data;
@@ -88,6 +89,7 @@ class RetrySafetyTest {
   }
 
   @Test
+  @Tag("merge")
   void rebuiltReplicaRetainsProducerState() throws IOException {
     long producer;
     List<ProduceResult> originalResults = new ArrayList<>();
@@ -184,7 +186,7 @@ class RetrySafetyTest {
                     new ProduceEvents.StreamRequest(
                         Optional.empty(),
                         "t",
-                        TIMEOUT,
+                        HangTimeout.DURATION,
                         Optional.of(new ProducerSequence(producer, 0)))));
     return stream.append(List.of(new ProduceStream.NumberedEvent(0, event(0, text)))).orElseThrow();
   }
@@ -263,7 +265,7 @@ class RetrySafetyTest {
                 Optional.empty(),
                 "t",
                 List.of(event(sequence, text)),
-                TIMEOUT,
+                HangTimeout.DURATION,
                 Optional.of(new ProducerSequence(producer, sequence))));
   }
 
@@ -293,13 +295,11 @@ class RetrySafetyTest {
   }
 
   private Deployment.Config config() {
-    return new Deployment.Config(
-        List.of(data),
-        "127.0.0.1",
-        8080,
+    Duration never = Duration.ofHours(1);
+    return TestDeployment.config(
         new SystemDisk(),
         clock,
-        new BrokerSettings(
-            ReplicationSettings.forTests(), 100, 50, Duration.ofHours(1), Duration.ofMillis(50)));
+        new BrokerSettings(ReplicationSettings.forTests(), 100, 50, never, never),
+        data);
   }
 }

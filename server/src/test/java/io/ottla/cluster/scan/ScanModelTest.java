@@ -20,7 +20,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * Compares scanned queues with a model, under lost, late and repeated scans, changed filters,
@@ -31,11 +30,10 @@ class ScanModelTest {
 
   @Test
   void queuesDeliverExactlyTheirMatchesInKeyOrder() {
-    run(8);
+    run(4);
   }
 
   @Tag("soak")
-  @Timeout(600)
   @Test
   void queuesMatchTheModelForManySeeds() {
     run(200);

@@ -55,6 +55,7 @@ class CompatibilityPropertyTest {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("merge")
   void noValueDisprovesCompatibility(SchemaFormat format) throws Exception {
     search(format, 1, 60);
   }

@@ -4,13 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.api.BrokerEndpoint;
-import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.cluster.listener.AdvertisedAddress;
 import io.ottla.cluster.listener.KafkaAddress;
 import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.listener.ServerAddress;
-import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceResult;
@@ -22,6 +21,7 @@ import io.ottla.service.admin.ClusterDescription.BrokerDescription;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Clusters.StopMode;
 import io.ottla.testkit.FreePorts;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetAddress;
@@ -67,7 +67,7 @@ class BrokerPortsTest {
   void start() throws IOException {
     defaultPortSocket = new ServerSocket();
     defaultPortSocket.setReuseAddress(true);
-    defaultPortSocket.bind(new InetSocketAddress(LOOPBACK, 0));
+    defaultPortSocket.bind(new InetSocketAddress(LOOPBACK, FreePorts.find(3).getFirst()));
     startServer();
   }
 
@@ -88,13 +88,8 @@ class BrokerPortsTest {
                         "127.0.0.1", advertised, OptionalInt.of(defaultPortSocket.getLocalPort()))),
                 new SystemDisk(),
                 InstantSource.system(),
-                new BrokerSettings(
-                    ReplicationSettings.production(),
-                    100,
-                    50,
-                    Duration.ofMillis(50),
-                    Duration.ofMillis(50)),
-                DiskReserve.automatic()));
+                TestDeployment.settings(ReplicationSettings.production()),
+                TestDeployment.NO_RESERVE));
     services = Services.of(deployment, InstantSource.system());
     server = KafkaServer.start(new KafkaServer.Config("127.0.0.1", "http://127.0.0.1:1"), services);
   }
@@ -172,7 +167,7 @@ class BrokerPortsTest {
     var created =
         CompletableFuture.supplyAsync(() -> create("c1", 1, OptionalInt.of(KafkaPorts.ANY)));
     try {
-      await().atMost(Duration.ofMinutes(1)).until(isOpening::isDone);
+      await().until(isOpening::isDone);
       await().during(Duration.ofSeconds(3)).until(() -> !created.isDone());
     } finally {
       mayOpen.complete(true);
@@ -247,9 +242,7 @@ class BrokerPortsTest {
     unwrap(create("c1", 1, OptionalInt.of(KafkaPorts.ANY)));
     stopServer();
     startWithoutPorts();
-    await()
-        .atMost(Duration.ofMinutes(1))
-        .until(() -> deployment.onlineClusters().getFirst().reasonsNotReady().isEmpty());
+    await().until(() -> deployment.onlineClusters().getFirst().reasonsNotReady().isEmpty());
 
     String reason = "cluster c1: the Kafka ports are not open yet";
     assertThat(services.readiness().reasonsNotReady()).contains(reason);
@@ -270,8 +263,7 @@ class BrokerPortsTest {
 
   @Test
   void eachBrokerOfClusterOnDefaultPortHasItsAdvertisedAddress() throws IOException {
-    defaultPortSocket.close();
-    defaultPortSocket = new ServerSocket(FreePorts.find(3).getFirst(), 1, LOOPBACK);
+
     restartAdvertising("a.test:1001", "b.test:2002", "c.test:3003");
 
     unwrap(create("c1", 3, OptionalInt.empty()));
@@ -291,7 +283,15 @@ class BrokerPortsTest {
     restartAdvertising(address);
     assertThat(unwrap(create("c1", 3, OptionalInt.empty())).kafkaBootstrap()).contains(address);
     Map<String, Object> settings =
-        Map.of("bootstrap.servers", address, "group.id", "g", "auto.offset.reset", "earliest");
+        KafkaClients.config(
+            address,
+            Map.of(
+                "group.id",
+                "g",
+                "auto.offset.reset",
+                "earliest",
+                "session.timeout.ms",
+                HangTimeout.MILLIS));
     List<String> sent = new ArrayList<>();
     List<String> received = new ArrayList<>();
 
@@ -308,7 +308,6 @@ class BrokerPortsTest {
           producer.send(new ProducerRecord<>("t", partition, "", sent.getLast())).get();
         }
         await()
-            .atMost(Duration.ofMinutes(1))
             .until(
                 () -> {
                   consumer
@@ -328,7 +327,7 @@ class BrokerPortsTest {
   }
 
   @Test
-  void portsCanBeChangedAndDisabled() {
+  void portsCanBeChangedAndDisabled() throws IOException {
     List<Integer> initialPorts = openPorts(unwrap(create("c1", 1, OptionalInt.of(KafkaPorts.ANY))));
 
     var result = services.clusters().alter("c1", OptionalInt.of(defaultPortSocket.getLocalPort()));
@@ -343,7 +342,7 @@ class BrokerPortsTest {
     assertThat(closed.kafkaBootstrap()).isEmpty();
     await().until(() -> !isListening(initialPorts.getFirst()));
 
-    int port = initialPorts.getFirst();
+    int port = FreePorts.find(1).getFirst();
     assertThat(openPorts(unwrap(services.clusters().alter("c1", OptionalInt.of(port)))))
         .containsExactly(port);
     assertThat(isListening(port)).isTrue();

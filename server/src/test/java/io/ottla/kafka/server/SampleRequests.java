@@ -3,6 +3,7 @@ package io.ottla.kafka.server;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.ottla.kafka.wire.Records;
+import io.ottla.testkit.HangTimeout;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -320,11 +321,15 @@ record SampleRequests(
         ofTopic(
             ApiKeys.DELETE_RECORDS,
             2,
-            new DeleteRecordsRequestData().setTopics(List.of(recordsTopic)).setTimeoutMs(1_000)),
+            new DeleteRecordsRequestData()
+                .setTopics(List.of(recordsTopic))
+                .setTimeoutMs(HangTimeout.MILLIS)),
         ofTopic(
             ApiKeys.DELETE_TOPICS,
             5,
-            new DeleteTopicsRequestData().setTopicNames(List.of(topic)).setTimeoutMs(1_000)));
+            new DeleteTopicsRequestData()
+                .setTopicNames(List.of(topic))
+                .setTimeoutMs(HangTimeout.MILLIS)));
   }
 
   /** Returns a Produce request with one record for partition 0, in epoch 0 of the producer. */
@@ -338,7 +343,7 @@ record SampleRequests(
                 Compression.NONE, producerId, (short) 0, sequence, record);
     var partition = new ProduceRequestData.PartitionProduceData();
     Records.put(batch.buffer(), partition);
-    var request = new ProduceRequestData().setAcks((short) -1).setTimeoutMs(60_000);
+    var request = new ProduceRequestData().setAcks((short) -1).setTimeoutMs(HangTimeout.MILLIS);
     request
         .topicData()
         .add(

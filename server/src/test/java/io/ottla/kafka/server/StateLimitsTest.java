@@ -14,7 +14,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
@@ -36,6 +35,7 @@ class StateLimitsTest {
   }
 
   @Test
+  @Tag("merge")
   void addingPartitionsUnderManyQueuesIsRejectedAndCounted() throws Exception {
     server.ok("root", "POST /topic {'name':'jobs','partitions':1}");
     long queues = limitOf(StateKind.QUEUE_PARTITIONS).at("/usage/limit").asLong() / 1_000 + 1;
@@ -55,6 +55,7 @@ class StateLimitsTest {
   }
 
   @Test
+  @Tag("merge")
   void groupMemoryLimitAppliesToTheSumOfAManifestsPartitions() throws Exception {
     server.ok("root", "POST /topic {'name':'a','partitions':1}");
     server.ok("root", "POST /topic {'name':'b','partitions':1}");
@@ -73,7 +74,6 @@ class StateLimitsTest {
   }
 
   @Tag("soak")
-  @Timeout(600)
   @Test
   void fullDueTimeIndexRejectsOnlyDelayedEvents() throws Exception {
     server.ok("root", "POST /topic {'name':'later','partitions':1}");

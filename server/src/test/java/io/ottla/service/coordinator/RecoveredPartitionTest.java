@@ -42,6 +42,7 @@ import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -49,6 +50,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests consumers and transactions after a data group lost its latest entries in an unclean
  * recovery.
  */
+@Tag("merge")
 class RecoveredPartitionTest {
   private static final int BROKERS = 3;
   private static final int EVENTS = 20;
@@ -161,12 +163,9 @@ class RecoveredPartitionTest {
                           leader.transactions().openTransactions().all().stream()
                               .map(transaction -> transaction.producer().producerId())
                               .toList());
-      await()
-          .atMost(Duration.ofSeconds(30))
-          .until(openProducerIds, Optional.of(List.of(1L, 2L))::equals);
+      await().until(openProducerIds, Optional.of(List.of(1L, 2L))::equals);
       coordinators.start();
       await()
-          .atMost(Duration.ofSeconds(30))
           .during(Duration.ofMillis(500))
           .until(openProducerIds, Optional.of(List.of(1L))::equals);
     }
@@ -206,7 +205,6 @@ class RecoveredPartitionTest {
   /** Polls until a result contains records or a skipped range. */
   private static PollResult pollUntilNonEmpty(ConsumerFixture fixture, Poll poll) {
     return await()
-        .atMost(Duration.ofSeconds(30))
         .until(
             () -> fixture.poll(poll.withLimits(500, Duration.ofSeconds(5))),
             result -> !result.records().isEmpty() || !result.skipped().isEmpty());

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.fasterxml.jackson.annotation.JacksonInject;
 import io.ottla.testkit.Seeds;
+import io.ottla.testkit.TestScale;
 import java.io.File;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -16,16 +17,16 @@ import java.util.List;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class QueueModelTest {
   @Test
+  @Tag("merge")
   void invariantsHoldForRandomSteps() {
     long firstSeed = Seeds.current();
-    for (int i = 0; i < 64; i++) {
+    for (int i = 0; i < TestScale.of(40, 64); i++) {
       new QueueModel(firstSeed + i).run();
     }
   }
@@ -36,7 +37,6 @@ class QueueModelTest {
    */
   @Tag("soak")
   @Test
-  @Timeout(600)
   void invariantsHoldForTenMillionRandomSteps() throws Exception {
     String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
     String classPath =

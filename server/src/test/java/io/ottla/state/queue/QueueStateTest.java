@@ -21,7 +21,6 @@ import java.util.function.Function;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -312,6 +311,7 @@ class QueueStateTest {
   }
 
   @Test
+  @Tag("merge")
   void manyQueuesOfOneOwnerCostAnotherOwnerNoEvents() {
     setLimit(32_000);
     endOffset = 2000;
@@ -380,7 +380,6 @@ class QueueStateTest {
   }
 
   @Tag("soak")
-  @Timeout(600)
   @Test
   void twoMebibytesHoldThreeHundredThousandScatteredFailures() {
     endOffset = 600_000;
@@ -392,7 +391,6 @@ class QueueStateTest {
 
   /** One delivery fails every millisecond, and half of them are retries. */
   @Tag("soak")
-  @Timeout(600)
   @Test
   void twoMebibytesHoldOutageOverBacklogOfOneMillion() {
     endOffset = 1_000_000;

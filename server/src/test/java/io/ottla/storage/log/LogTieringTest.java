@@ -20,6 +20,7 @@ import io.ottla.storage.segment.SegmentNames;
 import io.ottla.storage.segment.SegmentObjects;
 import io.ottla.storage.segment.SegmentSummary;
 import io.ottla.testkit.Seeds;
+import io.ottla.testkit.TestScale;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -63,7 +64,7 @@ class LogTieringTest {
   @Test
   void offloadingAndRecallingPreserveRecordsAndKeepReplicasIdentical() {
     long seed = Seeds.current();
-    for (int history = 0; history < 30; history++) {
+    for (int history = 0; history < TestScale.of(12, 30); history++) {
       try {
         runRandomHistory(new Random(seed + history));
       } catch (IOException | RuntimeException | AssertionError e) {
@@ -192,6 +193,7 @@ class LogTieringTest {
           .isTrue();
       assertThat(log.timestamps().firstTimestampMs(100).orElseThrow()).isBetween(1098L, 1102L);
       assertThat(log.timestamps().histogram(List.of(0L, 1200L, 2000L), 50))
+          .isNotEmpty()
           .allSatisfy(count -> assertThat(count).isBetween(198L, 202L));
       assertThat(log.reader().sizeBytesFrom(0)).isEqualTo(log.sizeBytes());
 

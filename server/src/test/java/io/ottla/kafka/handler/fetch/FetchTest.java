@@ -2,10 +2,13 @@ package io.ottla.kafka.handler.fetch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Response;
+import io.ottla.kafka.server.KafkaClients;
 import io.ottla.kafka.wire.Records;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
+import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.fetch.ReadBufferPool;
 import io.ottla.state.metadata.CleanupPolicy;
@@ -41,13 +44,20 @@ import org.junit.jupiter.api.io.TempDir;
 class FetchTest {
   private static final int LATEST_VERSION = 18;
 
+  /** The wait of a fetch that must end early. It is longer than a test may take. */
+  private static final int LONG_WAIT_MS = 3_600_000;
+
   @TempDir private static Path directory;
   private static SingleBrokerFixture broker;
   private final Fetch fetch = new Fetch(new ReadBufferPool(32, 64));
 
   @BeforeAll
   static void open() throws IOException {
-    broker = new SingleBrokerFixture(directory);
+    Duration interval = Duration.ofMillis(100);
+    Duration never = Duration.ofHours(1);
+    var frequentCompaction =
+        new BrokerSettings(ReplicationSettings.forTests(), 100, 50, never, never, interval, never);
+    broker = new SingleBrokerFixture(directory, _ -> frequentCompaction);
   }
 
   @AfterAll
@@ -87,7 +97,7 @@ class FetchTest {
                     broker.append("trickle", 0, 10_000, i);
                   }
                 });
-    FetchRequestData request = request(60_000, 100_000, topic, partition(0, 0));
+    FetchRequestData request = request(LONG_WAIT_MS, 100_000, topic, partition(0, 0));
 
     PartitionData data = firstPartition(fetchFromLeader(LATEST_VERSION, request, topic));
 
@@ -139,7 +149,7 @@ class FetchTest {
       PartitionData data =
           firstPartition(
               fetchFromLeader(
-                  LATEST_VERSION, request(60_000, 1, topic, partition(0, offset)), topic));
+                  LATEST_VERSION, request(LONG_WAIT_MS, 1, topic, partition(0, offset)), topic));
       assertThat(Errors.forCode(data.errorCode())).isEqualTo(Errors.OFFSET_OUT_OF_RANGE);
       assertThat(Records.sizeBytes(data)).isZero();
     }
@@ -166,7 +176,7 @@ class FetchTest {
   @Test
   void reportsUnknownTopicsAndAuthorizationFailuresPerPartition() throws Exception {
     Topic topic = broker.createTopic("known", 1);
-    FetchRequestData request = request(60_000, 1, topic, partition(0, 0), partition(5, 0));
+    FetchRequestData request = request(LONG_WAIT_MS, 1, topic, partition(0, 0), partition(5, 0));
     request.topics().add(new FetchTopic().setTopic("none").setPartitions(List.of(partition(0, 0))));
     int leader = broker.awaitLeader(topic, 0).brokerId();
 
@@ -255,7 +265,6 @@ class FetchTest {
     FetchRequestData request = request(0, 1, topic, partition(0, 0));
 
     Awaitility.await()
-        .atMost(Duration.ofSeconds(60))
         .untilAsserted(
             () -> {
               Response reply = fetch.handle(broker.call(LATEST_VERSION, request, 1));
@@ -272,7 +281,7 @@ class FetchTest {
   void abortedRecordsAtEndOfPartitionYieldControlRecord() throws Exception {
     Topic topic = broker.createTopic("aborted", 1);
     Map<String, Object> settings =
-        Map.of("bootstrap.servers", broker.listen(), "transactional.id", "aborted");
+        KafkaClients.config(broker.listen(), Map.of("transactional.id", "aborted"));
     try (var producer =
         new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
       producer.initTransactions();
@@ -282,7 +291,7 @@ class FetchTest {
       producer.abortTransaction();
     }
     FetchRequestData request =
-        request(60_000, 1, topic, partition(0, 0))
+        request(LONG_WAIT_MS, 1, topic, partition(0, 0))
             .setIsolationLevel(IsolationLevel.READ_COMMITTED.id());
 
     PartitionData data = firstPartition(fetchFromLeader(LATEST_VERSION, request, topic));

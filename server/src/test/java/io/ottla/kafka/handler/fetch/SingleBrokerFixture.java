@@ -4,8 +4,10 @@ import io.ottla.cluster.api.BrokerEndpoint;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.append.Event;
+import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Client;
 import io.ottla.kafka.request.ListenerBroker;
@@ -15,7 +17,6 @@ import io.ottla.kafka.server.KafkaServer;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
-import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.security.authentication.Authentication;
 import io.ottla.security.authentication.Principal;
 import io.ottla.security.authentication.RateLimits;
@@ -28,11 +29,11 @@ import io.ottla.state.metadata.CleanupPolicy;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.DataCommand;
 import io.ottla.storage.record.Compression;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.List;
@@ -62,19 +63,11 @@ public final class SingleBrokerFixture implements AutoCloseable {
       throws IOException {
     deployment =
         Deployment.open(
-            new Deployment.Config(
-                List.of(directory),
-                "127.0.0.1",
-                8080,
+            TestDeployment.config(
                 new SystemDisk(),
                 InstantSource.system(),
-                customize.apply(
-                    new BrokerSettings(
-                        ReplicationSettings.forTests(),
-                        100,
-                        50,
-                        Duration.ofMillis(50),
-                        Duration.ofMillis(50)))));
+                customize.apply(TestDeployment.settings()),
+                directory));
     services = Services.of(deployment, InstantSource.system());
     unwrap(
         services
@@ -86,7 +79,7 @@ public final class SingleBrokerFixture implements AutoCloseable {
                     Optional.empty(),
                     OptionalInt.empty(),
                     OptionalDouble.empty(),
-                    OptionalInt.of(0))));
+                    OptionalInt.of(KafkaPorts.NONE))));
   }
 
   public ServingCluster cluster() {
@@ -103,9 +96,10 @@ public final class SingleBrokerFixture implements AutoCloseable {
     var config = new KafkaServer.Config("127.0.0.1", "http://127.0.0.1");
     server = KafkaServer.start(config, services, autoCreateTopics);
     ports = BrokerPorts.start(deployment, server::listen);
+    // A cluster that has a port before there is a listener would wait for it to be bound.
+    unwrap(services.clusters().alter("c1", OptionalInt.of(KafkaPorts.ANY)));
     BrokerEndpoint endpoint =
         Awaitility.await()
-            .atMost(Duration.ofSeconds(60))
             .until(() -> cluster().endpoints().getFirst(), broker -> broker.port().isPresent());
     return endpoint.host() + ":" + endpoint.port().getAsInt();
   }
@@ -150,7 +144,7 @@ public final class SingleBrokerFixture implements AutoCloseable {
             .produceEvents(Permissions.ALL)
             .produce(
                 new ProduceRequest(
-                    Optional.empty(), topic, events, Duration.ofSeconds(30), Optional.empty())));
+                    Optional.empty(), topic, events, HangTimeout.DURATION, Optional.empty())));
   }
 
   /** Advances the partition's log start offset. */
@@ -165,10 +159,9 @@ public final class SingleBrokerFixture implements AutoCloseable {
     return cluster().dataGroup(topic.groupOfPartition().get(partition));
   }
 
-  /** Returns the partition's leader, waiting up to a minute if an election is in progress. */
+  /** Returns the partition's leader, waiting if an election is in progress. */
   public Leadership awaitLeader(Topic topic, int partition) {
     return Awaitility.await()
-        .atMost(Duration.ofSeconds(60))
         .until(() -> dataGroup(topic, partition).replication().leadership(), Optional::isPresent)
         .orElseThrow();
   }

@@ -4,14 +4,12 @@ import io.ottla.cluster.api.BrokerEndpoint;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.append.Event;
 import io.ottla.cluster.listener.KafkaPorts;
-import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.kafka.server.BrokerPorts;
 import io.ottla.kafka.server.KafkaServer;
-import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
-import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
 import io.ottla.service.admin.Clusters;
@@ -19,11 +17,11 @@ import io.ottla.service.admin.Clusters.StopMode;
 import io.ottla.service.admin.Topics;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,33 +30,16 @@ import java.util.OptionalDouble;
 import java.util.OptionalInt;
 import java.util.stream.Collectors;
 
-/**
- * An in-process cluster of three brokers with Kafka listeners, for tests of consumer and share
- * groups.
- */
+/** An in-process cluster with Kafka listeners, for tests of consumer and share groups. */
 final class GroupClusterFixture implements AutoCloseable {
-  private static final int BROKERS = 3;
 
   private final Deployment deployment;
   private final KafkaServer server;
   private final BrokerPorts ports;
   final Services services;
 
-  GroupClusterFixture(Path directory) throws IOException {
-    deployment =
-        Deployment.open(
-            new Deployment.Config(
-                List.of(directory),
-                "127.0.0.1",
-                8080,
-                new SystemDisk(),
-                InstantSource.system(),
-                new BrokerSettings(
-                    ReplicationSettings.forTests(),
-                    100,
-                    50,
-                    Duration.ofMillis(50),
-                    Duration.ofMillis(50))));
+  GroupClusterFixture(Path directory, int brokers) throws IOException {
+    deployment = Deployment.open(TestDeployment.config(directory));
     services = Services.of(deployment, InstantSource.system());
     server = KafkaServer.start(new KafkaServer.Config("127.0.0.1", "http://127.0.0.1:1"), services);
     ports = BrokerPorts.start(deployment, server::listen);
@@ -68,7 +49,7 @@ final class GroupClusterFixture implements AutoCloseable {
             .create(
                 new Clusters.NewCluster(
                     "c1",
-                    OptionalInt.of(BROKERS),
+                    OptionalInt.of(brokers),
                     Optional.empty(),
                     OptionalInt.empty(),
                     OptionalDouble.empty(),
@@ -115,7 +96,7 @@ final class GroupClusterFixture implements AutoCloseable {
             .produceEvents(Permissions.ALL)
             .produce(
                 new ProduceRequest(
-                    Optional.empty(), topic, events, Duration.ofSeconds(30), Optional.empty())));
+                    Optional.empty(), topic, events, HangTimeout.DURATION, Optional.empty())));
   }
 
   /**
@@ -125,7 +106,7 @@ final class GroupClusterFixture implements AutoCloseable {
   void crashCoordinator(String group) {
     Optional<Leadership> leader =
         cluster()
-            .dataGroup(GroupCoordinators.dataGroupOf(group, BROKERS))
+            .dataGroup(GroupCoordinators.dataGroupOf(group, cluster().dataGroups().size()))
             .replication()
             .leadership();
     if (leader.isPresent()) {

@@ -8,16 +8,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.kafka.server.KafkaClients;
 import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.queue.ServedQueue;
 import io.ottla.state.metadata.Queue.QueueSettings;
 import io.ottla.state.queue.QueueState.QueueCounts;
 import io.ottla.state.queue.RetryPolicy;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -58,8 +59,8 @@ class ShareConsumersTest {
 
   @BeforeAll
   static void start(@TempDir Path directory) throws IOException {
-    fixture = new GroupClusterFixture(directory);
-    admin = Admin.create(Map.of("bootstrap.servers", fixture.bootstrapServers()));
+    fixture = new GroupClusterFixture(directory, 1);
+    admin = Admin.create(KafkaClients.config(fixture.bootstrapServers()));
   }
 
   @BeforeEach
@@ -67,11 +68,11 @@ class ShareConsumersTest {
     fixture.createTopic(name, 1);
     fixture.publish(name, 0, 0, 4);
     setGroupConfig("share.auto.offset.reset", "earliest");
+    setGroupConfig("share.record.lock.duration.ms", "3600000");
   }
 
   @Test
   void appliesEachAcknowledgeTypeAndReleasesRecordsOfLeavingMember() throws Exception {
-    setGroupConfig("share.record.lock.duration.ms", "3600000");
     try (var consumer = consumer()) {
       var records = poll(consumer);
       assertThat(records).extracting(ConsumerRecord::value).containsExactly("0", "1", "2", "3");
@@ -108,7 +109,7 @@ class ShareConsumersTest {
             .queues(Permissions.ALL, Action.MANAGE_QUEUE)
             .createOrUpdate(fixture.cluster(), name, List.of(name), queue -> queue.with(settings)));
     setGroupConfig("share.record.lock.duration.ms", "3600000");
-    await().atMost(Duration.ofMinutes(1)).until(() -> counts().ready() == 2);
+    await().until(() -> counts().ready() == 2);
 
     try (var consumer = consumer()) {
       assertThat(poll(consumer)).extracting(ConsumerRecord::value).containsExactly("1", "3");
@@ -130,7 +131,7 @@ class ShareConsumersTest {
     try (var consumer = consumer()) {
       poll(consumer).forEach(record -> consumer.acknowledge(record, RENEW));
       assertThat(consumer.acquisitionLockTimeoutMs()).contains(1000);
-      await().atMost(Duration.ofMinutes(1)).until(() -> counts().inFlight() == 0);
+      await().until(() -> counts().inFlight() == 0);
 
       assertThat(consumer.commitSync().values().iterator().next())
           .containsInstanceOf(InvalidRecordStateException.class);
@@ -206,7 +207,7 @@ class ShareConsumersTest {
   void dueTimeHeaderDelaysDeliveryAndConstrainsTheTopic() throws Exception {
     long nowMs = fixture.cluster().clock().millis();
     Map<String, Object> settings =
-        Map.of("bootstrap.servers", fixture.bootstrapServers(), "compression.type", "gzip");
+        KafkaClients.config(fixture.bootstrapServers(), Map.of("compression.type", "gzip"));
     try (var producer =
         new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
       producer.send(recordDueAt(Long.toString(nowMs + 3_600_000))).get();
@@ -298,13 +299,9 @@ class ShareConsumersTest {
 
   private KafkaShareConsumer<String, String> consumer() {
     Map<String, Object> settings =
-        Map.of(
-            "bootstrap.servers",
+        KafkaClients.config(
             fixture.bootstrapServers(),
-            "group.id",
-            name,
-            "share.acknowledgement.mode",
-            "explicit");
+            Map.of("group.id", name, "share.acknowledgement.mode", "explicit"));
     var consumer =
         new KafkaShareConsumer<>(settings, new StringDeserializer(), new StringDeserializer());
     consumer.subscribe(List.of(name));
@@ -313,7 +310,7 @@ class ShareConsumersTest {
 
   private static Iterable<ConsumerRecord<String, String>> poll(
       KafkaShareConsumer<String, String> consumer) {
-    var records = consumer.poll(Duration.ofSeconds(60));
+    var records = consumer.poll(HangTimeout.DURATION);
     assertThat(records).isNotEmpty();
     return records;
   }

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.kafka.handler.fetch.SingleBrokerFixture;
 import io.ottla.kafka.request.Response;
+import io.ottla.kafka.server.KafkaClients;
 import io.ottla.state.metadata.Topic;
 import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.FaultyStore;
@@ -18,7 +19,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
@@ -34,14 +34,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests Kafka clients whose first two records are offloaded to a bucket that then fails. */
 @Tag("soak")
-@Timeout(value = 5, unit = TimeUnit.MINUTES)
 class BucketOutageTest {
-  private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
 
   private final FaultyStore bucket = new FaultyStore(new MemoryStore());
@@ -59,7 +56,7 @@ class BucketOutageTest {
             .withLocalRetention(Optional.of(Duration.ZERO));
     broker = new SingleBrokerFixture(directory, settings -> settings.withBucket(eager));
     address = broker.listen();
-    try (Admin admin = Admin.create(Map.of("bootstrap.servers", address))) {
+    try (Admin admin = Admin.create(KafkaClients.config(address))) {
       var configs = Map.of("segment.bytes", "1024", "message.timestamp.type", "LogAppendTime");
       admin.createTopics(List.of(new NewTopic("t", 1, (short) 1).configs(configs))).all().get();
       var earliest =
@@ -80,7 +77,6 @@ class BucketOutageTest {
       assertThat(publish(sequence)).isEqualTo(sequence);
     }
     await()
-        .atMost(TIMEOUT)
         .until(
             () ->
                 broker.dataGroup(topic, 0).anyReader().orElseThrow().remoteEndOffset(topic.id(), 0)
@@ -107,9 +103,7 @@ class BucketOutageTest {
   void consumerKeepsItsPosition() {
     try (var consumer =
         new KafkaConsumer<>(
-            Map.of("bootstrap.servers", address),
-            new StringDeserializer(),
-            new StringDeserializer())) {
+            KafkaClients.config(address), new StringDeserializer(), new StringDeserializer())) {
       var partition = new TopicPartition("t", 0);
       consumer.assign(List.of(partition));
       consumer.seek(partition, 0);
@@ -127,7 +121,7 @@ class BucketOutageTest {
   void shareConsumerUsesUpNoDeliveryAttempts() {
     try (var consumer =
         new KafkaShareConsumer<>(
-            Map.of("bootstrap.servers", address, "group.id", "g"),
+            KafkaClients.config(address, Map.of("group.id", "g")),
             new StringDeserializer(),
             new StringDeserializer())) {
       consumer.subscribe(List.of("t"));
@@ -149,7 +143,6 @@ class BucketOutageTest {
 
   private void pollThroughOutage(List<?> received, Runnable poll) {
     await()
-        .atMost(TIMEOUT)
         .pollInSameThread()
         .until(
             () -> {
@@ -159,7 +152,6 @@ class BucketOutageTest {
     assertThat(received).isEmpty();
     bucket.heal();
     await()
-        .atMost(TIMEOUT)
         .pollInSameThread()
         .until(
             () -> {

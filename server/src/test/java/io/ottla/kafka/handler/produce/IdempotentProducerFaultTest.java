@@ -1,20 +1,19 @@
 package io.ottla.kafka.handler.produce;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.ottla.cluster.api.BrokerEndpoint;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.cluster.listener.KafkaAddress;
 import io.ottla.cluster.listener.ServerAddress;
-import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.kafka.server.BrokerPorts;
 import io.ottla.kafka.server.KafkaServer;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ServiceResult;
-import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.service.Services;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Clusters.StopMode;
@@ -25,12 +24,12 @@ import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
 import io.ottla.testkit.DisconnectingProxy;
+import io.ottla.testkit.Loopback;
 import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,7 +49,6 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -79,8 +77,8 @@ class IdempotentProducerFaultTest {
   }
 
   @Test
-  @Timeout(300)
   void writesEachValueExactlyOnceAndInOrder() throws Exception {
+    assumeTrue(Loopback.canBind(PROXY_HOST), "the proxies need the loopback address " + PROXY_HOST);
     Deployment deployment = closeAfterTest(Deployment.open(config()));
     Services services = closeAfterTest(Services.of(deployment, InstantSource.system()));
     ServingCluster cluster = startCluster(deployment, services);
@@ -126,15 +124,18 @@ class IdempotentProducerFaultTest {
             "127.0.0.1", 8080, new KafkaAddress("127.0.0.1", PROXY_HOST, OptionalInt.empty())),
         new SystemDisk(),
         InstantSource.system(),
-        new BrokerSettings(
-            ReplicationSettings.forTests(), 100, 50, Duration.ofMillis(50), Duration.ofMillis(50)),
-        DiskReserve.automatic());
+        TestDeployment.settings(),
+        TestDeployment.NO_RESERVE);
   }
 
   /**
    * Creates the cluster and topic, and starts the Kafka listeners with a proxy in front of each.
    */
   private ServingCluster startCluster(Deployment deployment, Services services) throws IOException {
+    KafkaServer server =
+        closeAfterTest(
+            KafkaServer.start(new KafkaServer.Config("127.0.0.1", "http://127.0.0.1"), services));
+    closeAfterTest(BrokerPorts.start(deployment, server::listen));
     unwrap(
         services
             .clusters()
@@ -152,10 +153,6 @@ class IdempotentProducerFaultTest {
             .create(
                 new Topics.TopicRequest(
                     Optional.empty(), "survives", OptionalInt.of(BROKERS), config -> config)));
-    KafkaServer server =
-        closeAfterTest(
-            KafkaServer.start(new KafkaServer.Config("127.0.0.1", "http://127.0.0.1"), services));
-    closeAfterTest(BrokerPorts.start(deployment, server::listen));
     ServingCluster cluster = unwrap(deployment.cluster(Optional.of("c1")));
     for (BrokerEndpoint endpoint : awaitEndpoints(cluster)) {
       int port = endpoint.port().getAsInt();
@@ -168,7 +165,6 @@ class IdempotentProducerFaultTest {
 
   private static List<BrokerEndpoint> awaitEndpoints(ServingCluster cluster) {
     return Awaitility.await()
-        .atMost(Duration.ofSeconds(60))
         .until(
             cluster::endpoints,
             endpoints -> endpoints.stream().allMatch(endpoint -> endpoint.port().isPresent()));
@@ -201,14 +197,11 @@ class IdempotentProducerFaultTest {
       DataGroup group = cluster.dataGroup(topic.groupOfPartition().get(random.nextInt(BROKERS)));
       int leader =
           Awaitility.await()
-              .atMost(Duration.ofSeconds(60))
               .until(() -> group.replication().leadership(), Optional::isPresent)
               .orElseThrow()
               .brokerId();
       unwrap(services.clusters().stopBroker("c1", leader, StopMode.CRASH));
-      Awaitility.await()
-          .atMost(Duration.ofSeconds(60))
-          .until(() -> group.replication().leadership().isPresent());
+      Awaitility.await().until(() -> group.replication().leadership().isPresent());
       unwrap(services.clusters().startBroker("c1", leader));
     }
   }
@@ -240,7 +233,6 @@ class IdempotentProducerFaultTest {
       PartitionRead.Batches read =
           (PartitionRead.Batches)
               Awaitility.await()
-                  .atMost(Duration.ofSeconds(60))
                   .until(group::leaderReader, Optional::isPresent)
                   .orElseThrow()
                   .read(topic.id(), partition, values.size(), 1 << 20);

@@ -43,6 +43,7 @@ import io.ottla.state.group.classic.KafkaGroupReply.Rejected;
 import io.ottla.state.group.classic.KafkaGroupReply.SyncResult;
 import io.ottla.state.group.model.MemberClient;
 import io.ottla.state.group.model.StartFrom;
+import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -64,14 +65,13 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests the classic consumer group protocol on a real three-broker deployment, with a thread for
- * each member.
+ * Tests the classic consumer group protocol on a real deployment, with a thread for each member.
  */
 class ClassicMembersTest {
   private static final int PARTITIONS = 6;
@@ -81,27 +81,33 @@ class ClassicMembersTest {
   /** The number of successful offset commits. */
   private static final AtomicInteger COMMITS = new AtomicInteger();
 
-  @TempDir static Path dataDirectory;
-  private static TestDeployment deployment;
-  private static Services services;
+  /** The maximum session timeout. It is longer than a test may take. */
+  private static final int LONG_SESSION_MS = 30 * 60_000;
 
-  @BeforeAll
-  static void open() throws IOException {
+  /** Lets a group continue after a crash has lost a member's request to leave. */
+  private static final int SHORT_SESSION_MS = 6_000;
+
+  @TempDir private Path dataDirectory;
+  private TestDeployment deployment;
+  private Services services;
+
+  private void open(int brokers) throws IOException {
     deployment = TestDeployment.open(dataDirectory);
-    deployment.createCluster("c1", 3);
-    deployment.createTopic(TOPIC, PARTITIONS);
     services = Services.of(deployment.deployment(), InstantSource.system());
+    deployment.createCluster("c1", brokers);
+    deployment.createTopic(TOPIC, PARTITIONS);
   }
 
-  @AfterAll
-  static void close() throws IOException {
+  @AfterEach
+  void close() throws IOException {
     services.close();
     deployment.close();
   }
 
   @Test
-  void classicAndHttpMembersSeeSameOffsetsButCannotJoinTogether() throws InterruptedException {
-    Member member = new Member("g", "a");
+  void classicAndHttpMembersSeeSameOffsetsButCannotJoinTogether() throws Exception {
+    open(1);
+    Member member = new Member("g", "a", LONG_SESSION_MS);
     member.joinAndSync();
     member.commit(0, 0);
 
@@ -138,15 +144,16 @@ class ClassicMembersTest {
   }
 
   @Test
-  void httpConsumerResumesAtLogEndIfCommittedOffsetIsPastIt() {
-    Member member = new Member("beyond", "a");
+  void httpConsumerResumesAtLogEndIfCommittedOffsetIsPastIt() throws IOException {
+    open(1);
+    Member member = new Member("beyond", "a", LONG_SESSION_MS);
     member.joinAndSync();
     for (int i = 0; i < PARTITIONS; i++) {
       assertThat(member.commit(i, 1_000_000)).isTrue();
     }
     member.leave();
     long consumer = value(createConsumer("beyond")).consumerId();
-    poll(consumer);
+    poll(consumer, Duration.ZERO);
     List<Event> events =
         List.of(new Event(0, null, Member.bytes("1"), List.of(), Event.NO_TIMESTAMP));
     value(
@@ -154,12 +161,12 @@ class ClassicMembersTest {
             .produceEvents(Permissions.ALL)
             .produce(
                 new ProduceRequest(
-                    Optional.empty(), TOPIC, events, Duration.ofSeconds(20), Optional.empty())));
+                    Optional.empty(), TOPIC, events, HangTimeout.DURATION, Optional.empty())));
 
-    assertThat(poll(consumer).records()).hasSize(1);
+    assertThat(poll(consumer, HangTimeout.DURATION).records()).hasSize(1);
   }
 
-  private static PollResult poll(long consumer) {
+  private PollResult poll(long consumer, Duration maxWait) {
     return value(
         services
             .pollEvents(Permissions.ALL)
@@ -173,14 +180,16 @@ class ClassicMembersTest {
                     Optional.empty(),
                     new AutoCommit(Optional.of(false), Duration.ofSeconds(1)),
                     PollEvents.DEFAULT_SESSION_TIMEOUT,
-                    new ReadLimits(500, 1 << 20, Duration.ofSeconds(5)),
+                    new ReadLimits(500, 1 << 20, maxWait),
                     Set.of(),
                     MemberClient.UNKNOWN,
                     Optional.empty())));
   }
 
   @Test
+  @Tag("merge")
   void assignmentsStayExclusiveAndCommitsSurviveChurnAndFailover() throws Exception {
+    open(3);
     long seed = Seeds.current();
     String group = "random";
     AtomicBoolean stopped = new AtomicBoolean();
@@ -189,7 +198,7 @@ class ClassicMembersTest {
     try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
       List<Future<?>> members = new ArrayList<>();
       for (int i = 0; i < MEMBERS; i++) {
-        Member member = new Member(group, "m" + i);
+        Member member = new Member(group, "m" + i, SHORT_SESSION_MS);
         Random random = new Random(seed + i);
         members.add(
             executor.submit(
@@ -201,7 +210,7 @@ class ClassicMembersTest {
       int coordinatorGroup = GroupCoordinators.dataGroupOf(group, 3);
       for (int i = 0; i < 2; i++) {
         int initialCommits = COMMITS.get();
-        await().atMost(Duration.ofSeconds(60)).until(() -> COMMITS.get() > initialCommits + 20);
+        await().until(() -> COMMITS.get() > initialCommits + 20);
         var leadership = cluster().dataGroup(coordinatorGroup).replication().leadership();
         if (leadership.isPresent()) {
           int broker = leadership.get().brokerId();
@@ -225,9 +234,9 @@ class ClassicMembersTest {
                 .isGreaterThanOrEqualTo(offset));
   }
 
-  private static ServiceResult<io.ottla.service.consumer.ConsumerMembership> createConsumer(
-      String group) {
-    var settings = new ConsumerSettings(List.of(TOPIC), new StartFrom.Earliest(), 45_000, false);
+  private ServiceResult<io.ottla.service.consumer.ConsumerMembership> createConsumer(String group) {
+    var settings =
+        new ConsumerSettings(List.of(TOPIC), new StartFrom.Earliest(), LONG_SESSION_MS, false);
     return services
         .consumers(Permissions.ALL)
         .create(
@@ -235,7 +244,7 @@ class ClassicMembersTest {
                 Optional.empty(), Optional.of(group), settings, MemberClient.UNKNOWN));
   }
 
-  private static ServingCluster cluster() {
+  private ServingCluster cluster() {
     return deployment.deployment().clusters().getFirst();
   }
 
@@ -244,17 +253,19 @@ class ClassicMembersTest {
   }
 
   /** A minimal client of the classic group protocol. */
-  private static final class Member {
+  private final class Member {
     private final String group;
     private final String name;
+    private final int sessionTimeoutMs;
     private String id = "";
     private int generation = -1;
     private List<Integer> partitions = List.of();
     private int joinCount;
 
-    Member(String group, String name) {
+    Member(String group, String name, int sessionTimeoutMs) {
       this.group = group;
       this.name = name;
+      this.sessionTimeoutMs = sessionTimeoutMs;
     }
 
     private RequestingMember identity() {
@@ -273,7 +284,7 @@ class ClassicMembersTest {
                       identity(),
                       name + "-" + joinCount,
                       false,
-                      new JoiningClient(name, "h", 6_000, 5_000),
+                      new JoiningClient(name, "h", sessionTimeoutMs, sessionTimeoutMs - 1_000),
                       "consumer",
                       List.of(new Protocol("range", bytes(name), List.of(TOPIC))))));
     }
@@ -340,7 +351,7 @@ class ClassicMembersTest {
     }
 
     void joinAndSync() {
-      await().atMost(Duration.ofSeconds(60)).until(this::tryJoinAndSync);
+      await().until(this::tryJoinAndSync);
     }
 
     boolean commit(int partition, long offset) {
