@@ -169,21 +169,10 @@
   </build>
 
   <profiles>
-    <!-- Many slow tests run three or more nodes. Eight such classes at once leave a small machine too little CPU for elections. -->
     <profile>
       <id>full</id>
       <build>
         <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-surefire-plugin</artifactId>
-            <configuration>
-              <systemPropertyVariables>
-                <junit.jupiter.execution.parallel.config.fixed.parallelism>4</junit.jupiter.execution.parallel.config.fixed.parallelism>
-                <junit.jupiter.execution.parallel.config.fixed.max-pool-size>4</junit.jupiter.execution.parallel.config.fixed.max-pool-size>
-              </systemPropertyVariables>
-            </configuration>
-          </plugin>
           <!-- The tests of this profile start many server processes, and one of them checks the start-up cache. -->
           <plugin>
             <groupId>org.codehaus.mojo</groupId>
