@@ -221,10 +221,6 @@
               <!-- On an older JDK, Maven forks javac for each compilation. C1 and the serial collector minimize that cost. -->
               <arg>-J-XX:TieredStopAtLevel=1</arg>
               <arg>-J-XX:+UseSerialGC</arg>
-              <!-- The forked compilers share a class data archive. -->
-              <arg>-J-XX:+AutoCreateSharedArchive</arg>
-              <arg>-J-XX:SharedArchiveFile=${maven.multiModuleProjectDirectory}/target/javac.jsa</arg>
-              <arg>-J-Xlog:disable</arg>
             </compilerArgs>
           </configuration>
         </plugin>

@@ -57,7 +57,7 @@ class SlowNodesTest {
   void startProxies() throws IOException {
     CertificateAuthority authority = TestCertificates.copyTo(directory);
     // The shared certificate would also be valid for localhost.
-    authority.issue("node", List.of("127.0.0.1"));
+    TestCertificates.issue(authority, "node", List.of("127.0.0.1"));
     tls =
         PeerTls.open(
             new PeerFiles(
