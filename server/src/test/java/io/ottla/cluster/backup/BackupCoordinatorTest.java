@@ -119,6 +119,7 @@ class BackupCoordinatorTest {
   }
 
   @Test
+  @Tag("merge")
   void longWalIsSplitIntoObjects() throws IOException {
     cluster.journals.get(3).payloadBytes = 2 << 20;
     IntStream.range(0, 9).forEach(_ -> cluster.write(3));

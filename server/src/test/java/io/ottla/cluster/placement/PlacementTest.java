@@ -19,6 +19,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -50,6 +51,7 @@ class PlacementTest {
   }
 
   @Test
+  @Tag("merge")
   void convergesAndEmptiesDrainedNodesUnderRandomMembershipChanges() {
     long seed = Seeds.current();
     Random random = new Random(seed);

@@ -157,6 +157,7 @@ class CompactorTest {
   }
 
   @Test
+  @Tag("merge")
   void compactionCanBeEnabledAndDisabled() throws IOException {
     try (var deployment = TestDeployment.open(config)) {
       deployment.createCluster("c1", 3);

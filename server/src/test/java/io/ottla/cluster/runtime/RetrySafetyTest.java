@@ -114,6 +114,7 @@ class RetrySafetyTest {
   }
 
   @Test
+  @Tag("merge")
   void rejectsProducerIdleForSevenDaysWithoutCreatingDuplicates() throws IOException {
     long idleProducer;
     long busyProducer;
@@ -150,6 +151,7 @@ class RetrySafetyTest {
   }
 
   @Test
+  @Tag("merge")
   void deduplicatesLast1024SequencesPerProducerAndRejectsOlderOnes() throws IOException {
     try (var deployment = TestDeployment.open(config())) {
       deployment.createCluster("c1", 1);

@@ -48,6 +48,7 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -151,6 +152,7 @@ class BrokerPortsTest {
   }
 
   @Test
+  @Tag("merge")
   void createWaitsForASlowListener() {
     var isOpening = new CompletableFuture<Boolean>();
     var mayOpen = new CompletableFuture<Boolean>();
@@ -193,6 +195,7 @@ class BrokerPortsTest {
   }
 
   @Test
+  @Tag("merge")
   void portClosesOnBrokerCrashAndReopensOnRestart() {
     ClusterDescription cluster = unwrap(create("c1", 3, OptionalInt.of(KafkaPorts.ANY)));
     List<Integer> initialPorts = openPorts(cluster);
@@ -278,6 +281,7 @@ class BrokerPortsTest {
   }
 
   @Test
+  @Tag("merge")
   void singleAdvertisedPortServesAllBrokersEvenAfterFirstBrokerCrashes() throws Exception {
     String address = "localhost:" + defaultPortSocket.getLocalPort();
     restartAdvertising(address);

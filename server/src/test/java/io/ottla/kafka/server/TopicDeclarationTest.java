@@ -37,6 +37,7 @@ import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.errors.InvalidTimestampException;
 import org.apache.kafka.common.errors.TopicExistsException;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -52,6 +53,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @ParameterizedClass(name = "single port: {0}")
 @ValueSource(booleans = {false, true})
 @Execution(ExecutionMode.SAME_THREAD)
+@Tag("merge")
 class TopicDeclarationTest {
   @TempDir private static Path directory;
   private static Deployment deployment;

@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -112,6 +113,7 @@ class ConsumeThroughFaultsTest {
   }
 
   @Test
+  @Tag("merge")
   void commitWaitsForNewCoordinatorLeader() throws IOException {
     try (ConsumerFixture fixture = ConsumerFixture.open(dataDirectory)) {
       fixture.deployment.createCluster("c1", 3);
@@ -129,6 +131,7 @@ class ConsumeThroughFaultsTest {
   }
 
   @Test
+  @Tag("merge")
   void describeRequestsWaitForNewCoordinatorLeader() throws IOException {
     try (ConsumerFixture fixture = ConsumerFixture.open(dataDirectory)) {
       fixture.deployment.createCluster("c1", 3);

@@ -310,6 +310,7 @@ class ClassicGroupsTest {
   }
 
   @Test
+  @Tag("merge")
   void enforcesMinSessionTimeoutAndMaxGroupSize() {
     Join request = context.joinRequest("", Optional.of("a"), "range");
     JoiningClient shortSessionClient = new JoiningClient("c", "h", 5_999, 10_000);

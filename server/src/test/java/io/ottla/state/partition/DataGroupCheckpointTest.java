@@ -41,6 +41,7 @@ class DataGroupCheckpointTest {
   private long index;
 
   @Test
+  @Tag("merge")
   void restartedReplicaWritesIdenticalCheckpoint() throws IOException {
     DataGroupStateMachine reference = open("reference", Optional.empty());
     DataGroupStateMachine restarted = open("restarted", Optional.empty());

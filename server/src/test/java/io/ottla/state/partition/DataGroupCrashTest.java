@@ -27,12 +27,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Compares two data groups on one broker with a reference model, under random commands, checkpoints
  * and power failures. The test holds the journals in memory, so they are never lost.
  */
+@Tag("merge")
 class DataGroupCrashTest {
   private static final Path BROKER_DIR = Path.of("/data/c1/broker-1");
   private static final int RUNS = TestScale.of(12, 80);

@@ -57,6 +57,7 @@ import java.util.UUID;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -201,6 +202,7 @@ class DataGroupTransactionsTest {
   }
 
   @Test
+  @Tag("merge")
   void lateWritesAreRejectedAlthoughFencesAreEvicted() throws IOException {
     for (ReplicaPair group : groups.values()) {
       group.apply(

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class JobUpdateTest {
@@ -92,6 +93,7 @@ class JobUpdateTest {
   }
 
   @Test
+  @Tag("merge")
   void postponingABacklogJobByJobDropsNothing() {
     int count = 5000;
     for (long offset = 0; offset < count; offset++) {
@@ -120,6 +122,7 @@ class JobUpdateTest {
   }
 
   @Test
+  @Tag("merge")
   void changesAndScansOfOneOwnerLeaveSpaceForTheChangesOfAnother() {
     JobFixture shared = new JobFixture(5 * LIMIT_BYTES);
     QueueKey first = shared.key;

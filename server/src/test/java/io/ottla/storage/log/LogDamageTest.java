@@ -142,6 +142,7 @@ class LogDamageTest {
   }
 
   @Test
+  @Tag("merge")
   void detectsAnyBitFlipInSegment() throws IOException {
     for (long baseOffset :
         new long[] {

@@ -49,6 +49,7 @@ import org.apache.kafka.common.errors.UnsupportedAssignorException;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -154,6 +155,7 @@ class JavaConsumerGroupTest {
   }
 
   @Test
+  @Tag("merge")
   void consumerProtocolKeepsCommitsOfUnsubscribedTopic() {
     for (String topic : List.of("kept", "dropped")) {
       fixture.createTopic(topic, 2);
@@ -182,6 +184,7 @@ class JavaConsumerGroupTest {
   }
 
   @Test
+  @Tag("merge")
   void patternSubscriptionTracksCreatedAndDeletedTopics() throws Exception {
     fixture.createTopic("orders-eu", 1);
     fixture.createTopic("old-orders", 1);
