@@ -123,7 +123,10 @@ final class Dispatcher {
     this.kafkaClients = new KafkaClientDetector(router::clusters);
     this.bodyContext =
         new StreamingRequestBody.BodyContext(
-            requestPool, slowClients.limits().idleTimeout(), () -> stopping);
+            requestPool,
+            slowClients.limits().idleTimeout(),
+            slowClients.nanoTime(),
+            () -> stopping);
   }
 
   /**

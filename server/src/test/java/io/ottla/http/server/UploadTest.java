@@ -357,7 +357,7 @@ class UploadTest {
   void uploadIsExemptFromRequestTimeout() throws IOException {
     server.stop();
     AtomicLong nanoTime = new AtomicLong();
-    start(HOUR, HOUR, nanoTime::get);
+    start(HOUR, HOUR.multipliedBy(2), nanoTime::get);
     try (RawHttp http = new RawHttp(server.port());
         RawHttp whole = new RawHttp(server.port())) {
       http.send(requestHead(VALUES_PATH, "Transfer-Encoding: chunked\r\n") + "2\r\n0\n\r\n");
@@ -537,9 +537,12 @@ class UploadTest {
   @Test
   void idleUploadTimesOutWith408() throws IOException {
     server.stop();
-    start(HOUR, Duration.ofMillis(300), System::nanoTime);
+    AtomicLong nanoTime = new AtomicLong();
+    start(HOUR, HOUR, nanoTime::get);
     try (RawHttp http = new RawHttp(server.port())) {
       http.send(requestHead(VALUES_PATH, "Transfer-Encoding: chunked\r\n") + "4\r\n1\n2\n\r\n");
+      await().until(() -> stream.count == 2);
+      nanoTime.addAndGet(HOUR.toNanos() + 1);
       Exchange exchange = http.readUntilIdle();
 
       assertThat(exchange.only().status()).isEqualTo(408);

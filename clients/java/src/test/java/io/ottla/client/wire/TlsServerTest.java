@@ -11,6 +11,7 @@ import io.ottla.client.ServerAddress;
 import io.ottla.testkit.LoadPause;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
@@ -55,7 +56,9 @@ class TlsServerTest {
     builder.command().addAll(List.of("-alias", "server", "-dname", "CN=a"));
     builder.command().addAll(List.of("-ext", "san=dns:localhost"));
     builder.command().addAll(List.of("-keystore", file.toString(), "-storepass", PASSWORD));
-    assertThat(builder.inheritIO().start().waitFor()).isZero();
+    Process process = builder.redirectErrorStream(true).start();
+    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertThat(process.waitFor()).as(output).isZero();
     keyStore = KeyStore.getInstance(file.toFile(), PASSWORD.toCharArray());
     String encoded =
         Base64.getMimeEncoder().encodeToString(keyStore.getCertificate("server").getEncoded());

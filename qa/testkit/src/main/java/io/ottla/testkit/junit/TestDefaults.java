@@ -29,6 +29,9 @@ public final class TestDefaults implements LauncherSessionListener {
     setIfAbsent(
         "jdk.virtualThreadScheduler.parallelism",
         Integer.toString(CARRIERS_PER_PROCESSOR * Runtime.getRuntime().availableProcessors()));
+    // A server recovers from a missed wakeup after a minute. In a test, it must cause a failure.
+    setIfAbsent("ottla.idle.sleep.seconds", "3600");
+    setIfAbsent("ottla.fetch.wait.seconds", "3600");
   }
 
   private static Duration pollInterval(int pollCount, Duration previous) {

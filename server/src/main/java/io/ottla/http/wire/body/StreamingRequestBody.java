@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongFunction;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,7 +42,8 @@ public final class StreamingRequestBody implements ByteSource, AutoCloseable {
   private final Duration idleTimeout;
   private final BooleanSupplier stopping;
   private final LongFunction<Duration> throttle;
-  private volatile long lastReadNanos = System.nanoTime();
+  private final LongSupplier nanoTime;
+  private volatile long lastReadNanos;
   private volatile boolean abandoned;
   private ByteSource source;
   private @Nullable BodyDecoder decoder;
@@ -53,9 +55,11 @@ public final class StreamingRequestBody implements ByteSource, AutoCloseable {
    *
    * @param memory the pool shared by all bodies
    * @param idleTimeout how long a streamed body may go without data
+   * @param nanoTime the clock of the idle timeout
    * @param stopping returns whether the server is stopping
    */
-  public record BodyContext(MemoryPool memory, Duration idleTimeout, BooleanSupplier stopping) {}
+  public record BodyContext(
+      MemoryPool memory, Duration idleTimeout, LongSupplier nanoTime, BooleanSupplier stopping) {}
 
   /** Creates an unread body that is not subject to a byte rate quota. */
   public StreamingRequestBody(FramedBody framed, BodyContext context) {
@@ -75,6 +79,8 @@ public final class StreamingRequestBody implements ByteSource, AutoCloseable {
     this.source = framed;
     this.memory = context.memory();
     this.idleTimeout = context.idleTimeout();
+    this.nanoTime = context.nanoTime();
+    this.lastReadNanos = nanoTime.getAsLong();
     this.stopping = context.stopping();
   }
 
@@ -121,7 +127,7 @@ public final class StreamingRequestBody implements ByteSource, AutoCloseable {
       // Uploads are throttled here. For other bodies, the quota is enforced on the next request.
       sleep(delay);
     }
-    lastReadNanos = System.nanoTime();
+    lastReadNanos = nanoTime.getAsLong();
     return bytesRead;
   }
 
@@ -150,7 +156,7 @@ public final class StreamingRequestBody implements ByteSource, AutoCloseable {
 
   /** Returns whether no data has been read for longer than the idle timeout. */
   public boolean isIdleTimedOut() {
-    return System.nanoTime() - lastReadNanos > idleTimeout.toNanos();
+    return nanoTime.getAsLong() - lastReadNanos > idleTimeout.toNanos();
   }
 
   /** Returns whether the server is stopping. */

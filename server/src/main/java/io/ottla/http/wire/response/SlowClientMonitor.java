@@ -222,6 +222,11 @@ public final class SlowClientMonitor implements AutoCloseable {
     return limits;
   }
 
+  /** Returns the clock by which the timeouts expire. */
+  public LongSupplier nanoTime() {
+    return nanoTime;
+  }
+
   /** Returns the memory pool for responses. */
   public MemoryPool responsePool() {
     return responsePool;
