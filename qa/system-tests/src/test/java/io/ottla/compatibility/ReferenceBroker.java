@@ -8,7 +8,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
@@ -106,7 +105,7 @@ public final class ReferenceBroker implements AutoCloseable {
           .atMost(START_TIMEOUT)
           .failFast("the process exited", () -> !process.isAlive())
           .ignoreExceptions()
-          .until(() -> !admin.describeCluster().nodes().get(5, TimeUnit.SECONDS).isEmpty());
+          .until(() -> !admin.describeCluster().nodes().get().isEmpty());
     } finally {
       admin.close(Duration.ZERO);
     }

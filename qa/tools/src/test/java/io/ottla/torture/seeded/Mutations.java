@@ -21,9 +21,9 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.Random;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongUnaryOperator;
 
@@ -38,6 +38,7 @@ public final class Mutations {
   private static final long TEN_YEARS_MS = 315_360_000_000L;
 
   private static final int CRC_POSITION = 17;
+  private static final Random RANDOM = new Random(1);
   private static final AtomicBoolean HAS_FIRED = new AtomicBoolean();
   private static final ThreadLocal<Boolean> IN_DUPLICATE_APPEND =
       ThreadLocal.withInitial(() -> false);
@@ -108,7 +109,7 @@ public final class Mutations {
 
   /** Returns true with probability {@code 1 / oneIn}. */
   public static boolean chance(int oneIn) {
-    return ThreadLocalRandom.current().nextInt(oneIn) == 0;
+    return RANDOM.nextInt(oneIn) == 0;
   }
 
   /**
