@@ -49,14 +49,16 @@ public final class GroupCoordinators implements AutoCloseable {
       new RecurringTask(
           "orphan-consumer-cleanup", ORPHAN_CLEANUP_INTERVAL, this::deleteOrphanConsumers);
   private final RecurringTask timer;
-  private final PauseDetector pauses = new PauseDetector(System::nanoTime);
+  private final PauseDetector pauses;
   private long lastRunNanos = System.nanoTime(); // timer thread only
   private boolean wasInGracePeriod; // timer thread only
 
   private record RuntimeKey(UUID clusterId, int dataGroup) {}
 
-  private GroupCoordinators(TopicResolver resolver, Function<ServingCluster, GuardedClock> clocks) {
+  private GroupCoordinators(
+      TopicResolver resolver, Function<ServingCluster, GuardedClock> clocks, PauseDetector pauses) {
     this.resolver = resolver;
+    this.pauses = pauses;
     this.clocks = clocks;
     this.timer =
         RecurringTask.onDemand(
@@ -69,13 +71,13 @@ public final class GroupCoordinators implements AutoCloseable {
    * are expired by the same clock, since it also produces the timestamps in the log.
    */
   public static GroupCoordinators start(TopicResolver resolver) {
-    return start(resolver, ServingCluster::clock);
+    return start(resolver, ServingCluster::clock, new PauseDetector(System::nanoTime));
   }
 
   /** Starts the coordinators with custom clocks instead of the cluster clocks. */
   static GroupCoordinators start(
-      TopicResolver resolver, Function<ServingCluster, GuardedClock> clocks) {
-    GroupCoordinators coordinators = new GroupCoordinators(resolver, clocks);
+      TopicResolver resolver, Function<ServingCluster, GuardedClock> clocks, PauseDetector pauses) {
+    GroupCoordinators coordinators = new GroupCoordinators(resolver, clocks, pauses);
     coordinators.timer.start(Thread.ofVirtual());
     coordinators.orphanCleanup.start(Thread.ofVirtual());
     coordinators.crossCoordinatorRequests().registerHandlers();
@@ -144,9 +146,9 @@ public final class GroupCoordinators implements AutoCloseable {
           CoordinatorRuntime runtime = runtimeFor(cluster, dataGroup);
           Duration delay = hasChanged ? Duration.ZERO : runtime.timeUntilDue();
           if (delay.isZero()) {
-            Thread.ofVirtual().start(() -> tickUnlessPaused(cluster, runtime));
+            Thread.ofVirtual().start(() -> tick(cluster, runtime));
           }
-          delays.add(delay);
+          delays.add(PauseDetector.maxSleep(delay));
         }
       }
     }
@@ -180,18 +182,16 @@ public final class GroupCoordinators implements AutoCloseable {
 
   /**
    * Expires timed-out sessions on a group's coordinator immediately, without waiting for the timer.
+   * Does nothing during the grace period after a pause.
    */
   public void expireSessions(ServingCluster cluster, String group) {
     tick(cluster, runtimeFor(cluster, group));
   }
 
-  private void tickUnlessPaused(ServingCluster cluster, CoordinatorRuntime runtime) {
-    if (!pauses.isInGracePeriod()) {
-      tick(cluster, runtime);
-    }
-  }
-
   private void tick(ServingCluster cluster, CoordinatorRuntime runtime) {
+    if (pauses.isInGracePeriod()) {
+      return;
+    }
     try {
       ServiceResult<GrantedValue<RemovedMembers>> result =
           runtime.decideNow(

@@ -1,6 +1,8 @@
 package io.ottla.service.coordinator;
 
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
@@ -15,6 +17,9 @@ final class PauseDetector {
   /** The grace period is as long as the pause, but at most this. */
   private static final long MAX_GRACE_NANOS = Duration.ofSeconds(10).toNanos();
 
+  /** The timer's interval shortly before a session expires. */
+  private static final Duration PROBE_INTERVAL = Duration.ofMillis(250);
+
   private final LongSupplier nanoTime;
   private long dueNanos;
   private long graceEndNanos;
@@ -23,6 +28,17 @@ final class PauseDetector {
     this.nanoTime = nanoTime;
     this.dueNanos = nanoTime.getAsLong();
     this.graceEndNanos = dueNanos;
+  }
+
+  /**
+   * Returns how long the timer may sleep if the next session expires after the given time. A pause
+   * that ends before the timer is due goes unnoticed. So the timer runs often as soon as a grace
+   * period could last until that expiry.
+   */
+  static Duration maxSleep(Duration timeUntilExpiry) {
+    Duration timeUntilProbing = timeUntilExpiry.minusNanos(MAX_GRACE_NANOS);
+    return Collections.min(
+        List.of(timeUntilExpiry, Collections.max(List.of(timeUntilProbing, PROBE_INTERVAL))));
   }
 
   /** Records that the timer has run, and that it runs again within the given time. */

@@ -1,11 +1,13 @@
 package io.ottla.service.coordinator;
 
+import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.runtime.TestDeployment;
+import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.time.GuardedClock.TimeSource;
 import io.ottla.security.authorization.Owner;
 import io.ottla.service.consumer.ConsumerSettings;
@@ -118,6 +120,21 @@ class ConsumerClockTest {
       await()
           .until(
               () -> !value(groups.describe(Optional.empty(), "g")).members().getFirst().active());
+    }
+  }
+
+  @Test
+  void deletingAGroupExpiresNoSessionRightAfterAPause() throws IOException {
+    try (var fixture = ConsumerFixture.open(dataDirectory)) {
+      fixture.deployment.createCluster("c1", 1);
+      fixture.deployment.createTopic("t", 1);
+      value(fixture.tryCreateConsumer(Optional.of("g"), "t"));
+
+      fixture.pausedNanos.addAndGet(Duration.ofMinutes(1).toNanos());
+      fixture.nowMs.addAndGet(Duration.ofMinutes(1).toMillis());
+
+      assertThat(error(fixture.deleteGroup.delete(Optional.empty(), "g")).code())
+          .isEqualTo(ErrorCode.GROUP_ACTIVE);
     }
   }
 

@@ -60,6 +60,10 @@ final class ConsumerFixture implements AutoCloseable {
 
   final TestDeployment deployment;
   final AtomicLong nowMs = new AtomicLong(System.currentTimeMillis());
+
+  /** Advancing this simulates a pause of the process. Real pauses are not noticed. */
+  final AtomicLong pausedNanos = new AtomicLong();
+
   final GroupCoordinators coordinators;
   final PollEvents pollService;
   final StreamEvents streamService;
@@ -79,7 +83,8 @@ final class ConsumerFixture implements AutoCloseable {
     this.deployment = deployment;
     this.directory = directory;
     GuardedClock clock = GuardedClock.start(new TestTime(nowMs::get), Optional.empty());
-    coordinators = GroupCoordinators.start(directory, _ -> clock);
+    coordinators =
+        GroupCoordinators.start(directory, _ -> clock, new PauseDetector(pausedNanos::get));
     BatchReader batchReader = new BatchReader();
     pollService = new PollEvents(directory, coordinators, batchReader);
     streamService = new StreamEvents(directory, coordinators, batchReader);

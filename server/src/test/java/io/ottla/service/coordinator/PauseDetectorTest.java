@@ -36,6 +36,27 @@ class PauseDetectorTest {
   }
 
   @Test
+  void noticesAPauseThatEndsJustAfterASessionHasExpired() {
+    Duration expiry = Duration.ofSeconds(8);
+    Duration pauseStart = Duration.ofSeconds(4);
+    while (nowNanos.get() < pauseStart.toNanos()) {
+      Duration sleep = PauseDetector.maxSleep(expiry.minusNanos(nowNanos.get()));
+      detector.onTimerRun(sleep);
+      nowNanos.set(Math.min(nowNanos.get() + sleep.toNanos(), pauseStart.toNanos()));
+    }
+
+    nowNanos.set(expiry.plusMillis(600).toNanos());
+
+    assertThat(detector.isInGracePeriod()).isTrue();
+  }
+
+  @Test
+  void timerSleepsLongWhileNoSessionIsAboutToExpire() {
+    assertThat(PauseDetector.maxSleep(Duration.ofSeconds(45))).hasSeconds(35);
+    assertThat(PauseDetector.maxSleep(Duration.ZERO)).isZero();
+  }
+
+  @Test
   void gracePeriodAfterALongPauseIsTenSeconds() {
     runTimerAndAdvance(Duration.ofHours(1));
 
