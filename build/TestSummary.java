@@ -40,7 +40,11 @@ public final class TestSummary {
   public static void main(String[] args) throws Exception {
     TestSummary summary = new TestSummary();
     for (Path report : findReports(Instant.parse(args[1]))) {
-      summary.read(report);
+      if (report.getFileName().toString().startsWith("TEST-")) {
+        summary.read(report);
+      } else {
+        summary.addSkipped("all of " + report.getFileName(), Files.readString(report));
+      }
     }
     switch (args[0]) {
       case "--after-verify" -> summary.print(MERGE_GATE + "\n" + LATER_TIERS);
@@ -54,21 +58,22 @@ public final class TestSummary {
   private static List<Path> findReports(Instant start) throws IOException {
     List<Path> reports = new ArrayList<>();
     for (Path parent : List.of(Path.of("."), Path.of("clients"), Path.of("qa"))) {
-      for (Path module : list(parent)) {
-        reports.addAll(list(module.resolve("target/surefire-reports")));
-        reports.addAll(list(module.resolve("target/failsafe-reports")));
+      for (Path module : list(parent, "")) {
+        reports.addAll(list(module.resolve("target/surefire-reports"), "TEST-"));
+        reports.addAll(list(module.resolve("target/failsafe-reports"), "TEST-"));
+        reports.addAll(list(module.resolve("target/skipped-classes"), ""));
       }
     }
-    reports.removeIf(file -> !file.getFileName().toString().startsWith("TEST-") || file.toFile().lastModified() < start.toEpochMilli());
+    reports.removeIf(file -> file.toFile().lastModified() < start.toEpochMilli());
     return reports;
   }
 
-  private static List<Path> list(Path directory) throws IOException {
+  private static List<Path> list(Path directory, String prefix) throws IOException {
     if (!Files.isDirectory(directory) || !Files.isReadable(directory)) {
       return List.of();
     }
     try (Stream<Path> files = Files.list(directory)) {
-      return files.sorted().toList();
+      return files.filter(file -> file.getFileName().toString().startsWith(prefix)).sorted().toList();
     }
   }
 
@@ -83,16 +88,19 @@ public final class TestSummary {
       } else if (test.getElementsByTagName("error").item(0) instanceof Element error) {
         failures.add("== " + name + " failed\n" + error.getTextContent());
       } else if (test.getElementsByTagName("skipped").item(0) instanceof Element skipped) {
-        skippedByReason.computeIfAbsent(reasonOf(skipped), _ -> new ArrayList<>()).add(name);
+        addSkipped(name, skipped.hasAttribute("message") ? skipped.getAttribute("message") : skipped.getTextContent());
       } else {
         passed++;
       }
     }
   }
 
+  private void addSkipped(String name, String message) {
+    skippedByReason.computeIfAbsent(reasonOf(message), _ -> new ArrayList<>()).add(name);
+  }
+
   /** Returns an assumption's description, without the name of its exception and the values that it compared. */
-  private static String reasonOf(Element skipped) {
-    String text = skipped.hasAttribute("message") ? skipped.getAttribute("message") : skipped.getTextContent();
+  private static String reasonOf(String text) {
     String reason = text.replaceFirst("(?s)^[^\\[\\n]*\\[(.*?)].*", "$1").strip().lines().findFirst().orElse("no reason given");
     reason = reason.replaceFirst("^[\\w.]+Exception: ", "").replaceFirst("^Assumption failed: ", "");
     return reason.substring(0, Math.min(reason.length(), MAX_REASON_LENGTH));
