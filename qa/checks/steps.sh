@@ -12,7 +12,8 @@ seconds=
 # One row for each step that has run.
 summary=()
 
-# Steps share the build's output and fixed ports, so only one run may use a checkout. Steps do not inherit the lock.
+# Steps share the build's output and fixed ports, so only one run may use a checkout. The `timeout` of a step holds the
+# lock too, in case this script is killed. The step itself does not, because it may install a program that starts a daemon.
 lock_checkout() {
   mkdir -p target
   exec 8>target/steps.lock
@@ -48,7 +49,7 @@ run_step() {
   shift 2
   mkdir -p "$logs"
   echo "== $name: $*"
-  timeout -k 60 "${limit}m" "$@" >"$log" 2>&1 </dev/null 8>&- &
+  timeout -k 60 "${limit}m" bash -c 'exec "$@" 8>&-' - "$@" >"$log" 2>&1 </dev/null &
   step_pid=$!
   tick "$name" 8>&- &
   ticker_pid=$!

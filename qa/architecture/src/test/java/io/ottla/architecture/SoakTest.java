@@ -91,6 +91,18 @@ class SoakTest {
   }
 
   @Test
+  void refusesToRunBesideTheStepOfAKilledSoak() throws Exception {
+    setStep("a", "echo $$ >target/step; kill -KILL $(<target/soak.pid); exec sleep 600");
+    run("echo $$ >target/soak.pid; exec .ci/soak a");
+
+    Result second = run(".ci/soak b");
+    run("kill $(<target/step)");
+
+    assertThat(second.exitCode()).isEqualTo(1);
+    assertThat(second.output()).contains("is running in this checkout");
+  }
+
+  @Test
   void failedStepRunsLastUntilTheNextCommit() throws Exception {
     setStep("a", "exit 1");
     run(".ci/soak 60");
