@@ -1,5 +1,8 @@
 package io.ottla.cli;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.ottla.testkit.Api;
 import io.ottla.testkit.DirectoryTrees;
 import io.ottla.testkit.ServerProcess;
@@ -25,8 +28,9 @@ final class SharedServer implements BeforeAllCallback {
         Path directory = Files.createTempDirectory("ottla-shared-");
         ServerProcess process = CliProcess.startServer(directory, "--kafka-port", "off");
         try (Api api = new Api(process.url())) {
-          var cluster = Api.object().put("name", "c1").put("num_brokers", 1).put("partitions", 1);
-          api.post("/cluster", cluster).expect(201);
+          String cluster = "{\"name\":\"c1\",\"num_brokers\":1,\"partitions\":1}";
+          Api.Reply reply = api.post("/cluster", "application/json", cluster.getBytes(UTF_8));
+          assertThat(reply.status()).as("%s", reply).isEqualTo(201);
         }
         return new RunningServer(directory, process);
       } catch (IOException e) {

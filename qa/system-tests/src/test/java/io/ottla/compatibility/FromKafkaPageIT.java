@@ -34,7 +34,6 @@ class FromKafkaPageIT {
 
   @Test
   void kafkaToolsWorkAsDocumented() throws IOException, InterruptedException {
-    ReferenceClient.kcat().assumeInstalled();
     ReferenceClient.writeKafkaScripts(directory);
     int port = FreePorts.find(1 + KafkaCluster.BROKERS).getFirst();
     try (ServerProcess _ = startServer(port)) {

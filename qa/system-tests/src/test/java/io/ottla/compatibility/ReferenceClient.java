@@ -1,6 +1,5 @@
 package io.ottla.compatibility;
 
-import static org.assertj.core.api.Assumptions.assumeThat;
 
 import java.io.File;
 import java.io.IOException;
@@ -29,10 +28,6 @@ public record ReferenceClient(String name, List<String> command) {
   /** The directory into which {@code qa/checks/clients} installs the clients. */
   private static final Path INSTALL_DIRECTORY =
       Path.of("../../target").toAbsolutePath().normalize();
-
-  /** The clients that {@code qa/checks/clients} could not install. */
-  private static final List<String> MISSING_CLIENTS =
-      List.of(System.getProperty("ottla.absent", "").split(",", -1));
 
   /** Maps the scripts of a Kafka release to their main classes. */
   private static final Map<String, String> SCRIPTS =
@@ -173,11 +168,6 @@ public record ReferenceClient(String name, List<String> command) {
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwx------"));
   }
 
-  /** Skips the current test if this client could not be installed. */
-  void assumeInstalled() {
-    assumeThat(MISSING_CLIENTS).as("clients that are not installed").doesNotContain(name);
-  }
-
   /** Runs the client to completion with empty input and returns its standard output. */
   public String run(String... arguments) throws IOException, InterruptedException {
     return runWithInput("", arguments);
@@ -246,7 +236,6 @@ public record ReferenceClient(String name, List<String> command) {
   }
 
   private ProcessBuilder processBuilder(String... arguments) {
-    assumeInstalled();
     List<String> commandLine = new ArrayList<>(command);
     commandLine.addAll(List.of(arguments));
     return new ProcessBuilder(commandLine);

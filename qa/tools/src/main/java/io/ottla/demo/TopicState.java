@@ -117,7 +117,9 @@ record TopicState(List<Partition> partitions) {
     Map<Integer, Integer> counts = leaderCounts();
     return counts.keySet().stream()
         .filter(isEligible::test)
-        .min(Comparator.comparing((Integer broker) -> -counts.get(broker)).thenComparing(id -> id))
+        .min(
+            Comparator.comparingInt((Integer broker) -> -counts.get(broker))
+                .thenComparingInt(id -> id))
         .orElseThrow();
   }
 }

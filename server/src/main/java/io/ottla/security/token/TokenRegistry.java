@@ -42,7 +42,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class TokenRegistry implements Authenticator, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(TokenRegistry.class);
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+
+  /** How often the file is checked. The API promises that a revocation applies within a second. */
+  static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
   private final TokenFile file;
   private final InstantSource clock;

@@ -46,6 +46,11 @@ class TokensTest {
   }
 
   @Test
+  void fileIsCheckedOftenEnoughToRevokeATokenWithinOneSecond() {
+    assertThat(TokenRegistry.POLL_INTERVAL.multipliedBy(2)).isLessThan(Duration.ofSeconds(1));
+  }
+
+  @Test
   void fileOmitsSecretAndIsReadableOnlyByOwner() throws Exception {
     Permissions permissions = Permissions.of(List.of(Grant.parse("produce:orders-*")));
     CreatedToken created = tokens.create("web", permissions, Optional.of(Duration.ofDays(30)));
