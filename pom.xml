@@ -388,7 +388,7 @@
             <artifactId>maven-clean-plugin</artifactId>
             <executions>
               <execution>
-                <!-- The compiler plugin would otherwise keep classes that were compiled without Error Prone. -->
+                <!-- With its list of known sources, the compiler plugin would keep classes that were compiled without Error Prone. -->
                 <id>recompile</id>
                 <phase>initialize</phase>
                 <goals><goal>clean</goal></goals>
@@ -397,7 +397,7 @@
                   <filesets>
                     <fileset>
                       <directory>${project.build.directory}</directory>
-                      <includes><include>classes/io/ottla/**/*.class</include><include>test-classes/**/*.class</include></includes>
+                      <includes><include>maven-status/**/inputFiles.lst</include></includes>
                     </fileset>
                   </filesets>
                 </configuration>
