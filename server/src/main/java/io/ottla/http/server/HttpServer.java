@@ -314,7 +314,10 @@ public final class HttpServer {
         config
             .security()
             .tls()
-            .map(_ -> HandshakeMonitor.start(addressQuotas, limits.requestTimeout()));
+            .map(
+                _ ->
+                    HandshakeMonitor.start(
+                        addressQuotas, limits.requestTimeout(), slowClients.nanoTime()));
     Dispatcher dispatcher =
         new Dispatcher(
             new HostCheck(config.security().origins()),

@@ -10,6 +10,7 @@ import io.ottla.http.security.AddressLimit;
 import io.ottla.http.server.RawHttp.Response;
 import io.ottla.http.wire.head.AllowedOrigins;
 import io.ottla.http.wire.response.Reply;
+import io.ottla.http.wire.response.SlowClientMonitor;
 import io.ottla.http.wire.response.StreamBody;
 import io.ottla.http.wire.response.StreamOutput;
 import io.ottla.security.authentication.AuthenticatorChain;
@@ -32,8 +33,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLException;
 import javax.net.ssl.TrustManagerFactory;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -87,7 +91,7 @@ class AddressLimitsTest {
 
   private static HttpServer start(
       int streams, AddressLimit connections, AddressLimit addressStreams) {
-    return start(streams, connections, addressStreams, Optional.empty(), HOUR);
+    return start(streams, connections, addressStreams, Optional.empty(), System::nanoTime);
   }
 
   private static HttpServer start(
@@ -95,11 +99,11 @@ class AddressLimitsTest {
       AddressLimit connections,
       AddressLimit addressStreams,
       Optional<TlsIdentity> tls,
-      Duration requestTimeout) {
+      LongSupplier nanoTime) {
     HttpServer.Config defaults = new HttpServer.Config("127.0.0.1", 0);
     HttpServer.ClientLimits limits =
         new HttpServer.ClientLimits(
-            streams, connections, addressStreams, 1 << 20, requestTimeout, HOUR, HOUR);
+            streams, connections, addressStreams, 1 << 20, HOUR, HOUR, HOUR);
     return HttpServer.start(
         new HttpServer.Config(
             defaults.host(),
@@ -122,7 +126,11 @@ class AddressLimitsTest {
                     request -> {
                       request.streamLimit().beginStream();
                       return Reply.lineStream(new IdleStream(), Map.of());
-                    }))));
+                    }))),
+        SlowClientMonitor.start(
+            new SlowClientMonitor.HttpTimeouts(HOUR, HOUR, HOUR, defaults.memory().responseBytes()),
+            nanoTime,
+            Duration.ofMillis(50)));
   }
 
   private static Socket connect(HttpServer server, String sourceAddress) throws IOException {
@@ -188,7 +196,8 @@ class AddressLimitsTest {
   void stalledTlsHandshakesCountAgainstTheLimitAndDoNotBlockOthers() throws Exception {
     CertificateAuthority authority = TestCertificates.copyTo(directory);
     try (TlsIdentity identity = serverIdentity()) {
-      HttpServer server = start(10, LIMIT_OF_TWO, AddressLimit.NONE, Optional.of(identity), HOUR);
+      HttpServer server =
+          start(10, LIMIT_OF_TWO, AddressLimit.NONE, Optional.of(identity), System::nanoTime);
       try (Socket first = connect(server, GREEDY_CLIENT);
           Socket second = connect(server, GREEDY_CLIENT);
           Socket third = connect(server, GREEDY_CLIENT)) {
@@ -206,13 +215,20 @@ class AddressLimitsTest {
   void stalledTlsHandshakesTimeOut() throws Exception {
     CertificateAuthority authority = TestCertificates.copyTo(directory);
     try (TlsIdentity identity = serverIdentity()) {
+      AtomicLong nanoTime = new AtomicLong();
       HttpServer server =
-          start(10, LIMIT_OF_TWO, AddressLimit.NONE, Optional.of(identity), Duration.ofMillis(500));
+          start(10, LIMIT_OF_TWO, AddressLimit.NONE, Optional.of(identity), nanoTime::get);
       try (Socket silent = connect(server, GREEDY_CLIENT);
           Socket partialHandshake = connect(server, GREEDY_CLIENT)) {
         partialHandshake.getOutputStream().write(new byte[] {22, 3, 1, 2, 0});
 
-        await().until(() -> isClosed(silent) && isClosed(partialHandshake));
+        // The server accepts the connections at an unknown time, so the clock keeps moving.
+        await()
+            .until(
+                () -> {
+                  nanoTime.addAndGet(HOUR.toNanos());
+                  return isClosed(silent) && isClosed(partialHandshake);
+                });
         await().until(() -> isServed(server, authority, GREEDY_CLIENT));
       } finally {
         server.stop();
@@ -256,8 +272,8 @@ class AddressLimitsTest {
         new RawHttp(
             context.getSocketFactory().createSocket(plain, "localhost", server.port(), true))) {
       return http.send("GET /one" + REQUEST_SUFFIX).readUntilIdle().only().status() == 200;
-    } catch (AssertionError e) {
-      return false; // no response
+    } catch (AssertionError | SocketException | SSLException e) {
+      return false; // closed without a response
     }
   }
 }

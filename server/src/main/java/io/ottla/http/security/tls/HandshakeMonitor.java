@@ -9,6 +9,7 @@ import java.net.Socket;
 import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
 import javax.net.ssl.SSLParameters;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -24,6 +25,7 @@ public final class HandshakeMonitor implements AutoCloseable {
   private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
 
   private final AddressQuotas connectionQuotas;
+  private final LongSupplier nanoTime;
   private final Duration timeout;
   private final RecurringTask timeoutTask =
       RecurringTask.onDemand("tls-handshakes", CHECK_INTERVAL, this::closeTimedOut);
@@ -33,8 +35,10 @@ public final class HandshakeMonitor implements AutoCloseable {
 
   private record Handshake(Socket socket, @Nullable SocketAddress client, long startNanos) {}
 
-  private HandshakeMonitor(AddressQuotas connectionQuotas, Duration timeout) {
+  private HandshakeMonitor(
+      AddressQuotas connectionQuotas, Duration timeout, LongSupplier nanoTime) {
     this.connectionQuotas = connectionQuotas;
+    this.nanoTime = nanoTime;
     this.timeout = timeout;
   }
 
@@ -44,8 +48,9 @@ public final class HandshakeMonitor implements AutoCloseable {
    * @param connectionQuotas the per-address connection quotas
    * @param timeout the maximum duration of a handshake
    */
-  public static HandshakeMonitor start(AddressQuotas connectionQuotas, Duration timeout) {
-    HandshakeMonitor monitor = new HandshakeMonitor(connectionQuotas, timeout);
+  public static HandshakeMonitor start(
+      AddressQuotas connectionQuotas, Duration timeout, LongSupplier nanoTime) {
+    HandshakeMonitor monitor = new HandshakeMonitor(connectionQuotas, timeout, nanoTime);
     monitor.timeoutTask.start(Thread.ofPlatform().daemon());
     return monitor;
   }
@@ -75,7 +80,7 @@ public final class HandshakeMonitor implements AutoCloseable {
         throw new IOException("too many connections from " + client);
       }
     }
-    inProgress.put(Thread.currentThread(), new Handshake(socket, client, System.nanoTime()));
+    inProgress.put(Thread.currentThread(), new Handshake(socket, client, nanoTime.getAsLong()));
     timeoutTask.wakeUp();
   }
 
@@ -101,7 +106,7 @@ public final class HandshakeMonitor implements AutoCloseable {
 
   private Duration closeTimedOut() {
     removeFailed();
-    long nowNanos = System.nanoTime();
+    long nowNanos = nanoTime.getAsLong();
     for (Handshake handshake : inProgress.values()) {
       if (nowNanos - handshake.startNanos() > timeout.toNanos()) {
         abort(handshake.socket());
