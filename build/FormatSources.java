@@ -37,6 +37,10 @@ public final class FormatSources {
     String after;
     try {
       after = formatter.formatSourceAndFixImports(before);
+      if (!after.equals(before)) {
+        // Removing imports can leave blank lines, which only a second pass removes.
+        after = formatter.formatSourceAndFixImports(after);
+      }
     } catch (com.google.googlejavaformat.java.FormatterException e) {
       throw new IOException(path + ": " + e.getMessage(), e);
     }

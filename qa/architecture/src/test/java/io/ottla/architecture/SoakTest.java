@@ -35,7 +35,7 @@ class SoakTest {
   @BeforeEach
   void createRepository() throws Exception {
     Path root = SourceTree.read().root();
-    for (String script : List.of(".ci/soak", "qa/checks/steps.sh")) {
+    for (String script : List.of(".ci/soak", "qa/checks/steps.sh", "qa/checks/record.sh")) {
       write(script, Files.readString(root.resolve(script)));
     }
     write(".gitignore", "target/");

@@ -1,6 +1,5 @@
 package io.ottla.compatibility;
 
-
 import java.io.File;
 import java.io.IOException;
 import java.io.OutputStream;
