@@ -142,7 +142,9 @@ class RebuildTest {
   @Test
   @Tag("merge")
   void rebuiltReplicaHasAllAckedEntriesEvenIfLeaderAppliesSlowly() throws Exception {
-    try (TestCluster cluster = startCluster()) {
+    // A rebuild that chose the blocked leader must not be rescued by the timeout for its source.
+    var settings = TestCluster.withStallTimeout(Duration.ofHours(1));
+    try (TestCluster cluster = new TestCluster(directory, 3, 1, settings).startAll()) {
       write(cluster, "first", 1);
       int leader = cluster.awaitPreferredLeader(1).brokerId();
       int follower = leader % 3 + 1;
@@ -156,7 +158,8 @@ class RebuildTest {
         cluster.brokers.get(follower).rebuild(1);
         awaitRebuilt(cluster, follower, oldState);
 
-        assertThat(cluster.state(follower, 1).appliedCount()).isEqualTo(201);
+        // The copy itself must have them. The leader would soon send any that it lacks.
+        assertThat(cluster.state(follower, 1).restoredCount()).isEqualTo(201);
       } finally {
         applyPermits.release(1_000);
       }

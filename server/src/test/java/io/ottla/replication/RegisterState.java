@@ -28,6 +28,7 @@ public final class RegisterState implements ReplicatedState {
   private DiskFile file;
   private volatile long sizeBytes;
   private volatile long appliedCount;
+  private volatile long restoredCount;
   private volatile boolean closed;
   volatile IOException failNextApply;
   public volatile Runnable beforeApply = () -> {};
@@ -54,7 +55,8 @@ public final class RegisterState implements ReplicatedState {
     }
     ByteBuffer bytes = ByteBuffer.wrap(checkpoint.get());
     sizeBytes = bytes.getLong();
-    appliedCount = bytes.getLong();
+    restoredCount = bytes.getLong();
+    appliedCount = restoredCount;
     if (!disk.exists(absolutePath) || disk.sizeBytes(absolutePath) < sizeBytes) {
       throw new LostReplicaException(
           "file is missing or shorter than its checkpoint: " + absolutePath);
@@ -140,6 +142,11 @@ public final class RegisterState implements ReplicatedState {
   /** Returns the number of applied entries. */
   long appliedCount() {
     return appliedCount;
+  }
+
+  /** Returns the number of entries in the checkpoint that this state was restored from. */
+  long restoredCount() {
+    return restoredCount;
   }
 
   /** Reads the payloads of all applied entries from the file, in order. */

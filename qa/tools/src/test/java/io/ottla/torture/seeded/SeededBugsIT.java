@@ -128,7 +128,7 @@ class SeededBugsIT {
         yield new DetectionResult(
             !result.passed(),
             result.output().contains(Mutations.FIRED_MESSAGE),
-            test,
+            result.passed() ? "nothing" : test,
             result.output());
       }
     };
