@@ -90,8 +90,10 @@ class NodesTest {
         nodes.add(future.get());
       }
     }
-    Awaitility.await()
-        .until(() -> nodes.stream().allMatch(node -> node.quorum().controllerId().isPresent()));
+    // A node can know the controller before it has an entry, and its votes would then not count.
+    for (Nodes node : nodes) {
+      eventually(() -> node.quorum().controllerId().isPresent() && node.quorum().isInSync());
+    }
   }
 
   /** Returns the data directory of the node that was bootstrapped at the given address. */
