@@ -54,7 +54,7 @@ run_step() {
   tick "$name" 8>&- &
   ticker_pid=$!
   wait "$step_pid" || code=$?
-  kill "$ticker_pid"
+  kill "$ticker_pid" 2>/dev/null || true
   seconds=$((SECONDS - started))
   case $code in
     0) result=passed ;;
