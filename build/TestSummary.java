@@ -34,6 +34,7 @@ public final class TestSummary {
       qa/README.md describes these commands.""";
 
   private int passed;
+  private int errors;
   private final List<String> failures = new ArrayList<>();
   private final Map<String, List<String>> skippedByReason = new TreeMap<>();
 
@@ -86,6 +87,7 @@ public final class TestSummary {
       if (test.getElementsByTagName("failure").item(0) instanceof Element failure) {
         failures.add("== " + name + " failed\n" + failure.getTextContent());
       } else if (test.getElementsByTagName("error").item(0) instanceof Element error) {
+        errors++;
         failures.add("== " + name + " failed\n" + error.getTextContent());
       } else if (test.getElementsByTagName("skipped").item(0) instanceof Element skipped) {
         addSkipped(name, skipped.hasAttribute("message") ? skipped.getAttribute("message") : skipped.getTextContent());
@@ -106,9 +108,12 @@ public final class TestSummary {
     return reason.substring(0, Math.min(reason.length(), MAX_REASON_LENGTH));
   }
 
+  /** Prints the totals in Surefire's format, which CI systems recognize. */
   private void printCounts() {
     int skipped = skippedByReason.values().stream().mapToInt(List::size).sum();
-    System.out.printf(Locale.ROOT, "Tests: %d passed, %d failed, %d skipped%n", passed, failures.size(), skipped);
+    int total = passed + failures.size() + skipped;
+    System.out.printf(
+        Locale.ROOT, "Tests run: %d, Failures: %d, Errors: %d, Skipped: %d%n", total, failures.size() - errors, errors, skipped);
     skippedByReason.forEach((reason, names) -> System.out.println("  skipped (" + reason + "): " + String.join(", ", names)));
   }
 
