@@ -2,24 +2,19 @@ package io.ottla.cluster.runtime;
 
 import io.ottla.cluster.backup.BackupNames;
 import io.ottla.cluster.directory.identity.BrokerDirectories;
-import io.ottla.cluster.directory.identity.BrokerDirectoryException;
 import io.ottla.cluster.directory.identity.ClusterFile;
 import io.ottla.cluster.directory.identity.ClusterFiles;
 import io.ottla.cluster.directory.identity.ClusterFiles.ReadResult;
 import io.ottla.cluster.directory.identity.DeploymentFiles;
-import io.ottla.cluster.directory.identity.UnsupportedFormatException;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.directory.layout.LogDirectories;
-import io.ottla.cluster.directory.space.DiskSpaceMonitor;
 import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.maintenance.Reconciler;
 import io.ottla.cluster.maintenance.ScrubThrottler;
 import io.ottla.cluster.membership.NodeAddress;
-import io.ottla.cluster.placement.NodeCapacity;
 import io.ottla.cluster.restore.RestoreStaging;
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.disk.Disk;
-import io.ottla.platform.disk.DiskSpace;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -32,15 +27,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
-import java.util.function.ToLongFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -56,7 +47,8 @@ import org.slf4j.LoggerFactory;
  * <p>Deletion sets the state {@code deleting}, stops the brokers, removes their files, removes the
  * cluster from the deployment's list, and finally removes the cluster-level files.
  *
- * <p>Startup removes any cluster in the state {@code creating} or {@code deleting}.
+ * <p>At startup, {@link ClusterLoader} removes any cluster in the state {@code creating} or {@code
+ * deleting}.
  */
 final class ClusterProvisioner {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterProvisioner.class);
@@ -79,8 +71,6 @@ final class ClusterProvisioner {
   private final ScrubThrottler scrubThrottler;
   private final IdleTracker idleTracker = new IdleTracker();
   private final IdleTracker controlPlaneTracker = idleTracker.newChild();
-  private final IdleCache<Integer> maxBrokersForState =
-      new IdleCache<>(idleTracker::isIdle, Duration.ZERO, IdleTracker.MAX_SLEEP);
   private final DeploymentMode mode;
   private final RestoreStaging restoreStaging;
 
@@ -120,6 +110,17 @@ final class ClusterProvisioner {
         config, directories, files, deploymentFiles, mode, ClusterTiering.openCache(config));
   }
 
+  /** Returns a meter of this node's capacity for brokers. */
+  CapacityMeter newCapacityMeter() {
+    return new CapacityMeter(
+        disk,
+        config.reserve(),
+        directories.dataDirectories(),
+        config.settings(),
+        stateBudget,
+        idleTracker);
+  }
+
   RestoreStaging restoreStaging() {
     return restoreStaging;
   }
@@ -142,142 +143,15 @@ final class ClusterProvisioner {
     return stateBudget;
   }
 
-  /**
-   * The clusters found in the data directories: those that are opened but not started, and those
-   * that are offline.
-   */
-  record ExistingClusters(List<Cluster> clusters, List<OfflineCluster> offlineClusters) {}
-
-  /**
-   * Opens the clusters on disk, and removes partially created or deleted ones. A damaged cluster is
-   * reported as offline and does not affect the others.
-   *
-   * @throws IOException if a cluster was written by a newer version, or a broker's data directory
-   *     is not configured
-   */
-  ExistingClusters openExisting() throws IOException {
-    Map<ClusterFile, ClusterStorage> opened = new LinkedHashMap<>();
-    List<OfflineCluster> offlineClusters = new ArrayList<>();
-    Map<UUID, String> directoryById = new HashMap<>();
-    for (String logDirectory : deploymentFiles.logDirectories()) {
-      switch (files.read(logDirectory)) {
-        case ReadResult.Damaged(String reason) ->
-            offlineClusters.add(damaged(logDirectory, Optional.empty(), reason));
-        case ReadResult.Intact(ClusterFile file) -> {
-          String firstDirectory =
-              directoryById.putIfAbsent(file.identity().clusterId(), logDirectory);
-          if (firstDirectory != null) {
-            offlineClusters.add(
-                damaged(
-                    logDirectory,
-                    Optional.of(file.identity().name()),
-                    "it has the same cluster id as the one in log_directory " + firstDirectory));
-          } else {
-            open(file, opened, offlineClusters);
-          }
-        }
-      }
-    }
-    offlineClusters.addAll(scanUnlisted());
-    offlineClusters.forEach(
-        offline ->
-            LOG.warn(
-                "cluster is offline, its files are left untouched: logDirectory={} state={}"
-                    + " reason={}",
-                offline.logDirectory(),
-                offline.state(),
-                offline.reason()));
-    List<Cluster> clusters = new ArrayList<>();
-    opened.forEach((file, clusterStorage) -> clusters.add(build(file.identity(), clusterStorage)));
-    return new ExistingClusters(clusters, List.copyOf(offlineClusters));
-  }
-
-  private static OfflineCluster damaged(String logDirectory, Optional<String> name, String reason) {
-    return new OfflineCluster(logDirectory, name, OfflineCluster.OfflineState.DAMAGED, reason);
-  }
-
-  private void open(
-      ClusterFile file,
-      Map<ClusterFile, ClusterStorage> opened,
-      List<OfflineCluster> offlineClusters)
-      throws IOException {
-    ClusterIdentity identity = file.identity();
-    if (file.state() != ClusterFile.ClusterStage.READY) {
-      finishRemoval(file).ifPresent(offlineClusters::add);
-      return;
-    }
-    ClusterStorage clusterStorage = openStorage(file);
-    try {
-      clusterStorage.brokerDirectories().open();
-      opened.put(file, clusterStorage);
-    } catch (BrokerDirectoryException | UnsupportedFormatException e) {
-      throw e;
-    } catch (IOException e) {
-      offlineClusters.add(
-          damaged(identity.logDirectory(), Optional.of(identity.name()), e.toString()));
-    }
-  }
-
-  /**
-   * Resumes a removal that a crash or an error interrupted. Returns the cluster as offline if the
-   * removal fails again.
-   */
-  private Optional<OfflineCluster> finishRemoval(ClusterFile file) {
-    ClusterIdentity identity = file.identity();
-    LOG.warn("removing an incomplete cluster: cluster={} state={}", identity.name(), file.state());
-    try {
-      remove(identity.logDirectory());
-      return Optional.empty();
-    } catch (IOException e) {
-      return Optional.of(partiallyDeleted(identity, e));
-    }
-  }
-
-  static OfflineCluster partiallyDeleted(ClusterIdentity identity, IOException failure) {
-    return new OfflineCluster(
-        identity.logDirectory(),
-        Optional.of(identity.name()),
-        OfflineCluster.OfflineState.DELETING,
-        "it could not be removed completely, retry the deletion: " + failure);
-  }
-
-  /**
-   * Returns the clusters on disk that the deployment does not list. Complete ones are only
-   * reported; partially created or deleted ones are removed.
-   */
-  private List<OfflineCluster> scanUnlisted() throws IOException {
-    List<OfflineCluster> found = new ArrayList<>();
-    for (String logDirectory : files.searchBestEffort()) {
-      if (deploymentFiles.logDirectories().contains(logDirectory)) {
-        continue;
-      }
-      switch (files.read(logDirectory)) {
-        case ReadResult.Damaged(String reason) ->
-            found.add(
-                new OfflineCluster(
-                    logDirectory, Optional.empty(), OfflineCluster.OfflineState.UNLISTED, reason));
-        case ReadResult.Intact(ClusterFile file) -> {
-          if (file.state() == ClusterFile.ClusterStage.READY) {
-            found.add(
-                new OfflineCluster(
-                    logDirectory,
-                    Optional.of(file.identity().name()),
-                    OfflineCluster.OfflineState.UNLISTED,
-                    "it is not listed in deployment.json; to rebuild the list at the next"
-                        + " startup, remove deployment.json and deployment.copy"));
-          } else {
-            finishRemoval(file).ifPresent(found::add);
-          }
-        }
-      }
-    }
-    return found;
+  /** Returns the loader of the clusters that exist at startup. */
+  ClusterLoader loader() {
+    return new ClusterLoader(this, files, deploymentFiles);
   }
 
   /** A cluster's broker directories, and its single clock instance. */
-  private record ClusterStorage(BrokerDirectories brokerDirectories, ClusterClock clock) {}
+  record ClusterStorage(BrokerDirectories brokerDirectories, ClusterClock clock) {}
 
-  private ClusterStorage openStorage(ClusterFile file) {
+  ClusterStorage openStorage(ClusterFile file) {
     List<Path> dataDirectories = directories.dataDirectories();
     ClusterClock clusterClock =
         ClusterClock.open(file.identity().name(), disk, file.mainDirectory(dataDirectories), clock);
@@ -296,7 +170,7 @@ final class ClusterProvisioner {
   }
 
   /** Creates the runtime of a cluster, without starting its brokers. */
-  private Cluster build(ClusterIdentity identity, ClusterStorage clusterStorage) {
+  Cluster build(ClusterIdentity identity, ClusterStorage clusterStorage) {
     return Cluster.open(
         identity,
         new ClusterContext(
@@ -460,43 +334,6 @@ final class ClusterProvisioner {
   private boolean hasIncompleteCluster(String logDirectory) throws IOException {
     return files.read(logDirectory) instanceof ReadResult.Intact(ClusterFile file)
         && file.state() != ClusterFile.ClusterStage.READY;
-  }
-
-  /**
-   * Measures this node's capacity for brokers. Each broker of a cell has the journals of three data
-   * groups.
-   *
-   * @param reclaimableBytes returns the used space in a data directory that counts as free
-   */
-  NodeCapacity measureCapacity(String zone, ToLongFunction<Path> reclaimableBytes) {
-    DiskSpace fullest = DiskSpace.UNBOUNDED;
-    for (Path directory : directories.dataDirectories()) {
-      try {
-        DiskSpace space =
-            disk.space(directory).afterFreeing(reclaimableBytes.applyAsLong(directory));
-        fullest = space.usableBytes() < fullest.usableBytes() ? space : fullest;
-      } catch (IOException e) {
-        return NodeCapacity.UNKNOWN;
-      }
-    }
-    int cellSize = ClusterLayout.CELL_BROKERS;
-    int maxBrokers =
-        Math.min(
-            config.settings().memory().maxBrokers() / cellSize,
-            config.settings().maxGroupReplicas() / ClusterLayout.replicaCount(cellSize));
-    return new NodeCapacity(
-        zone,
-        fullest.capacityBytes(),
-        fullest.usableBytes(),
-        config.reserve().reserveBytes(fullest),
-        maxBrokers,
-        maxBrokersForState.get(() -> stateBudget.maxBrokersForState(maxBrokers)));
-  }
-
-  /** Returns a monitor of the first data directory, which holds this node's quorum voter. */
-  DiskSpaceMonitor newVoterSpaceMonitor() {
-    return new DiskSpaceMonitor(
-        disk, config.reserve(), List.of(directories.dataDirectories().getFirst()));
   }
 
   /**

@@ -15,7 +15,7 @@ import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.listener.PortAllocator;
 import io.ottla.cluster.listener.ServerAddress;
 import io.ottla.cluster.membership.Nodes;
-import io.ottla.cluster.runtime.ClusterProvisioner.ExistingClusters;
+import io.ottla.cluster.runtime.ClusterLoader.ExistingClusters;
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.result.Done;
@@ -192,7 +192,7 @@ public final class Deployment implements TopicResolver, AutoCloseable {
       ClusterProvisioner provisioner =
           ClusterProvisioner.open(config, new LogDirectories(realPaths), mode);
       Deployment deployment = new Deployment(directoryLock, provisioner, config, mode);
-      ExistingClusters existing = provisioner.openExisting();
+      ExistingClusters existing = provisioner.loader().openExisting();
       provisioner.restoreStaging().start(mode.peers());
       deployment.offlineClusters = existing.offlineClusters();
       for (Cluster cluster : existing.clusters()) {
@@ -522,7 +522,7 @@ public final class Deployment implements TopicResolver, AutoCloseable {
         clusters = previous;
         controlPlaneTracker().markActive();
       } else {
-        addOffline(ClusterProvisioner.partiallyDeleted(cluster.identity(), e));
+        addOffline(ClusterLoader.partiallyDeleted(cluster.identity(), e));
       }
       throw e;
     }
