@@ -165,8 +165,8 @@ final class Sessions {
     boolean isUnused =
         underPressure || find(group.name(), member.id()).filter(Session::isUnused).isPresent();
     return isDisposable && isUnused
-        ? HttpGroupCoordinator.UNUSED_RETENTION_MS
-        : HttpGroupCoordinator.RETENTION_MS;
+        ? HttpGroupSweeper.UNUSED_RETENTION_MS
+        : HttpGroupSweeper.RETENTION_MS;
   }
 
   /** Returns the groups in which an active member's session has timed out. */

@@ -216,7 +216,7 @@ class DecisionRollbackTest {
     context.poll(manualCommit(pollRequest("g", "1", "one")), 3);
     context.nowMs += 50_000;
     context.applyNow(context.tick());
-    context.nowMs += HttpGroupCoordinator.RETENTION_MS + 1;
+    context.nowMs += HttpGroupSweeper.RETENTION_MS + 1;
     var tickDecision = context.propose(context.tick());
     assertThat(
             ((Decision.Granted<GroupReply.RemovedMembers>) tickDecision.outcome())

@@ -204,7 +204,7 @@ class GroupLimitsTest {
       context.applyNow(context.coordinator.leave(new GroupRequest.Leave(group, "1"), context));
     }
     advanceAndTick(40_000);
-    advanceAndTick(HttpGroupCoordinator.RETENTION_MS - 1_000);
+    advanceAndTick(HttpGroupSweeper.RETENTION_MS - 1_000);
     assertThat(context.table.groups()).hasSize(2);
     context.applyNow(
         context.coordinator.poll(pollRequest("used", "2", "t"), context, context, context.nowMs));
@@ -214,7 +214,7 @@ class GroupLimitsTest {
 
     assertThat(context.table.groups()).extracting(Group::name).containsExactly("used");
     context.failOver();
-    advanceAndTick(HttpGroupCoordinator.RETENTION_MS + 40_000);
+    advanceAndTick(HttpGroupSweeper.RETENTION_MS + 40_000);
     assertThat(context.table.groups()).isEmpty();
   }
 

@@ -222,7 +222,7 @@ class SingleMemberGroupTest {
     context.poll(manualCommit(pollRequest("shared", "10", "liked")), 3);
     context.nowMs += 60_000;
     context.applyNow(context.tick());
-    context.nowMs += HttpGroupCoordinator.UNUSED_RETENTION_MS + 1;
+    context.nowMs += HttpGroupSweeper.UNUSED_RETENTION_MS + 1;
 
     var expired = context.applyNow(context.tick());
     context.nowMs += 60_000;
@@ -243,7 +243,7 @@ class SingleMemberGroupTest {
     context.poll(pollRequest(GROUP, MEMBER, "liked"), 3);
     context.nowMs += 60_000;
     context.applyNow(context.tick());
-    context.nowMs += HttpGroupCoordinator.RETENTION_MS + 1;
+    context.nowMs += HttpGroupSweeper.RETENTION_MS + 1;
 
     var expired = context.applyNow(context.tick());
 
