@@ -2,7 +2,6 @@ package io.ottla.replication.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.replication.replica.GroupReplica.AppendTimes;
 import io.ottla.testkit.Seeds;
 import java.time.Instant;
 import java.util.Random;
