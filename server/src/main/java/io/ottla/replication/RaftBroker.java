@@ -2,22 +2,16 @@ package io.ottla.replication;
 
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.concurrent.IoScheduler;
-import io.ottla.replication.ReplicaValidator.ValidationResult;
-import io.ottla.replication.api.Checkpoint;
-import io.ottla.replication.api.CheckpointStore;
 import io.ottla.replication.api.FailureListener;
-import io.ottla.replication.api.FileCheck;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.LeaderJournal;
 import io.ottla.replication.api.ReplicaFiles;
 import io.ottla.replication.api.ReplicaStatus;
 import io.ottla.replication.api.ReplicatedState;
 import io.ottla.replication.api.ReplicatedState.LostReplicaException;
-import io.ottla.replication.journal.AckWatermark;
 import io.ottla.replication.journal.AckWatermarks;
 import io.ottla.replication.rebuild.ReplicaRebuild;
 import io.ottla.replication.rebuild.ReplicaRebuilds;
-import io.ottla.replication.rebuild.ReplicaRebuilds.RemovedReplica;
 import io.ottla.replication.replica.GroupReplica;
 import io.ottla.replication.transport.BrokerLink;
 import io.ottla.replication.transport.ClusterNetwork;
@@ -25,9 +19,7 @@ import io.ottla.replication.transport.FastFailover;
 import io.ottla.replication.transport.LeaderBalancer;
 import io.ottla.replication.transport.LeadershipTransfer;
 import io.ottla.replication.transport.RaftBrokerConfig;
-import io.ottla.replication.transport.VoteGuard;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -42,13 +34,13 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntFunction;
-import org.apache.ratis.server.protocol.TermIndex;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Hosts a broker's replicas in one Ratis server, with one Ratis division per group. Thread-safe.
+ * Hosts a broker's replicas in one Ratis server, with one Ratis division per group. {@link
+ * ReplicaLoader} starts the individual replicas. Thread-safe.
  *
  * <h2>Threads</h2>
  *
@@ -67,9 +59,9 @@ public final class RaftBroker implements AutoCloseable {
   private static final Duration IDLE_BALANCE_INTERVAL = Duration.ofSeconds(1);
 
   private final RaftBrokerConfig config;
-  private final IntFunction<ReplicatedState> stateFactory;
   private final FailureListener failureListener;
   private final IoScheduler maintenanceScheduler;
+  private final ReplicaLoader loader;
   private final ReplicaRebuilds rebuilds;
   private final BrokerLink link;
   private final Map<Integer, HostedReplica> replicas = new ConcurrentHashMap<>();
@@ -90,10 +82,11 @@ public final class RaftBroker implements AutoCloseable {
     this.config = config;
     this.watermarks = watermarks;
     this.watermarkWriter = new AckWatermarkWriter(config, watermarks, replicas.values());
-    this.stateFactory = stateFactory;
     this.failureListener = failureListener;
     this.maintenanceScheduler = new IoScheduler("ottla-maintenance-" + config.brokerId());
-    this.rebuilds = new ReplicaRebuilds(config, new RebuildCallbacks());
+    this.loader =
+        new ReplicaLoader(this, config, replicas, watermarks, stateFactory, maintenanceScheduler);
+    this.rebuilds = loader.rebuilds();
     this.link = new LocalLink(this, config, replicas, rebuilds, watermarkWriter);
   }
 
@@ -133,7 +126,7 @@ public final class RaftBroker implements AutoCloseable {
       broker.server = ReplicaServer.start(config, broker::fail);
       ReplicaRebuild.finishAll(config, broker.watermarks);
       for (GroupSpec spec : config.network().groupsOf(config.brokerId())) {
-        broker.open(spec);
+        broker.loader.open(spec);
       }
       broker.watermarkWriter.start(e -> broker.fail("failed to persist ack watermarks", e));
       broker.startMaintenance();
@@ -144,7 +137,7 @@ public final class RaftBroker implements AutoCloseable {
     }
   }
 
-  private ReplicaServer requireServer() {
+  ReplicaServer requireServer() {
     return Objects.requireNonNull(server, "not started");
   }
 
@@ -185,85 +178,8 @@ public final class RaftBroker implements AutoCloseable {
     return Collections.min(delays);
   }
 
-  /** Validates a replica's files and starts it, or starts a rebuild if it has lost data. */
-  private void open(GroupSpec spec) throws IOException {
-    ValidationResult validation = new ReplicaValidator(config, watermarks).validate(spec);
-    VoteGuard voteGuard = config.network().voteGuard();
-    Optional<String> dataLoss = validation.dataLoss();
-    if (dataLoss.isEmpty() && ReplicaRebuild.isRequired(config.disk(), files(spec))) {
-      LOG.info("resuming rebuild: {} group={}", config.logField(), spec.logName());
-      voteGuard.onReplicaLost(brokerId(), spec.number());
-      if (validation.unverified()) {
-        rebuild(spec.number());
-      } else {
-        rebuilds.resume(spec.number(), validation.lastEntry());
-      }
-      return;
-    }
-    if (dataLoss.isEmpty()) {
-      voteGuard.onReplicaValidated(
-          brokerId(), spec.number(), validation.lastEntry(), validation.unverified());
-      dataLoss = startReplica(spec, validation.latestCheckpoint());
-    }
-    dataLoss.ifPresent(
-        reason -> {
-          LOG.warn(
-              "replica has lost data: {} group={} reason={}",
-              config.logField(),
-              spec.logName(),
-              reason);
-          voteGuard.onReplicaLost(brokerId(), spec.number());
-          rebuild(spec.number());
-        });
-  }
-
-  /**
-   * Restores a replica and adds it to the server.
-   *
-   * @return the data loss that the state machine detected, or empty if the replica was started
-   */
-  private Optional<String> startReplica(GroupSpec spec, Optional<Checkpoint> latestCheckpoint)
-      throws IOException {
-    GroupReplica replica =
-        new GroupReplica(
-            brokerId(),
-            spec,
-            config.disk(),
-            stateFactory.apply(spec.number()),
-            config.network().localGroup(spec.number()),
-            config.clock(),
-            (id, reason, cause) -> fail(reason, cause));
-    boolean isRestored = false;
-    try {
-      replica.restore(latestCheckpoint);
-      isRestored = true;
-    } catch (LostReplicaException e) {
-      return Optional.of(e.getMessage());
-    } finally {
-      if (!isRestored) {
-        replica.expectClose();
-        // Its state machine may hold memory from a pool shared by all brokers.
-        replica.close();
-      }
-    }
-    requireServer().add(replica);
-    ReplicaFiles files = files(spec);
-    replicas.put(
-        spec.number(),
-        new HostedReplica(
-            replica,
-            new ReplicaCheckpoints(replica, checkpointStore(files), config, files.journal())));
-    config.network().voteGuard().onReplicaStarted(brokerId(), spec.number());
-    rebuilds.onCatchUpStarted(spec);
-    return Optional.empty();
-  }
-
   ReplicaFiles files(GroupSpec spec) {
     return new ReplicaFiles(config.directory(), spec);
-  }
-
-  private CheckpointStore checkpointStore(ReplicaFiles files) {
-    return new CheckpointStore(config.disk(), files.checkpoints(), files.spec().id());
   }
 
   public int brokerId() {
@@ -429,80 +345,6 @@ public final class RaftBroker implements AutoCloseable {
   void rebuild(int group) {
     config.network().idleTracker().markActive();
     rebuilds.start(group);
-  }
-
-  /** The broker operations that rebuilds use. */
-  private final class RebuildCallbacks implements ReplicaRebuilds.ReplicaOwner {
-    @Override
-    public RemovedReplica removeReplica(GroupSpec spec) throws IOException {
-      VoteGuard voteGuard = config.network().voteGuard();
-      voteGuard.onReplicaLost(brokerId(), spec.number());
-      TermIndex acked = voteGuard.maxAckedEntry(spec.number(), brokerId());
-      HostedReplica hosted = replicas.remove(spec.number());
-      List<Path> ownedDirectories =
-          maintenanceScheduler.call(() -> state(hosted, spec).ownedDirectories());
-      if (hosted == null) {
-        return new RemovedReplica(ownedDirectories, acked, true);
-      }
-      hosted.replica().abandon();
-      hosted.replica().expectClose();
-      return new RemovedReplica(
-          ownedDirectories,
-          AckWatermark.max(requireServer().remove(hosted.replica()), acked),
-          false);
-    }
-
-    @Override
-    public Optional<String> restartReplica(GroupSpec spec) throws IOException {
-      Optional<Checkpoint> latestCheckpoint = checkpointStore(files(spec)).readLatest();
-      TermIndex lastEntry =
-          latestCheckpoint.map(Checkpoint::termIndex).orElse(TermIndex.INITIAL_VALUE);
-      new ReplicaValidator(config, watermarks).repairRaftMetadata(spec, lastEntry);
-      Optional<String> dataLoss = startReplica(spec, latestCheckpoint);
-      if (dataLoss.isEmpty()) {
-        config
-            .network()
-            .voteGuard()
-            .onReplicaValidated(brokerId(), spec.number(), lastEntry, false);
-        config.network().voteGuard().onReplicaStarted(brokerId(), spec.number());
-      }
-      return dataLoss;
-    }
-
-    @Override
-    public AckWatermarks watermarks() {
-      return watermarks;
-    }
-
-    @Override
-    public FileCheck fileCheck(GroupSpec spec, byte[] checkpoint) throws IOException {
-      return state(replicas.get(spec.number()), spec).fileCheck(checkpoint);
-    }
-
-    private ReplicatedState state(@Nullable HostedReplica hosted, GroupSpec spec) {
-      return hosted == null ? stateFactory.apply(spec.number()) : hosted.replica().state();
-    }
-
-    @Override
-    public ReplicaStatus status(int group) {
-      return RaftBroker.this.status(group);
-    }
-
-    @Override
-    public TermIndex journalEnd(int group) {
-      HostedReplica hosted = replicas.get(group);
-      return hosted == null ? TermIndex.INITIAL_VALUE : hosted.replica().journalEnd();
-    }
-
-    @Override
-    public boolean isTerminated() {
-      return terminated.get();
-    }
-
-    @Override
-    public void fail(String reason, Throwable cause) {
-      RaftBroker.this.fail(reason, cause);
-    }
   }
 
   /** Shuts down gracefully: transfers leadership, takes final checkpoints and closes the broker. */
