@@ -2,6 +2,7 @@
 
 import { Alerts } from './alerts.js';
 import { get, pathOf, sendJson } from './api.js';
+import { DeleteSection } from './delete.js';
 import { number } from './format.js';
 import { Limits } from './limits.js';
 import { useAction, useLive } from './live.js';
@@ -10,7 +11,7 @@ import { h, useState } from './preact.js';
 import { QuarantinedDirectories } from './quarantine.js';
 import { link, navigate } from './route.js';
 import { Traffic } from './traffic.js';
-import { Badge, DeleteDialog, DeleteSection, Dialog, ErrorNotice, Loaded, Notice, Section, View } from './ui.js';
+import { Badge, Dialog, ErrorNotice, Loaded, Notice, Section, View } from './ui.js';
 
 /** Above this topic count, the broker cards omit their topic lists, which would be too long to read. */
 const MAX_TOPICS = 200;
@@ -23,7 +24,6 @@ const MAX_BACKUP_LAG_MS = 300_000;
 
 /** A cluster as a tree: its brokers, their topics, and the partitions with their leaders and followers. */
 export function Cluster({ name }) {
-  const [isDeleting, setDeleting] = useState(false);
   const live = useLive((signal) => get(pathOf('cluster', name), { view: 'summary' }, signal), [name], 2000);
   return h(
     View,
@@ -39,8 +39,7 @@ export function Cluster({ name }) {
       canOperate() && h(Limits, { cluster: name }),
       h(QuarantinedDirectories, { directories: cluster.quarantined }),
     ]),
-    canOperate() && h(DeleteSection, { resource: 'cluster', onClick: () => setDeleting(true) }, 'Deleting a cluster deletes all its topics and groups.'),
-    isDeleting && h(DeleteCluster, { name, onClose: () => setDeleting(false) }),
+    canOperate() && h(DeleteCluster, { name }),
   );
 }
 
@@ -152,11 +151,10 @@ function StopBroker({ path, id, reload, onClose }) {
   );
 }
 
-function DeleteCluster({ name, onClose }) {
-  const [remove, state] = useAction(async () => {
-    await sendJson('DELETE', pathOf('cluster', name));
-    onClose();
-    navigate([]);
-  });
-  return h(DeleteDialog, { resource: 'cluster', name, run: remove, state, onClose }, h('p', null, 'All topics of the cluster, their events, and the offsets of all consumer groups are deleted on all brokers. They can only be restored from a backup.'));
+function DeleteCluster({ name }) {
+  return h(
+    DeleteSection,
+    { noun: 'cluster', name, path: pathOf('cluster', name), summary: 'Deleting a cluster deletes all its topics and groups.', onDeleted: () => navigate([]) },
+    h('p', null, 'All topics of the cluster, their events, and the offsets of all consumer groups are deleted on all brokers. They can only be restored from a backup.'),
+  );
 }

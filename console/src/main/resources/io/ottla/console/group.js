@@ -1,43 +1,43 @@
 /** The consumer group view: members, offsets and lag. */
 
-import { get, pathOf, sendJson } from './api.js';
+import { get, pathOf } from './api.js';
+import { DeleteSection } from './delete.js';
 import { age, memberName, number, pluralize } from './format.js';
 import { statusOf } from './groups.js';
-import { useAction, useLive } from './live.js';
+import { useLive } from './live.js';
 import { canOperate } from './permissions.js';
 import { h, useState } from './preact.js';
 import { ResetDialog } from './reset.js';
 import { link, navigate } from './route.js';
 import { Rows, Table } from './table.js';
 import { LagHistory } from './traffic.js';
-import { Badge, Checkbox, DeleteDialog, DeleteSection, Loaded, Section, Stats, View } from './ui.js';
+import { Badge, Checkbox, Loaded, Section, Stats, View } from './ui.js';
 
 /** The partition table has a search box only above this row count. */
 const SEARCH_THRESHOLD = 12;
 
 /** A group with its lag in each partition. */
 export function Group({ cluster, name }) {
-  const [dialog, setDialog] = useState('');
+  const [isResetting, setResetting] = useState(false);
   const live = useLive((signal) => get(pathOf('group', name), { cluster }, signal), [cluster, name], 2000);
   const close = () => {
-    setDialog('');
+    setResetting(false);
     live.reload();
   };
   return h(
     View,
     {
       title: `Group ${name}`,
-      actions: canOperate() && h('button', { type: 'button', disabled: !live.value, onClick: () => setDialog('reset') }, 'Reset offsets'),
+      actions: canOperate() && h('button', { type: 'button', disabled: !live.value, onClick: () => setResetting(true) }, 'Reset offsets'),
     },
     h(Loaded, { live }, (group) => [
       h(Summary, { group }),
       h(LagHistory, { cluster, group: name }),
       h(Section, { title: 'Members' }, h(Members, { group })),
       h(Section, { title: 'Partitions' }, h(Table, { label: 'Partitions', columns: columnsOf(group), rows: group.partitions, keyOf, defaultSort: '-lag', search: group.partitions.length > SEARCH_THRESHOLD ? keyOf : undefined, empty: 'This group has not consumed any events yet.' })),
-      canOperate() && h(DeleteSection, { resource: 'group', onClick: () => setDialog('delete') }, 'Deleting a group deletes its committed offsets.'),
-      dialog === 'reset' && h(ResetDialog, { cluster, group, onClose: close }),
+      canOperate() && h(DeleteGroup, { cluster, name }),
+      isResetting && h(ResetDialog, { cluster, group, onClose: close }),
     ]),
-    dialog === 'delete' && h(DeleteGroup, { cluster, name, onClose: () => setDialog('') }),
   );
 }
 
@@ -105,11 +105,11 @@ function partitionsOf({ assignment }) {
   return [...byTopic].map(([topic, partitions]) => `${topic} ${partitions.join(', ')}`).join('; ');
 }
 
-function DeleteGroup({ cluster, name, onClose }) {
-  const [remove, state] = useAction(async () => {
-    await sendJson('DELETE', `${pathOf('group', name)}?cluster=${encodeURIComponent(cluster)}`);
-    onClose();
-    navigate(['groups'], { cluster });
-  });
-  return h(DeleteDialog, { resource: 'group', name, run: remove, state, onClose }, h('p', null, 'Its committed offsets are deleted. A new consumer of this group begins at its configured start position.'));
+function DeleteGroup({ cluster, name }) {
+  const summary = 'Deleting a group deletes its committed offsets.';
+  return h(
+    DeleteSection,
+    { noun: 'group', name, path: pathOf('group', name), cluster, summary, onDeleted: () => navigate(['groups'], { cluster }) },
+    h('p', null, 'Its committed offsets are deleted. A new consumer of this group begins at its configured start position.'),
+  );
 }

@@ -2,11 +2,11 @@
 
 import { get, pathOf, sendJson, urlOf } from './api.js';
 import { AS_LIST, AS_SECONDS, useCommands } from './commands.js';
+import { DeleteSection } from './delete.js';
 import { duration, msSince, number, pluralize, timeToSecond } from './format.js';
 import { useLive } from './live.js';
 import { canOperate } from './permissions.js';
 import { h } from './preact.js';
-import { DeleteResource } from './queue-settings.js';
 import { link, navigate } from './route.js';
 import { clusterColumn, Rows, Table } from './table.js';
 import { Badge, CopyButton, HealthStatus, Loaded, PropertyList, RelativeTime, Section, Stats, View } from './ui.js';
@@ -138,7 +138,14 @@ export function IncomingWebhook({ cluster, name }) {
   const live = useLive((signal) => get(pathOf(RESOURCE, name), { cluster }, signal), [], 2000);
   const commands = useCommands(live.reload);
   const webhook = live.value;
-  const deletion = { resource: RESOURCE, noun: 'incoming webhook', cluster, name, listRoute: ['webhooks', 'incoming'] };
+  const deletion = {
+    noun: 'incoming webhook',
+    name,
+    path: pathOf(RESOURCE, name),
+    cluster,
+    summary: 'Further requests of the provider will be rejected. Stored events remain in the topic.',
+    onDeleted: () => navigate(['webhooks', 'incoming']),
+  };
   return h(
     View,
     { title: `Incoming webhook ${name}`, status: webhook && h(Badge, statusOf(webhook)), actions: webhook && canOperate() && changeButtons(commands, webhook) },
@@ -155,7 +162,7 @@ export function IncomingWebhook({ cluster, name }) {
       h('p', { class: 'hint' }, 'Each node counts the requests since it started.'),
       h(Section, { title: 'Settings' }, h('div', { class: 'card' }, h(PropertyList, { items: propertiesOf(webhook) }))),
       h(Section, { title: 'Recent rejections' }, h(Rejections, { rejections: webhook.recent_rejections })),
-      canOperate() && h(DeleteResource, deletion, 'Further requests of the provider will be rejected. Stored events remain in the topic.'),
+      canOperate() && h(DeleteSection, deletion),
     ]),
   );
 }

@@ -2,13 +2,14 @@
 
 import { get, pathOf, sendJson } from './api.js';
 import { AS_LIST, AS_SECONDS } from './commands.js';
+import { DeleteSection } from './delete.js';
 import { duration, number, pluralize } from './format.js';
-import { useAction, useLive } from './live.js';
+import { useLive } from './live.js';
 import { canManageQueue, canOperate } from './permissions.js';
-import { h, useState } from './preact.js';
+import { h } from './preact.js';
 import { backlogOf } from './queue-health.js';
 import { link, navigate } from './route.js';
-import { DeleteDialog, DeleteSection, PropertyList, Section } from './ui.js';
+import { PropertyList, Section } from './ui.js';
 
 const ORDERINGS = [
   { value: 'false', label: 'None' },
@@ -163,6 +164,8 @@ function deliveryProperties(queue) {
 
 /** The delivery settings and total counts of a queue or webhook, and its delete button. */
 export function QueueSettings({ queue }) {
+  const { cluster, name } = queue;
+  const noun = resourceOf(queue);
   const totals = [['Succeeded', queue.accepted], ['Cancelled', queue.cancelled], ['Filtered out', queue.filtered], ['Expired', queue.expired], ['Dropped', queue.dropped]];
   const card = (title, items) => h(Section, { title }, h('div', { class: 'card' }, h(PropertyList, { items })));
   const loss = `${pluralize(backlogOf(queue) + queue.scheduled, 'unfinished event')} and ${pluralize(queue.dead, 'dead letter')} will not be delivered. They remain in their topics.`;
@@ -171,21 +174,8 @@ export function QueueSettings({ queue }) {
       'div',
       { class: 'columns' },
       card('Delivery', [...deliveryProperties(queue), ['Owner', queue.owner]]),
-      card('Events since creation', totals.map(([name, count]) => [name, number(count)])),
+      card('Events since creation', totals.map(([label, count]) => [label, number(count)])),
     ),
-    canManageQueue(queue) && h(DeleteResource, { resource: resourceOf(queue), cluster: queue.cluster, name: queue.name, listRoute: [`${resourceOf(queue)}s`] }, loss),
-  ];
-}
-
-/** A delete button with its confirmation. `children` describes the consequences. Afterwards, the view at `listRoute` opens. */
-export function DeleteResource({ resource, noun = resource, cluster, name, listRoute, children }) {
-  const [isDeleting, setDeleting] = useState(false);
-  const [run, state] = useAction(async () => {
-    await sendJson('DELETE', pathOf(resource, name), { cluster });
-    navigate(listRoute);
-  });
-  return [
-    h(DeleteSection, { resource: noun, onClick: () => setDeleting(true) }, children),
-    isDeleting && h(DeleteDialog, { resource: noun, name, run, state, onClose: () => setDeleting(false) }, h('p', null, children)),
+    canManageQueue(queue) && h(DeleteSection, { noun, name, path: pathOf(noun, name), cluster, summary: loss, onDeleted: () => navigate([`${noun}s`]) }),
   ];
 }

@@ -1,12 +1,13 @@
 /** Access token management. */
 
 import { get, pathOf, sendJson } from './api.js';
+import { DeleteDialog } from './delete.js';
 import { time } from './format.js';
 import { useAction, useLive } from './live.js';
 import { canAdminister } from './permissions.js';
 import { h, useState } from './preact.js';
 import { Table } from './table.js';
-import { AdminOnly, CopyButton, DeleteDialog, Dialog, Field, Form, Notice, Section } from './ui.js';
+import { AdminOnly, CopyButton, Dialog, Field, Form, Notice, Section } from './ui.js';
 
 const ROLES = [
   { value: '', label: 'None: only the grants below' },
@@ -17,25 +18,31 @@ const ROLES = [
 /** Lists all tokens with their permissions. Secrets are not available. */
 export function Tokens() {
   const live = useLive((signal) => get('/token', {}, signal), []);
-  const [dialog, setDialog] = useState(null);
-  const close = () => {
-    setDialog(null);
+  const [isCreating, setCreating] = useState(false);
+  const [nameToRevoke, setNameToRevoke] = useState(null);
+  const endCreation = () => {
+    setCreating(false);
     live.reload();
   };
   const columns = [
     { name: 'name', value: (token) => token.name },
     { name: 'permissions', value: (token) => [token.role, ...token.grants].filter(Boolean).join(', ') },
     { name: 'expires', value: (token) => token.expires_at, show: (token) => (token.expires_at ? time(Date.parse(token.expires_at)) : 'never') },
-    { name: 'actions', isActions: true, show: (token) => canAdminister() && h('button', { type: 'button', onClick: () => setDialog(token) }, `Revoke ${token.name}`) },
+    { name: 'actions', isActions: true, show: (token) => canAdminister() && h('button', { type: 'button', onClick: () => setNameToRevoke(token.name) }, `Revoke ${token.name}`) },
   ];
   return [
     h(
       Section,
-      { title: 'Tokens', actions: canAdminister() && h('button', { type: 'button', onClick: () => setDialog('new') }, 'Create a token') },
+      { title: 'Tokens', actions: canAdminister() && h('button', { type: 'button', onClick: () => setCreating(true) }, 'Create a token') },
       h(AdminOnly, { live }, ({ tokens }) => h(Table, { label: 'Tokens', columns, rows: tokens, keyOf: (token) => token.id })),
     ),
-    dialog === 'new' && h(CreateToken, { onClose: close }),
-    dialog !== null && dialog !== 'new' && h(RevokeToken, { token: dialog, onClose: close }),
+    isCreating && h(CreateToken, { onClose: endCreation }),
+    nameToRevoke &&
+      h(
+        DeleteDialog,
+        { noun: 'token', name: nameToRevoke, path: pathOf('token', nameToRevoke), onDeleted: live.reload, onClose: () => setNameToRevoke(null) },
+        h('p', null, 'Connections that use this token, including streams, are closed within one second.'),
+      ),
   ];
 }
 
@@ -60,12 +67,4 @@ function CreateToken({ onClose }) {
           h(Field, { label: 'Grants', rows: 3, hint: 'One per line, such as produce:orders, consume:orders-*, read:orders?mine or webhook:orders@customer-*', value: fields.grants, onInput: set('grants') }),
         ),
   );
-}
-
-function RevokeToken({ token, onClose }) {
-  const [revoke, state] = useAction(async () => {
-    await sendJson('DELETE', pathOf('token', token.name));
-    onClose();
-  });
-  return h(DeleteDialog, { resource: 'token', name: token.name, run: revoke, state, onClose }, h('p', null, 'Connections that use this token, including streams, are closed within one second.'));
 }

@@ -1,6 +1,7 @@
 /** The topic view. */
 
 import { get, pathOf, sendJson } from './api.js';
+import { DeleteSection } from './delete.js';
 import { Events } from './events.js';
 import { bytes, duration, number, pluralize, time } from './format.js';
 import { useAction, useLive } from './live.js';
@@ -13,7 +14,7 @@ import { TopicSchema } from './schemas.js';
 import { Table } from './table.js';
 import { Traffic } from './traffic.js';
 import { OpenTransactions } from './transactions.js';
-import { DeleteDialog, DeleteSection, Field, Form, LimitField, Loaded, PropertyList, Section, Tabs, View } from './ui.js';
+import { Field, Form, LimitField, Loaded, PropertyList, Section, Tabs, View } from './ui.js';
 
 const TABS = [
   ['', 'Events'],
@@ -91,7 +92,6 @@ function Partitions({ cluster, name }) {
 
 function Settings({ cluster, name }) {
   const live = useLive((signal) => get(pathOf('topic', name), { cluster }, signal), [cluster, name], 0);
-  const [isDeleting, setDeleting] = useState(false);
   return h(Loaded, { live }, (topic) => [
     h(
       'div',
@@ -99,8 +99,7 @@ function Settings({ cluster, name }) {
       !topic.internal && canOperate() && h(Section, { title: 'Storage' }, h('div', { class: 'card' }, h(SettingsForm, { cluster, topic, reload: live.reload }))),
       h(Section, { title: 'Details' }, h('div', { class: 'card' }, h(PropertyList, { items: propertiesOf(topic) }))),
     ),
-    !topic.internal && canOperate() && h(DeleteSection, { resource: 'topic', onClick: () => setDeleting(true) }, 'Deleting a topic deletes its events on all brokers.'),
-    isDeleting && h(DeleteTopic, { cluster, topic, onClose: () => setDeleting(false) }),
+    !topic.internal && canOperate() && h(DeleteTopic, { cluster, topic }),
   ]);
 }
 
@@ -149,7 +148,7 @@ function SettingsForm({ cluster, topic, reload }) {
   const [save, state] = useAction(async () => {
     const parsers = { compression: String, configs: (text) => configChanges(configs, text) };
     const values = changed.map(([name, value]) => [name, (parsers[name] ?? Number)(value)]);
-    await sendJson('PATCH', `${pathOf('topic', topic.name)}?cluster=${encodeURIComponent(cluster)}`, Object.fromEntries(values));
+    await sendJson('PATCH', pathOf('topic', topic.name), { cluster, ...Object.fromEntries(values) });
     setEdits({});
     reload();
   });
@@ -164,12 +163,13 @@ function SettingsForm({ cluster, topic, reload }) {
   );
 }
 
-function DeleteTopic({ cluster, topic, onClose }) {
-  const count = topic.partitions.reduce((sum, partition) => sum + (partition.end_offset - partition.start_offset), 0);
-  const [remove, state] = useAction(async () => {
-    await sendJson('DELETE', `${pathOf('topic', topic.name)}?cluster=${encodeURIComponent(cluster)}`);
-    onClose();
-    navigate(['topics'], { cluster });
-  });
-  return h(DeleteDialog, { resource: 'topic', name: topic.name, run: remove, state, onClose }, h('p', null, `${number(count)} events in ${topic.partitions.length} partitions will be deleted, along with the committed offsets for this topic.`), h(ReaderLosses, { cluster, topic: topic.name }));
+function DeleteTopic({ cluster, topic: { name, partitions } }) {
+  const count = partitions.reduce((sum, partition) => sum + (partition.end_offset - partition.start_offset), 0);
+  const summary = 'Deleting a topic deletes its events on all brokers.';
+  return h(
+    DeleteSection,
+    { noun: 'topic', name, path: pathOf('topic', name), cluster, summary, onDeleted: () => navigate(['topics'], { cluster }) },
+    h('p', null, `${number(count)} events in ${partitions.length} partitions will be deleted, along with the committed offsets for this topic.`),
+    h(ReaderLosses, { cluster, topic: name }),
+  );
 }

@@ -89,11 +89,6 @@ export function Stats({ stats }) {
   return h('dl', { class: 'stats' }, stats.map(([name, value, unit]) => h('div', { key: name }, h('dt', null, name), h('dd', null, value, unit && [' ', h('small', null, unit)]))));
 }
 
-/** The delete button, placed at the end of a view, away from routine actions. `children` describes what will be deleted. */
-export function DeleteSection({ resource, onClick, children }) {
-  return h(Section, { title: 'Danger zone' }, h('div', { class: 'card title' }, h('span', { class: 'muted' }, children), h('button', { type: 'button', class: 'danger', onClick }, `Delete this ${resource}`)));
-}
-
 /** A message. `kind` is `error`, `warning`, `idle` or `info`. */
 export function Notice({ kind = 'info', children }) {
   return h('p', { class: `notice ${kind}`, role: kind === 'error' ? 'alert' : 'status' }, children);
@@ -217,21 +212,6 @@ export function Form({ submitLabel, run, state, isDisabled, kind = '', children 
     children,
     h(ErrorNotice, { problem: state.problem }),
     h('div', { class: 'actions' }, h('button', { type: 'submit', class: `main ${kind}`, disabled: isDisabled || state.isRunning }, state.isRunning ? 'Working…' : submitLabel)),
-  );
-}
-
-/** A delete confirmation that requires typing the resource's name. `children` describes what will be deleted. */
-export function DeleteDialog({ resource, name, run, state, onClose, children }) {
-  const [typed, setTyped] = useState('');
-  return h(
-    Dialog,
-    { title: `Delete ${resource} ${name}`, onClose },
-    h(
-      Form,
-      { submitLabel: `Delete ${resource}`, kind: 'danger', run, state, isDisabled: typed !== name },
-      children,
-      h(Field, { label: `Type ${name} to confirm`, value: typed, onInput: setTyped }),
-    ),
   );
 }
 
