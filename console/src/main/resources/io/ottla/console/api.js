@@ -1,5 +1,7 @@
 /** The HTTP client for the server that serves the console. */
 
+import { parseEvents } from './json.js';
+
 /** The signed-in user's token. It is kept only in memory, and is lost when the page unloads. */
 let token = '';
 let unauthorizedListener = () => {};
@@ -109,6 +111,19 @@ export async function send(method, path, options = {}) {
 export async function get(path, query, signal) {
   const response = await send('GET', path, { query, signal });
   return response.json();
+}
+
+/**
+ * Like `get`, for a response with `events`. The `value` of each is raw JSON text.
+ *
+ * @param {string} path
+ * @param {!Object} query
+ * @param {AbortSignal=} signal
+ * @return {!Promise<?>}
+ */
+export async function getEvents(path, query, signal) {
+  const response = await send('GET', path, { query, signal });
+  return parseEvents(await response.text());
 }
 
 /**

@@ -1,7 +1,7 @@
 /** The event table. */
 
 import { eventRef, isTombstone, Tombstone } from './event.js';
-import { pluralize, textOf, time } from './format.js';
+import { decodeText, pluralize, time, truncate } from './format.js';
 import { prettyPrint } from './json.js';
 import { h } from './preact.js';
 import { updateQuery, useRoute } from './route.js';
@@ -20,10 +20,10 @@ export function preview(event) {
   }
   if (event.value_base64 !== undefined) {
     const prefix = event.value_base64.slice(0, 4 * MAX_DISPLAY_CHARACTERS);
-    const text = textOf(prefix, prefix.length < event.value_base64.length);
-    return text === null ? h('i', null, `bytes ${prefix.slice(0, MAX_DISPLAY_CHARACTERS)}`) : truncate(text);
+    const text = decodeText(prefix, prefix.length < event.value_base64.length);
+    return text === null ? h('i', null, `bytes ${prefix.slice(0, MAX_DISPLAY_CHARACTERS)}`) : truncate(text, MAX_DISPLAY_CHARACTERS);
   }
-  const parts = truncate(event.value ?? JSON.stringify(event.value_text ?? null)).split(/([{,]"[\w-]+":)/);
+  const parts = truncate(event.value ?? JSON.stringify(event.value_text ?? null), MAX_DISPLAY_CHARACTERS).split(/([{,]"[\w-]+":)/);
   return parts.map((part, index) => (index % 2 === 0 ? part : h('span', { class: 'muted' }, part))); // dim the field names
 }
 
@@ -32,11 +32,7 @@ function expanded(event) {
   if (isTombstone(event) || event.value === undefined) {
     return preview(event);
   }
-  return event.value.length > MAX_EXPANDED_CHARACTERS ? truncate(event.value, MAX_EXPANDED_CHARACTERS) : truncate(prettyPrint(event.value), MAX_EXPANDED_CHARACTERS);
-}
-
-function truncate(text, maxLength = MAX_DISPLAY_CHARACTERS) {
-  return text.length > maxLength ? `${text.slice(0, maxLength)}…` : text;
+  return truncate(event.value.length > MAX_EXPANDED_CHARACTERS ? event.value : prettyPrint(event.value), MAX_EXPANDED_CHARACTERS);
 }
 
 /** A table of events; clicking a row opens its details. The header shows the first date, and a row shows a date only when it changes. */
@@ -65,7 +61,7 @@ function Row({ event, isExpanded, previousDay }) {
     'tr',
     { onClick: () => updateQuery({ event: eventRef(event) }) },
     h('td', { class: 'time' }, h('span', { class: day === previousDay ? 'visually-hidden' : 'day' }, `${day} `), clock),
-    h('td', { class: 'text key', dir: 'auto' }, event.key_base64 === undefined ? truncate(event.key ?? '') : h('i', null, `bytes ${event.key_base64}`)),
+    h('td', { class: 'text key', dir: 'auto' }, event.key_base64 === undefined ? truncate(event.key ?? '', MAX_DISPLAY_CHARACTERS) : h('i', null, `bytes ${event.key_base64}`)),
     h('td', { class: 'text value', dir: 'auto' }, isExpanded ? expanded(event) : preview(event)),
     h('td', { class: 'number' }, h('button', { type: 'button', class: 'plain link', 'aria-label': `Open event ${event.partition} / ${event.offset}` }, `${event.partition} / ${event.offset}`)),
   );

@@ -1,7 +1,7 @@
 /** The event details dialog. */
 
 import { isSignedIn, urlOf } from './api.js';
-import { bytes, time } from './format.js';
+import { bytes, fromBase64, time, truncate } from './format.js';
 import { parseTree, prettyPrint } from './json.js';
 import { useLive } from './live.js';
 import { canOperate, canProduce } from './permissions.js';
@@ -44,6 +44,17 @@ export function keyText(event) {
   return event.key_base64 === undefined ? (event.key ?? null) : `bytes ${event.key_base64}`;
 }
 
+/** Shows an event's key, or that it has none. */
+export function Key({ event }) {
+  const text = keyText(event);
+  return text === null ? h('i', null, 'none') : h('code', { dir: 'auto' }, text);
+}
+
+/** Returns an event's headers as a list, in whichever form the server sent them. */
+export function headersOf(event) {
+  return event.header_list ?? Object.entries(event.headers ?? {}).map(([name, value]) => ({ name, value }));
+}
+
 /** Fetches the event that `reference` identifies. If it was deleted, throws an error rather than returning the next event. */
 export async function fetchEvent(cluster, topic, reference, signal) {
   const [partition, offset] = reference.split('-');
@@ -67,18 +78,17 @@ function Details({ event, cluster, topic }) {
     draft = event;
     navigate(['topic', cluster, topic, 'produce']);
   };
-  const headers = event.header_list ?? Object.entries(event.headers ?? {}).map(([name, value]) => ({ name, value }));
   return [
     h(PropertyList, {
       items: [
         ['Time', `${time(event.timestamp)} (${event.timestamp})`],
         ['UID', event.uid],
-        ...(event.due_at_ms === undefined ? [] : [['Due', `${time(event.due_at_ms)} (${event.due_at_ms})`]]),
-        ['Key', keyText(event) === null ? h('i', null, 'none') : h('code', { dir: 'auto' }, keyText(event))],
-        ...headers.map((header) => [`Header ${header.name}`, header.value === null ? h('i', null, 'none') : h('code', { dir: 'auto' }, header.value ?? `bytes ${header.value_base64}`)]),
+        event.due_at_ms !== undefined && ['Due', `${time(event.due_at_ms)} (${event.due_at_ms})`],
+        ['Key', h(Key, { event })],
+        ...headersOf(event).map((header) => [`Header ${header.name}`, header.value === null ? h('i', null, 'none') : h('code', { dir: 'auto' }, header.value ?? `bytes ${header.value_base64}`)]),
         event.schema_id && ['Decoded with schema', h('code', null, event.schema_id)],
         event.decode_error && ['Not decoded', event.decode_error],
-        ...(isTombstone(event) ? [['Value', h(Tombstone)]] : []),
+        isTombstone(event) && ['Value', h(Tombstone)],
       ],
     }),
     !isTombstone(event) && h(Value, { event }),
@@ -122,10 +132,7 @@ export function Value({ event }) {
 
 /** Returns the bytes of an event's value as it is stored, or as JSON if the server has decoded it. */
 function contentOf(event) {
-  if (event.value_base64 !== undefined) {
-    return Uint8Array.from(atob(event.value_base64), (character) => character.charCodeAt(0));
-  }
-  return new TextEncoder().encode(event.value_text ?? event.value ?? '');
+  return event.value_base64 === undefined ? new TextEncoder().encode(event.value_text ?? event.value ?? '') : fromBase64(event.value_base64);
 }
 
 /** Returns a hex dump of the first 1 MiB, with 16 bytes per line. */
@@ -144,7 +151,7 @@ function LongText({ text }) {
   const [isExpanded, setExpanded] = useState(false);
   const isTruncated = text.length > MAX_DISPLAY_CHARACTERS && !isExpanded;
   return [
-    h('pre', { dir: 'auto', tabIndex: 0 }, isTruncated ? `${text.slice(0, MAX_DISPLAY_CHARACTERS)}…` : text),
+    h('pre', { dir: 'auto', tabIndex: 0 }, isTruncated ? truncate(text, MAX_DISPLAY_CHARACTERS) : text),
     isTruncated && h('button', { type: 'button', onClick: () => setExpanded(true) }, `Show all (${bytes(text.length)})`),
   ];
 }
@@ -155,7 +162,7 @@ function Tree({ name, node, isOpen = false }) {
   const [shown, setShown] = useState(200);
   const label = name === undefined ? '' : `${name}: `;
   if (node.kind !== 'object' && node.kind !== 'array') {
-    return h('div', { class: 'leaf' }, label, h('code', { class: node.kind, dir: 'auto' }, node.text.length > MAX_DISPLAY_CHARACTERS ? `${node.text.slice(0, MAX_DISPLAY_CHARACTERS)}…` : node.text));
+    return h('div', { class: 'leaf' }, label, h('code', { class: node.kind, dir: 'auto' }, truncate(node.text, MAX_DISPLAY_CHARACTERS)));
   }
   const count = node.items.length;
   return h(

@@ -32,7 +32,7 @@ export async function follow(start, listener, signal) {
       if (signal.aborted) {
         return;
       }
-      const response = /** @type {!EventsResponse} */ (parseEvents(text, 2));
+      const response = /** @type {!EventsResponse} */ (parseEvents(text));
       position = partition === '' ? { cursor: response.cursor } : { offset: response.next_offset, topic_id: response.topic_id };
       listener.onResponse(response, position);
       delayMs = text.length < LARGE_RESPONSE_CHARACTERS && !response.scan_limit_reached ? POLL_INTERVAL_MS : 0;

@@ -90,6 +90,11 @@ export function withTimeZone(text) {
   return lacksZone && !Number.isNaN(date.getTime()) ? date.toISOString() : text;
 }
 
+/** Returns the bytes of a Base64 text. */
+export function fromBase64(base64) {
+  return Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
+}
+
 /**
  * Decodes Base64-encoded bytes as text.
  *
@@ -97,10 +102,9 @@ export function withTimeZone(text) {
  * @param {boolean=} isPrefix whether the input is truncated, and may end within a character
  * @return {?string} null if the bytes are not UTF-8 text
  */
-export function textOf(base64, isPrefix = false) {
-  const content = Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
+export function decodeText(base64, isPrefix = false) {
   try {
-    const text = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(content, { stream: isPrefix });
+    const text = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(fromBase64(base64), { stream: isPrefix });
     return /[\x00-\x08\x0e-\x1f]/.test(text) ? null : text;
   } catch {
     return null;
@@ -142,4 +146,9 @@ export function percent(fraction) {
 /** Returns the text with its first letter in upper case. */
 export function capitalize(text) {
   return text.charAt(0).toUpperCase() + text.slice(1);
+}
+
+/** Returns the text, or its first `maxLength` characters and an ellipsis. */
+export function truncate(text, maxLength) {
+  return text.length > maxLength ? `${text.slice(0, maxLength)}…` : text;
 }

@@ -1,10 +1,9 @@
 /** One job, which is an event as a queue or webhook sees it: its states, commands and history. */
 
-import { pathOf, send, sendJson } from './api.js';
+import { getEvents, pathOf, sendJson } from './api.js';
 import { useCommands } from './commands.js';
-import { eventRef, isTombstone, keyText, Value } from './event.js';
+import { eventRef, isTombstone, Key, Value } from './event.js';
 import { number, parseTime, timeToSecond, timeZoneHint } from './format.js';
-import { parseEvents } from './json.js';
 import { useLive } from './live.js';
 import { canManageQueue } from './permissions.js';
 import { h } from './preact.js';
@@ -40,9 +39,8 @@ export function JobLink({ job }) {
 }
 
 /** Fetches jobs from a resource of the queue, keeping their values as raw JSON text. */
-export async function fetchJobs(queue, resource, query, signal) {
-  const response = await send('GET', pathOf('queue', queue.name, resource), { query: { cluster: queue.cluster, ...query }, signal });
-  return parseEvents(await response.text(), 2);
+export function fetchJobs(queue, resource, query, signal) {
+  return getEvents(pathOf('queue', queue.name, resource), { cluster: queue.cluster, ...query }, signal);
 }
 
 /** Returns the buttons for the commands that the job's state and the user's permissions allow. */
@@ -139,7 +137,7 @@ function JobChoice({ jobs }) {
 function JobDetails({ queue, job, commands }) {
   const items = [
     ['State', h(StateBadge, { job })],
-    ['Key', keyText(job) === null ? h('i', null, 'none') : h('code', { dir: 'auto' }, keyText(job))],
+    ['Key', h(Key, { event: job })],
     job.delivery > 0 && ['Attempts', `${number(job.delivery)} of ${number(queue.max_deliveries)}`],
     job.lease_expires_at && ['Lease expires', timeToSecond(job.lease_expires_at)],
     ['Event', h('a', { href: link(['topic', queue.cluster, job.topic], { event: eventRef(job) }) }, `${job.topic} ${job.partition} / ${job.offset}`)],

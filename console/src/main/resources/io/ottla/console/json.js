@@ -6,6 +6,9 @@
 const TOKEN = /"(?:[^"\\]|\\.)*"|[{}[\],:]|[^\s{}[\],:"]+/gy;
 const SPACE = /\s*/y;
 
+/** The nesting depth of an event's fields in a response: the response, its `events`, and the event. */
+const EVENT_DEPTH = 3;
+
 /** Yields the tokens of a valid JSON text with their positions. */
 function* tokens(text) {
   let at = 0;
@@ -22,13 +25,8 @@ function* tokens(text) {
   }
 }
 
-/**
- * Parses a response or an NDJSON line, keeping the `value` of each event as raw JSON text.
- *
- * @param {string} text
- * @param {number} depth the nesting depth of the events: 2 in a response with `events`, 0 in an NDJSON line
- */
-export function parseEvents(text, depth) {
+/** Parses a response with `events`, keeping the `value` of each event as raw JSON text. */
+export function parseEvents(text) {
   let result = '';
   let copied = 0;
   let level = 0;
@@ -38,12 +36,12 @@ export function parseEvents(text, depth) {
   for (const token of tokens(text)) {
     const opens = token.text === '{' || token.text === '[';
     const closes = token.text === '}' || token.text === ']';
-    if (valueStart < 0 && level === depth + 1 && previous === ':' && name === '"value"') {
+    if (valueStart < 0 && level === EVENT_DEPTH && previous === ':' && name === '"value"') {
       valueStart = token.start;
       result += text.slice(copied, valueStart);
     }
     level += opens ? 1 : closes ? -1 : 0;
-    if (valueStart >= 0 && level === depth + 1 && !(closes && token.start === valueStart)) {
+    if (valueStart >= 0 && level === EVENT_DEPTH && !(closes && token.start === valueStart)) {
       result += JSON.stringify(text.slice(valueStart, token.end));
       copied = token.end;
       valueStart = -1;

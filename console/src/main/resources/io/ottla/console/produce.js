@@ -1,8 +1,8 @@
 /** A form that publishes events. */
 
 import { send } from './api.js';
-import { isTombstone, takeDraft } from './event.js';
-import { number, textOf } from './format.js';
+import { headersOf, isTombstone, takeDraft } from './event.js';
+import { decodeText, pluralize } from './format.js';
 import { prettyPrint } from './json.js';
 import { useAction } from './live.js';
 import { h, useState } from './preact.js';
@@ -44,8 +44,8 @@ function parseHeader(line) {
 
 /** Returns the initial form values for a new event, or for an event to republish. */
 function fieldsOf(event) {
-  const headers = event?.header_list ?? Object.entries(event?.headers ?? {}).map(([name, value]) => ({ name, value }));
-  const text = event?.value_base64 === undefined ? event?.value_text : (textOf(event.value_base64) ?? undefined);
+  const headers = event ? headersOf(event) : [];
+  const text = event?.value_base64 === undefined ? event?.value_text : (decodeText(event.value_base64) ?? undefined);
   const kind = text !== undefined ? 'text' : event?.value_base64 !== undefined ? 'base64' : event && isTombstone(event) ? 'none' : 'json';
   return {
     key: event?.key ?? '',
@@ -137,7 +137,7 @@ function PublishResult({ result, cluster, topic }) {
   return h(
     Notice,
     { kind: result.committed ? 'info' : 'error' },
-    result.committed ? `Committed: ${number(result.count)} ${result.count === 1 ? 'event' : 'events'}, ` : 'Not all events were committed: ',
+    result.committed ? `Committed: ${pluralize(result.count, 'event')}, ` : 'Not all events were committed: ',
     partitions.map(([partition, { first, last, error }]) =>
       error ? `partition ${partition}: ${error.code}. ` : h('a', { key: partition, href: link(['topic', cluster, topic], { partition, event: first === last ? `${partition}-${first}` : '' }) }, `partition ${partition}, ${first === last ? `offset ${first}` : `offsets ${first} to ${last}`} `),
     ),

@@ -1,6 +1,7 @@
 /** The interactive HTTP API reference, rendered from the OpenAPI document. */
 
 import { get, Problem, send, urlOf } from './api.js';
+import { truncate } from './format.js';
 import { prettyPrint } from './json.js';
 import { useAction, useLive } from './live.js';
 import { isReadOnly } from './permissions.js';
@@ -166,7 +167,7 @@ async function displayResponse({ status, headers, body }, setResponse) {
   for (let chunk = await reader?.read(); chunk && !chunk.done; chunk = await reader.read()) {
     text += decoder.decode(chunk.value, { stream: true });
     if (text.length > MAX_CHARACTERS) {
-      setResponse({ status, text: `${text.slice(0, MAX_CHARACTERS)}…` });
+      setResponse({ status, text: truncate(text, MAX_CHARACTERS) });
       await reader.cancel();
       return;
     }

@@ -1,6 +1,6 @@
 /** Searches events with `GET /search`, or reads them starting at an offset. */
 
-import { send } from './api.js';
+import { getEvents, send } from './api.js';
 import { parseEvents } from './json.js';
 
 /** The maximum size of an export, which is buffered in memory. */
@@ -14,14 +14,14 @@ const MAX_CHARACTERS = 200_000_000;
  * @return {!Promise<!EventsResponse>} each event's `value` is raw JSON text
  */
 export async function searchPage(search, signal) {
-  return search.filters.offset ? pageFrom(search, signal) : parseEvents(await page(search, signal), 2);
+  return search.filters.offset ? pageFrom(search, signal) : parseEvents(await page(search, signal));
 }
 
 /** Reads the next page of one partition, ignoring all other filters except the filter expression. */
 async function pageFrom({ cluster, topic, filters: { partition, offset, filter }, cursor, limit }, signal) {
   const from = Number(cursor ?? offset);
   const query = { cluster, topic, partition, offset: from, filter, max_events: limit };
-  const found = parseEvents(await (await send('GET', '/events', { query, signal })).text(), 2);
+  const found = await getEvents('/events', query, signal);
   const remaining = Math.max(0, found.last_stable_offset - found.next_offset);
   return { ...found, cursor: remaining > 0 ? String(found.next_offset) : undefined, scanned_events: found.next_offset - from, remaining_events: remaining };
 }
@@ -46,7 +46,7 @@ export async function exportEvents(search, onProgress) {
   let cursor;
   let count = 0;
   do {
-    const found = parseEvents(await page({ ...search, cursor, limit: 1000 }), 2);
+    const found = parseEvents(await page({ ...search, cursor, limit: 1000 }));
     for (const event of found.events) {
       const { value: text, ...rest } = event;
       const value = text?.replace(/[\r\n]+/g, ' '); // safe, because line breaks inside JSON strings are escaped
