@@ -45,7 +45,7 @@ function Consumers() {
     { name: 'group', value: (consumer) => consumer.group, show: (consumer) => h('a', { href: link(['group', consumer.cluster, consumer.group]) }, consumer.group) },
     { name: 'cluster', isMinor: true, value: (consumer) => consumer.cluster },
     { name: 'state', value: (consumer) => (consumer.active ? 'active' : 'inactive'), show: (consumer) => h(Badge, consumer.active ? { tone: 'good', text: 'active' } : { tone: 'idle', text: 'inactive' }) },
-    { name: 'seen', isMinor: true, title: 'last seen', value: (consumer) => Date.parse(consumer.last_seen_at), show: (consumer) => time(Date.parse(consumer.last_seen_at)) },
+    { name: 'seen', isMinor: true, title: 'last seen', value: (consumer) => Date.parse(consumer.last_seen_at), format: time },
     { name: 'client', isMinor: true, value: (consumer) => `${consumer.protocol === 'ottla' ? 'HTTP' : 'Kafka'} ${consumer.address ?? ''}` },
     { name: 'owner', isMinor: true, value: (consumer) => consumer.owner ?? '' },
     { name: 'partitions', isMinor: true, isNumber: true, value: (consumer) => consumer.num_partitions },
@@ -71,7 +71,7 @@ function Producers() {
     { name: 'name', value: (producer) => producer.name },
     { name: 'cluster', value: (producer) => producer.cluster },
     { name: 'owner', isMinor: true, value: (producer) => producer.owner },
-    { name: 'registered', isMinor: true, value: (producer) => producer.created_at, show: (producer) => time(Date.parse(producer.created_at)) },
+    { name: 'registered', isMinor: true, value: (producer) => producer.created_at, format: time },
   ];
   return h(AdminOnly, { live }, ({ producers }) =>
     h(Table, { label: 'Producers', columns, rows: producers, keyOf: (producer) => producer.producer_id, empty: 'No registered producers. Only idempotent producers are listed.' }),
@@ -81,7 +81,7 @@ function Producers() {
 function Audit() {
   const live = useLive((signal) => get('/audit', { max_entries: 1000 }, signal), []);
   const columns = [
-    { name: 'time', value: (entry) => entry.time, show: (entry) => time(Date.parse(entry.time)) },
+    { name: 'time', value: (entry) => entry.time, format: time },
     { name: 'caller', title: 'principal', value: (entry) => entry.caller },
     { name: 'request', value: (entry) => `${entry.method} ${entry.path}` },
     { name: 'fields', isMinor: true, value: (entry) => entry.fields },

@@ -12,11 +12,11 @@ import { h, render, useEffect, useErrorBoundary, useState } from './preact.js';
 import { Queue } from './queue.js';
 import { Queues } from './queues.js';
 import { Reference } from './reference.js';
-import { link, updateQuery, useRoute } from './route.js';
+import { link, useRoute } from './route.js';
 import { Schemas, Subject } from './schemas.js';
 import { Topic } from './topic.js';
 import { Topics } from './topics.js';
-import { Checkbox, Field, Form, Icon, Notice, View } from './ui.js';
+import { Checkbox, Field, Form, Icon, Notice, QueryCheckbox, View } from './ui.js';
 import { Webhook } from './webhook.js';
 import { Webhooks } from './webhooks.js';
 
@@ -71,7 +71,7 @@ function viewOf([section = '', ...names]) {
 }
 
 function App() {
-  const { path, query } = useRoute();
+  const { path } = useRoute();
   const [authError, setAuthError] = useState(null);
   /** Incremented to remount the view whenever the permissions may have changed. Null until they are first loaded. */
   const [generation, setGeneration] = useState(null);
@@ -109,7 +109,7 @@ function App() {
       h(
         'div',
         { class: 'actions' },
-        h(Checkbox, { label: 'UTC', checked: query.utc === 'true', onInput: (checked) => updateQuery({ utc: checked ? 'true' : '' }) }),
+        h(QueryCheckbox, { label: 'UTC', name: 'utc' }),
         h(Checkbox, { label: 'Read-only', checked: isReadOnly(), onInput: toggleReadOnly }),
         isSignedIn() && !authError && [h('strong', { key: 'name' }, principalName()), h('button', { key: 'sign-out', type: 'button', onClick: signOut }, 'Sign out')],
       ),

@@ -103,7 +103,7 @@ function AttemptDialog({ webhook, attempt, onChange, onClose }) {
   const commands = useCommands(onChange);
   const items = [
     ['Result', h(Result, { attempt })],
-    ['Time', time(Date.parse(attempt.at))],
+    ['Time', time(attempt.at)],
     ['Duration', `${number(attempt.duration_ms)} ms`],
     !attempt.test && ['Event history', h(JobLink, { job: attempt })],
     attempt.error && ['Error', attempt.error],

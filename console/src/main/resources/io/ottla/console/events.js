@@ -10,7 +10,7 @@ import { h, useEffect, useMemo, useRef, useState } from './preact.js';
 import { updateQuery, useRoute } from './route.js';
 import { exportEvents, searchPage } from './search.js';
 import { Tail } from './tail.js';
-import { Checkbox, ErrorNotice, Field, Notice } from './ui.js';
+import { ErrorNotice, Field, Notice, QueryCheckbox } from './ui.js';
 
 const FILTERS = ['key', 'text', 'filter', 'header', 'pointer', 'equals', 'partition', 'offset', 'since', 'until'];
 const LABELS = {
@@ -51,7 +51,7 @@ export function Events({ cluster, topic }) {
   const hasSearchFilters = ['key', 'text', 'header', 'pointer'].some((name) => filters[name]);
   return [
     h(Volume, { cluster, topic, filters }),
-    h(Filters, { key: JSON.stringify([urlFilters, query.utc]), filters: urlFilters, last, isTail, isExpanded: query.expand === 'true' }),
+    h(Filters, { key: JSON.stringify([urlFilters, query.utc]), filters: urlFilters, last }),
     (isTail || filters.offset) && hasSearchFilters && h(Notice, { kind: 'warning' }, `Only the partition and the filter expression apply ${isTail ? 'to new events' : 'from an offset'}.`),
     isTail
       ? h(Tail, { key: `tail ${filters.partition} ${filters.filter}`, cluster, topic, partition: filters.partition, filter: filters.filter })
@@ -100,7 +100,7 @@ function Volume({ cluster, topic, filters }) {
   });
 }
 
-function Filters({ filters, last, isTail, isExpanded }) {
+function Filters({ filters, last }) {
   const local = (text) => (/T.*Z$/.test(text) && Date.parse(text) ? time(Date.parse(text)) : text);
   const [typed, setTyped] = useState({ ...filters, since: local(filters.since), until: local(filters.until) });
   const [showsMore, setShowsMore] = useState(FILTERS.slice(2).some((name) => filters[name]));
@@ -127,8 +127,8 @@ function Filters({ filters, last, isTail, isExpanded }) {
     h('button', { type: 'submit', class: 'main' }, 'Search'),
     hasFilters && h('button', { type: 'button', onClick: clear }, 'Clear'),
     h('button', { type: 'button', class: 'plain link', 'aria-expanded': showsMore, onClick: () => setShowsMore(!showsMore) }, 'More filters'),
-    h(Checkbox, { label: 'Follow new events', checked: isTail, onInput: (checked) => updateQuery({ tail: checked ? 'true' : '' }) }),
-    h(Checkbox, { label: 'Expand values', checked: isExpanded, onInput: (checked) => updateQuery({ expand: checked ? 'true' : '' }) }),
+    h(QueryCheckbox, { label: 'Follow new events', name: 'tail' }),
+    h(QueryCheckbox, { label: 'Expand values', name: 'expand' }),
     showsMore &&
       h(
         'div',

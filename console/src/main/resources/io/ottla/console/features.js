@@ -3,7 +3,7 @@
 import { get } from './api.js';
 import { useLive } from './live.js';
 import { h } from './preact.js';
-import { Loaded, Notice, PropertyList, Section } from './ui.js';
+import { Loaded, Notice, PropertyCard, Section } from './ui.js';
 
 /** Lists the version of each node, or only one if they are all the same. */
 function versions(nodes) {
@@ -18,7 +18,7 @@ export function Features() {
       Section,
       { title: 'Version' },
       available_level > level && h(Notice, null, `Feature level ${available_level} is available. When you no longer need to downgrade, run `, h('code', null, 'ottla feature upgrade')),
-      h('div', { class: 'card' }, h(PropertyList, { items: [['Ottla', versions(nodes)], ['Feature level', `${level}`]] })),
+      h(PropertyCard, { items: [['Ottla', versions(nodes)], ['Feature level', `${level}`]] }),
     ),
   );
 }

@@ -49,8 +49,14 @@ export function bytes(value) {
   return `${unit === 0 || scaled >= 100 ? Math.round(scaled) : scaled.toFixed(1)} ${UNITS[unit]}`;
 }
 
-/** Formats epoch milliseconds as a date and time without a zone suffix, in local time or, if the URL selects it, in UTC. */
-export function time(ms) {
+/** Converts a time in epoch milliseconds or ISO 8601 to epoch milliseconds. */
+function epochMs(at) {
+  return typeof at === 'string' ? Date.parse(at) : at;
+}
+
+/** Formats epoch milliseconds or ISO 8601 as a date and time without a zone suffix, in local time or, if the URL selects it, in UTC. */
+export function time(at) {
+  const ms = epochMs(at);
   const date = new Date(ms);
   if (Number.isNaN(date.getTime())) {
     return String(ms);
@@ -59,14 +65,14 @@ export function time(ms) {
   return (isInUtc() || Number.isNaN(local.getTime()) ? date : local).toISOString().slice(0, -1).replace('T', ' ');
 }
 
-/** Like `time`, but without the milliseconds. `at` is in epoch milliseconds or ISO 8601. */
+/** Like `time`, but without the milliseconds. */
 export function timeToSecond(at) {
-  return time(typeof at === 'string' ? Date.parse(at) : at).replace(/\.\d+$/, '');
+  return time(at).replace(/\.\d+$/, '');
 }
 
 /** Returns the milliseconds since a time in epoch milliseconds or ISO 8601: negative for a future time, and null for a missing one. */
 export function msSince(at) {
-  return at === null || at === undefined ? null : Date.now() - (typeof at === 'string' ? Date.parse(at) : at);
+  return at === null || at === undefined ? null : Date.now() - epochMs(at);
 }
 
 /** Returns a sentence that names the zone in which times are entered. */
@@ -151,4 +157,9 @@ export function capitalize(text) {
 /** Returns the text, or its first `maxLength` characters and an ellipsis. */
 export function truncate(text, maxLength) {
   return text.length > maxLength ? `${text.slice(0, maxLength)}…` : text;
+}
+
+/** Returns the label of a value among the options of a `Field`, or the value itself if there is none. */
+export function labelOf(options, value) {
+  return options.find((option) => option.value === value)?.label ?? value;
 }

@@ -2,7 +2,7 @@
 
 import { get, pathOf } from './api.js';
 import { DeleteSection } from './delete.js';
-import { age, memberName, number, pluralize } from './format.js';
+import { age, memberName, msSince, number, pluralize } from './format.js';
 import { statusOf } from './groups.js';
 import { useLive } from './live.js';
 import { canOperate } from './permissions.js';
@@ -66,10 +66,10 @@ function columnsOf({ cluster, group, members }) {
     { name: 'topic', value: (each) => each.topic, show: (each) => h('a', { href: link(['topic', cluster, each.topic]) }, each.topic) },
     { name: 'partition', value: (each) => each.partition },
     { name: 'member', isMinor: true, value: (each) => owners.get(keyOf(each)) ?? '–' },
-    { name: 'position', title: 'delivered', isNumber: true, isMinor: true, value: (each) => each.position, show: (each) => number(each.position) },
-    { name: 'committed', isNumber: true, isMinor: true, value: (each) => each.committed, show: (each) => number(each.committed) },
-    { name: 'end', isNumber: true, isMinor: true, value: (each) => each.end_offset, show: (each) => number(each.end_offset) },
-    { name: 'lag', isNumber: true, value: (each) => each.lag, show: (each) => number(each.lag) },
+    { name: 'position', title: 'delivered', isNumber: true, isMinor: true, value: (each) => each.position, format: number },
+    { name: 'committed', isNumber: true, isMinor: true, value: (each) => each.committed, format: number },
+    { name: 'end', isNumber: true, isMinor: true, value: (each) => each.end_offset, format: number },
+    { name: 'lag', isNumber: true, value: (each) => each.lag, format: number },
     { name: 'next', title: 'next event', isNumber: true, value: next, show: (each) => each.lag > 0 && h('a', { href: toNext(each), 'aria-label': `Open the next event of ${keyOf(each)}` }, 'Open') },
   ];
 }
@@ -88,10 +88,10 @@ function Members({ group }) {
     { name: 'state', isMinor: true, value: (member) => h(Badge, member.active ? { tone: 'good', text: 'Active' } : { tone: 'idle', text: 'Inactive' }) },
     { name: 'partitions', isMinor: true, value: (member) => partitionsOf(member) || '–' },
     { name: 'lag', isNumber: true, value: (member) => number(member.assignment.reduce((sum, each) => sum + (lags.get(keyOf(each)) ?? 0), 0)) },
-    { name: 'last seen', isNumber: true, value: (member) => `${age(Date.now() - Date.parse(member.last_seen_at))} ago` },
+    { name: 'last seen', isNumber: true, value: (member) => `${age(msSince(member.last_seen_at))} ago` },
   ];
   return [
-    rows.length > 0 ? h(Rows, { label: 'Members', columns, rows, keyOf: (member) => member.member_id }) : h('p', { class: 'empty' }, 'This group has no active member.'),
+    h(Rows, { label: 'Members', columns, rows, keyOf: (member) => member.member_id, empty: 'This group has no active member.' }),
     inactive > 0 && h(Checkbox, { label: `Show ${pluralize(inactive, 'inactive member')}`, checked: showsAll, onInput: setShowsAll }),
   ];
 }

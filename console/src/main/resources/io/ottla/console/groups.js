@@ -4,9 +4,9 @@ import { get } from './api.js';
 import { age, number } from './format.js';
 import { useLive } from './live.js';
 import { h } from './preact.js';
-import { link, updateQuery, useRoute } from './route.js';
+import { link, useRoute } from './route.js';
 import { clusterColumn, Table } from './table.js';
-import { Badge, Checkbox, Loaded, View } from './ui.js';
+import { Badge, Loaded, QueryCheckbox, View } from './ui.js';
 
 /** A group is behind once its oldest uncommitted event is this old. Age is used instead of a count because topics differ in throughput. */
 const BEHIND_MS = 60_000;
@@ -85,7 +85,7 @@ export function GroupList({ cluster, topic = '' }) {
         search: (group) => `${group.group} ${group.topics.join(' ')}`,
         empty: topic ? 'No consumer groups.' : 'No consumer groups yet. A group is created when its first consumer joins.',
       },
-      h(Checkbox, { label: 'Show inactive consumers without a group', checked: all === 'true', onInput: (checked) => updateQuery({ all: checked ? 'true' : '' }) }),
+      h(QueryCheckbox, { label: 'Show inactive consumers without a group', name: 'all' }),
     ),
   );
 }

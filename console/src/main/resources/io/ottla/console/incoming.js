@@ -3,13 +3,13 @@
 import { get, pathOf, sendJson, urlOf } from './api.js';
 import { AS_LIST, AS_SECONDS, useCommands } from './commands.js';
 import { DeleteSection } from './delete.js';
-import { duration, msSince, number, pluralize, timeToSecond } from './format.js';
+import { duration, labelOf, msSince, number, pluralize, timeToSecond } from './format.js';
 import { useLive } from './live.js';
 import { canOperate } from './permissions.js';
 import { h } from './preact.js';
 import { link, navigate } from './route.js';
 import { clusterColumn, Rows, Table } from './table.js';
-import { Badge, CopyButton, HealthStatus, Loaded, PropertyList, RelativeTime, Section, Stats, View } from './ui.js';
+import { Badge, CopyButton, HealthStatus, Loaded, PropertyCard, RelativeTime, Section, Stats, View } from './ui.js';
 
 const RESOURCE = 'incoming-webhook';
 
@@ -26,7 +26,7 @@ const VERIFICATIONS = [
 const SECRET_FIELD = { name: 'secret', label: 'Secret', input: { type: 'password', required: true, autocomplete: 'new-password', hint: 'The one that the provider uses. It is not shown again.' } };
 const TOPIC_FIELD = { name: 'topic', label: 'Topic', input: { required: true } };
 
-const verificationOf = (webhook) => VERIFICATIONS.find(({ value }) => value === webhook.verification)?.label ?? webhook.verification;
+const verificationOf = (webhook) => labelOf(VERIFICATIONS, webhook.verification);
 
 function isRejecting(webhook) {
   const sinceRejectionMs = msSince(webhook.recent_rejections[0]?.at) ?? Infinity;
@@ -119,7 +119,7 @@ export function IncomingWebhooks() {
     { name: 'status', value: (webhook) => statusOf(webhook).text, show: (webhook) => h(Badge, statusOf(webhook)) },
     { name: 'verification', isMinor: true, value: verificationOf },
     { name: 'topic', isMinor: true, value: (webhook) => webhook.topic },
-    ...['accepted', 'rejected'].map((name) => ({ name, isNumber: true, isMinor: name === 'rejected', value: (webhook) => webhook[name], show: (webhook) => number(webhook[name]) })),
+    ...['accepted', 'rejected'].map((name) => ({ name, isNumber: true, isMinor: name === 'rejected', value: (webhook) => webhook[name], format: number })),
   ];
   return h(Loaded, { live }, (rows) =>
     h(Table, {
@@ -160,7 +160,7 @@ export function IncomingWebhook({ cluster, name }) {
         ],
       }),
       h('p', { class: 'hint' }, 'Each node counts the requests since it started.'),
-      h(Section, { title: 'Settings' }, h('div', { class: 'card' }, h(PropertyList, { items: propertiesOf(webhook) }))),
+      h(Section, { title: 'Settings' }, h(PropertyCard, { items: propertiesOf(webhook) })),
       h(Section, { title: 'Recent rejections' }, h(Rejections, { rejections: webhook.recent_rejections })),
       canOperate() && h(DeleteSection, deletion),
     ]),
@@ -187,7 +187,6 @@ function Rejections({ rejections }) {
     { name: 'response', show: (rejection) => h(Badge, { tone: 'error', text: `${rejection.status} ${rejection.code}` }) },
     { name: 'reason', isFlexible: true, show: (rejection) => h('div', { class: 'prose' }, rejection.detail) },
   ];
-  return rejections.length === 0
-    ? h('p', { class: 'empty' }, 'No rejected requests.')
-    : h(Rows, { label: 'Recent rejections', columns, rows: rejections, keyOf: (rejection) => rejections.indexOf(rejection), isShort: true });
+  const keyOf = (rejection) => rejections.indexOf(rejection);
+  return h(Rows, { label: 'Recent rejections', columns, rows: rejections, keyOf, isShort: true, empty: 'No rejected requests.' });
 }

@@ -18,7 +18,7 @@ import { link, navigate } from './route.js';
 import { Rows } from './table.js';
 import { CreateTopic, TOPIC_COLUMNS } from './topics.js';
 import { TotalTraffic } from './traffic.js';
-import { Badge, Dialog, ErrorNotice, Field, Form, HealthStatus, LimitField, Loaded, Notice, PropertyList, Section, Stats, View } from './ui.js';
+import { Badge, Dialog, ErrorNotice, Field, Form, HealthStatus, LimitField, Loaded, Notice, PropertyCard, PropertyList, Section, Stats, useFields, View } from './ui.js';
 import { WebhookConditions } from './webhooks.js';
 
 /** The maximum number of groups, of topics and of queues listed. */
@@ -175,15 +175,14 @@ function Disks({ clusters }) {
       h(
         Section,
         { title: 'Disks' },
-        h('div', { class: 'card' }, h(PropertyList, { items: disks.map(({ directory, freeBytes, reserveBytes }) => [h('code', null, directory), `${bytes(freeBytes)} free. Ottla rejects new events when less than ${bytes(reserveBytes)} is free.`]) })),
+        h(PropertyCard, { items: disks.map(({ directory, freeBytes, reserveBytes }) => [h('code', null, directory), `${bytes(freeBytes)} free. Ottla rejects new events when less than ${bytes(reserveBytes)} is free.`]) }),
       ),
     h(QuarantinedDirectories, { directories: quarantined }),
   ]);
 }
 
 function CreateCluster({ onClose }) {
-  const [fields, setFields] = useState({ name: '', num_brokers: '3', partitions: '3', retention_hours: '168' });
-  const set = (name) => (value) => setFields({ ...fields, [name]: value });
+  const { fields, bind } = useFields({ name: '', num_brokers: '3', partitions: '3', retention_hours: '168' });
   const [create, state] = useAction(async () => {
     const { name, ...numbers } = fields;
     await sendJson('POST', '/cluster', { name, ...Object.fromEntries(Object.entries(numbers).map(([key, value]) => [key, Number(value)])) });
@@ -196,10 +195,10 @@ function CreateCluster({ onClose }) {
     h(
       Form,
       { submitLabel: 'Create', run: create, state },
-      h(Field, { label: 'Name', required: true, value: fields.name, onInput: set('name') }),
-      h(Field, { label: 'Brokers', type: 'number', min: 1, max: 9, required: true, hint: 'Brokers on one disk do not protect from the loss of that disk.', value: fields.num_brokers, onInput: set('num_brokers') }),
-      h(Field, { label: 'Default partitions per topic', type: 'number', min: 1, max: 1000, required: true, hint: 'Each topic can override this.', value: fields.partitions, onInput: set('partitions') }),
-      h(LimitField, { label: 'Retention in hours', unlimited: 'No time limit', step: 'any', required: true, value: fields.retention_hours, onInput: set('retention_hours') }),
+      h(Field, { label: 'Name', required: true, ...bind('name') }),
+      h(Field, { label: 'Brokers', type: 'number', min: 1, max: 9, required: true, hint: 'Brokers on one disk do not protect from the loss of that disk.', ...bind('num_brokers') }),
+      h(Field, { label: 'Default partitions per topic', type: 'number', min: 1, max: 1000, required: true, hint: 'Each topic can override this.', ...bind('partitions') }),
+      h(LimitField, { label: 'Retention in hours', unlimited: 'No time limit', step: 'any', required: true, ...bind('retention_hours') }),
     ),
   );
 }

@@ -26,9 +26,9 @@ export function PagedTable({ label, columns, keyOf, empty, revision, intervalMs,
   }, [revision]);
   const next = live.value?.next;
   const isFirst = cursors.length === 1;
-  const table = (rows) => h(Rows, { label, columns: [...columns, ...clusterColumn(rows)], rows, keyOf, isShort: true });
+  const table = (rows) => h(Rows, { label, columns: [...columns, ...clusterColumn(rows)], rows, keyOf, isShort: true, empty: isFirst ? empty : 'No more entries.' });
   return [
-    h(Loaded, { live }, ({ rows }) => (rows.length > 0 ? table(rows) : h('p', { class: 'empty' }, isFirst ? empty : 'No more entries.'))),
+    h(Loaded, { live }, ({ rows }) => table(rows)),
     (next || !isFirst) &&
       h(
         'nav',

@@ -7,7 +7,7 @@ import { prettyPrint } from './json.js';
 import { useAction } from './live.js';
 import { h, useState } from './preact.js';
 import { link } from './route.js';
-import { Field, Form, Notice } from './ui.js';
+import { Field, Form, Notice, useFields } from './ui.js';
 
 const KINDS = [
   { value: 'json', label: 'JSON' },
@@ -99,9 +99,8 @@ function eventOf(fields) {
 
 /** Publishes one event, or the same one many times. */
 export function Produce({ cluster, topic }) {
-  const [fields, setFields] = useState(() => fieldsOf(takeDraft()));
+  const { fields, setFields, bind } = useFields(() => fieldsOf(takeDraft()));
   const [result, setResult] = useState(null);
-  const set = (name) => (value) => setFields({ ...fields, [name]: value });
   const jsonError = fields.kind === 'json' ? jsonErrorOf(fields.value) : null;
   const [publish, state] = useAction(async () => {
     setResult(null);
@@ -115,17 +114,17 @@ export function Produce({ cluster, topic }) {
     Form,
     { submitLabel: 'Publish', run: publish, state, isDisabled: jsonError !== null },
     fields.keyBase64
-      ? h(Field, { label: 'Key, as Base64', value: fields.keyBase64, onInput: set('keyBase64') })
+      ? h(Field, { label: 'Key, as Base64', ...bind('keyBase64') })
       : h(Field, { label: 'Key', hint: 'Events with the same key stay in order.', value: fields.key, onInput: (key) => setFields({ ...fields, key, hasKey: key !== '' }) }),
-    h(Field, { label: 'Value format', options: KINDS, value: fields.kind, onInput: set('kind') }),
-    fields.kind !== 'none' && h(Field, { label: 'Value', rows: 8, value: fields.value, onInput: set('value'), error: jsonError && `This is not valid JSON: ${jsonError}` }),
-    h(Field, { label: 'Headers', rows: 2, hint: 'One per line: “name: value”, “name:: bytes as Base64”, or only a name', value: fields.headers, onInput: set('headers') }),
+    h(Field, { label: 'Value format', options: KINDS, ...bind('kind') }),
+    fields.kind !== 'none' && h(Field, { label: 'Value', rows: 8, ...bind('value'), error: jsonError && `This is not valid JSON: ${jsonError}` }),
+    h(Field, { label: 'Headers', rows: 2, hint: 'One per line: “name: value”, “name:: bytes as Base64”, or only a name', ...bind('headers') }),
     h(
       'div',
       { class: 'fields' },
-      h(Field, { label: 'Partition', hint: 'Leave empty to partition by key.', inputMode: 'numeric', pattern: '[0-9]*', value: fields.partition, onInput: set('partition') }),
-      fields.kind === 'json' && h(Field, { label: 'Schema id', hint: 'Optional. The server encodes the JSON with this schema.', inputMode: 'numeric', pattern: '[0-9]*', value: fields.schemaId, onInput: set('schemaId') }),
-      h(Field, { label: 'Number of copies', type: 'number', min: 1, max: 10000, required: true, value: fields.count, onInput: set('count') }),
+      h(Field, { label: 'Partition', hint: 'Leave empty to partition by key.', inputMode: 'numeric', pattern: '[0-9]*', ...bind('partition') }),
+      fields.kind === 'json' && h(Field, { label: 'Schema id', hint: 'Optional. The server encodes the JSON with this schema.', inputMode: 'numeric', pattern: '[0-9]*', ...bind('schemaId') }),
+      h(Field, { label: 'Number of copies', type: 'number', min: 1, max: 10000, required: true, ...bind('count') }),
     ),
     result && h(PublishResult, { result, cluster, topic }),
   );

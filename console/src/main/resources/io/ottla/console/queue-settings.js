@@ -3,13 +3,13 @@
 import { get, pathOf, sendJson } from './api.js';
 import { AS_LIST, AS_SECONDS } from './commands.js';
 import { DeleteSection } from './delete.js';
-import { duration, number, pluralize } from './format.js';
+import { duration, labelOf, number, pluralize } from './format.js';
 import { useLive } from './live.js';
 import { canManageQueue, canOperate } from './permissions.js';
 import { h } from './preact.js';
 import { backlogOf } from './queue-health.js';
 import { link, navigate } from './route.js';
-import { PropertyList, Section } from './ui.js';
+import { PropertyCard, Section } from './ui.js';
 
 const ORDERINGS = [
   { value: 'false', label: 'None' },
@@ -141,7 +141,7 @@ export function sourceProperties(queue) {
   return [
     ['Topics', queue.topics.map((topic, index) => [index > 0 && ', ', h('a', { href: link(['topic', queue.cluster, topic]) }, topic)])],
     ['Filter', queue.filter ? h('code', null, queue.filter) : 'None'],
-    ['Order', ORDERINGS.find(({ value }) => value === String(queue.ordered)).label],
+    ['Order', labelOf(ORDERINGS, String(queue.ordered))],
   ];
 }
 
@@ -158,7 +158,7 @@ function deliveryProperties(queue) {
     queue.url && ['Custom headers', Object.keys(queue.headers).join(', ') || 'None'],
     ['Forwarded headers', queue.forward_headers.join(', ') || 'None'],
     queue.url && ['Trusted CA', queue.ca_certificate ? 'A private certificate authority' : 'The default authorities'],
-    ['Allowed addresses', ADDRESS_RULES.find(({ value }) => value === String(queue.restricted)).label],
+    ['Allowed addresses', labelOf(ADDRESS_RULES, String(queue.restricted))],
   ];
 }
 
@@ -167,7 +167,7 @@ export function QueueSettings({ queue }) {
   const { cluster, name } = queue;
   const noun = resourceOf(queue);
   const totals = [['Succeeded', queue.accepted], ['Cancelled', queue.cancelled], ['Filtered out', queue.filtered], ['Expired', queue.expired], ['Dropped', queue.dropped]];
-  const card = (title, items) => h(Section, { title }, h('div', { class: 'card' }, h(PropertyList, { items })));
+  const card = (title, items) => h(Section, { title }, h(PropertyCard, { items }));
   const loss = `${pluralize(backlogOf(queue) + queue.scheduled, 'unfinished event')} and ${pluralize(queue.dead, 'dead letter')} will not be delivered. They remain in their topics.`;
   return [
     h(

@@ -14,7 +14,7 @@ import { editCommand, pauseButton, QueueSettings, resourceOf, sourceProperties }
 import { link, useRoute } from './route.js';
 import { Rows } from './table.js';
 import { QueueThroughput } from './traffic.js';
-import { Badge, Loaded, Notice, PropertyList, RelativeTime, Section, Stats, Tabs, View } from './ui.js';
+import { Badge, Loaded, Notice, PropertyCard, RelativeTime, Section, Stats, Tabs, View } from './ui.js';
 
 /** The view of one queue. A link that names a webhook is redirected to its view. */
 export function Queue({ cluster, name, tab = 'ready' }) {
@@ -57,7 +57,7 @@ export function QueueSummary({ queue, stats, properties }) {
   return [
     explanation && h(Notice, { kind: tone }, explanation),
     h(Stats, { stats: [...stats, ...losses.map(([name, count]) => [name, number(count)])] }),
-    h('div', { class: 'cards summary' }, h('div', { class: 'card' }, h(PropertyList, { items: properties })), h(QueueThroughput, { cluster: queue.cluster, name: queue.name })),
+    h('div', { class: 'cards summary' }, h(PropertyCard, { items: properties }), h(QueueThroughput, { cluster: queue.cluster, name: queue.name })),
   ];
 }
 

@@ -22,7 +22,7 @@ function countColumn(state) {
 export const QUEUE_COLUMNS = [
   { name: 'queue', value: (queue) => queue.name, show: (queue) => h('a', { href: link(['queue', queue.cluster, queue.name]) }, queue.name) },
   { name: 'status', value: severityOf, show: (queue) => h(Badge, conditionOf(queue)) },
-  { name: 'backlog', isNumber: true, value: backlogOf, show: (queue) => number(backlogOf(queue)) },
+  { name: 'backlog', isNumber: true, value: backlogOf, format: number },
 ];
 
 /** The further columns of a full-width list. */
@@ -36,7 +36,7 @@ export function Queues() {
   const columnsOf = (rows) => [
     ...QUEUE_COLUMNS,
     ...QUEUE_COUNT_COLUMNS,
-    { name: 'oldest', isNumber: true, isMinor: true, value: (queue) => msSince(queue.oldest_at), show: (queue) => age(msSince(queue.oldest_at)) },
+    { name: 'oldest', isNumber: true, isMinor: true, value: (queue) => msSince(queue.oldest_at), format: age },
     { name: 'owner', isMinor: true, value: (queue) => queue.owner },
     { name: 'topics', isMinor: true, value: (queue) => queue.topics.join(', ') },
     ...clusterColumn(rows),

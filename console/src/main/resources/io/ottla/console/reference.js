@@ -7,7 +7,7 @@ import { useAction, useLive } from './live.js';
 import { isReadOnly } from './permissions.js';
 import { h, useEffect, useRef, useState } from './preact.js';
 import { link } from './route.js';
-import { Badge, Field, Form, Loaded, Section, View } from './ui.js';
+import { Badge, Field, Form, Loaded, Section, useFields, View } from './ui.js';
 
 const TONES = { get: 'idle', post: 'good', put: 'warning', patch: 'warning', delete: 'error' };
 
@@ -129,11 +129,10 @@ function exampleBody(content, type) {
 function RequestForm({ operation }) {
   const content = operation.requestBody?.content ?? {};
   const types = Object.keys(content);
-  const [fields, setFields] = useState({ target: exampleTarget(operation), headers: '', ...exampleBody(content, types[0]) });
+  const { fields, setFields, bind } = useFields({ target: exampleTarget(operation), headers: '', ...exampleBody(content, types[0]) });
   const [response, setResponse] = useState(null);
   const abortController = useRef(new AbortController());
   useEffect(() => () => abortController.current.abort(), []);
-  const set = (name) => (value) => setFields({ ...fields, [name]: value });
   const [run, state] = useAction(async () => {
     setResponse(null);
     const typed = [...fields.headers.matchAll(/^([^:\n]+):(.*)$/gm)].map(([, name, value]) => [name.trim(), value.trim()]);
@@ -151,10 +150,10 @@ function RequestForm({ operation }) {
     h(
       Form,
       { submitLabel: 'Send', kind: operation.method === 'delete' ? 'danger' : '', run, state, isDisabled: isReadOnly() && operation.method !== 'get' },
-      h(Field, { label: 'Path and query', required: true, pattern: '/.*', hint: 'This sends a real request to this server.', value: fields.target, onInput: set('target') }),
-      h(Field, { label: 'Headers', rows: 1, placeholder: 'Name: value', value: fields.headers, onInput: set('headers') }),
+      h(Field, { label: 'Path and query', required: true, pattern: '/.*', hint: 'This sends a real request to this server.', ...bind('target') }),
+      h(Field, { label: 'Headers', rows: 1, placeholder: 'Name: value', ...bind('headers') }),
       types.length > 1 && h(Field, { label: 'Content type', options: types, value: fields.type, onInput: (type) => setFields({ ...fields, ...exampleBody(content, type) }) }),
-      fields.type && h(Field, { label: 'Body', rows: 8, value: fields.body, onInput: set('body') }),
+      fields.type && h(Field, { label: 'Body', rows: 8, ...bind('body') }),
     ),
     response && [h('p', { role: 'status' }, h(Badge, { tone: response.status < 400 ? 'good' : 'error', text: `Status ${response.status}` })), response.text && h('pre', { tabIndex: 0 }, response.text)],
   ];

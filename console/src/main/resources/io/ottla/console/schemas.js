@@ -3,14 +3,14 @@
 import { get, pathOf, sendJson } from './api.js';
 import { useCommands } from './commands.js';
 import { Diff } from './diff.js';
-import { number, timeToSecond } from './format.js';
+import { labelOf, number, timeToSecond } from './format.js';
 import { prettyPrint } from './json.js';
 import { useLive } from './live.js';
 import { canOperate, canRegisterSchemas } from './permissions.js';
 import { h } from './preact.js';
 import { link, navigate, updateQuery, useRoute } from './route.js';
 import { clusterColumn, Rows, Table } from './table.js';
-import { CopyButton, ErrorNotice, Field, Loaded, PropertyList, Section, View } from './ui.js';
+import { CopyButton, ErrorNotice, Field, Loaded, PropertyCard, Section, View } from './ui.js';
 
 const FORMATS = [
   { value: 'AVRO', label: 'Avro' },
@@ -26,7 +26,6 @@ const MODES = [
 
 const LEVELS = ['BACKWARD', 'BACKWARD_TRANSITIVE', 'FORWARD', 'FORWARD_TRANSITIVE', 'FULL', 'FULL_TRANSITIVE', 'NONE'];
 
-const labelOf = (options, selected) => options.find(({ value }) => value === selected)?.label ?? selected;
 const typeOf = (version) => version.schemaType ?? 'AVRO';
 const subjectPath = (cluster, subject, ...rest) => pathOf('registry', cluster, 'subjects', subject, ...rest);
 
@@ -175,7 +174,7 @@ function Versions({ cluster, numbers, selected, base, level }) {
       h(Field, { label: 'Version', options: numbers, value: selected.version, onInput: (version) => updateQuery({ version, base: '' }) }),
       h(Field, { label: 'Compare with', options: ['none', ...numbers], value: base?.version ?? 'none', onInput: (version) => updateQuery({ base: version }) }),
     ),
-    h('div', { class: 'card' }, h(PropertyList, { items })),
+    h(PropertyCard, { items }),
     h(
       Section,
       { title: base ? `Changes from version ${base.version}` : 'Schema', actions: h(CopyButton, { text: selected.schema }, 'Copy the schema') },
@@ -215,7 +214,7 @@ export function TopicSchema({ cluster, name }) {
     ];
     return [
       commands.output,
-      h(Section, { title: 'Schema', actions: canOperate() && !topic.internal && commands.button(command.title, command) }, h('div', { class: 'card' }, h(PropertyList, { items }))),
+      h(Section, { title: 'Schema', actions: canOperate() && !topic.internal && commands.button(command.title, command) }, h(PropertyCard, { items })),
       h(Section, { title: 'Recent rejections' }, h(Rejections, { rejections: rejected.rejections })),
     ];
   });
@@ -227,7 +226,6 @@ function Rejections({ rejections }) {
     { name: 'producer', show: (rejection) => [rejection.protocol, rejection.principal].filter(Boolean).join(' · ') },
     { name: 'reason', isFlexible: true, show: (rejection) => h('div', { class: 'prose' }, rejection.detail) },
   ];
-  return rejections.length === 0
-    ? h('p', { class: 'empty' }, 'No rejected values.')
-    : h(Rows, { label: 'Recent rejections', columns, rows: rejections, keyOf: (rejection) => rejections.indexOf(rejection), isShort: true });
+  const keyOf = (rejection) => rejections.indexOf(rejection);
+  return h(Rows, { label: 'Recent rejections', columns, rows: rejections, keyOf, isShort: true, empty: 'No rejected values.' });
 }

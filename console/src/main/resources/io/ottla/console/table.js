@@ -12,11 +12,12 @@ const COLLATOR = new Intl.Collator('en', { numeric: true });
 
 /**
  * A column definition. `name` identifies it in URLs, and is the default for `title`. `value` returns the sort key: a number, a string or
- * null. `show` optionally renders the cell. Numeric columns sort in descending order first. Minor columns are hidden on narrow screens.
- * A flexible column takes the remaining width. A column of actions holds buttons, and has no visible heading. Only sorting requires `value`.
+ * null. A cell shows `show(row)`, or else `format(value)`, or else the value. Numeric columns sort in descending order first. Minor columns
+ * are hidden on narrow screens. A flexible column takes the remaining width. A column of actions holds buttons, and has no visible heading.
  *
  * @typedef {{name: string, title: (string|undefined), value: ((function(?): ?)|undefined), show: ((function(?): ?)|undefined),
- *   isNumber: (boolean|undefined), isMinor: (boolean|undefined), isFlexible: (boolean|undefined), isActions: (boolean|undefined)}}
+ *   format: ((function(?): string)|undefined), isNumber: (boolean|undefined), isMinor: (boolean|undefined),
+ *   isFlexible: (boolean|undefined), isActions: (boolean|undefined)}}
  */
 let Column;
 
@@ -50,8 +51,7 @@ export function Table({ label, columns, rows, keyOf, defaultSort = '', search, e
         h('span', { role: 'status' }, find ? `${number(shown.length)} of ${number(rows.length)}` : `${number(rows.length)} total`),
         children,
       ),
-    shown.length > 0 && h(Rows, { label, columns, rows: shown, keyOf, sort }),
-    shown.length === 0 && h('p', { class: 'empty' }, find ? `Nothing matches “${find}”.` : empty),
+    h(Rows, { label, columns, rows: shown, keyOf, sort, empty: find ? `Nothing matches “${find}”.` : empty }),
   );
 }
 
@@ -81,15 +81,27 @@ export function clusterColumn(rows) {
   return rows.some((row) => row.cluster !== rows[0].cluster) ? [{ name: 'cluster', isMinor: true, value: (row) => row.cluster }] : [];
 }
 
+function cellOf({ show, value, format }, row) {
+  if (show) {
+    return show(row);
+  }
+  return format ? format(value(row)) : value(row);
+}
+
 function classOf(column) {
   return [column.isNumber && 'number', column.isMinor && 'minor', column.isFlexible && 'flexible', column.isActions && 'buttons'].filter(Boolean).join(' ');
 }
 
 /**
  * Renders rows in the given order. Without `sort`, the headers are not clickable, and a view can contain several such tables. With `isShort`,
- * all rows are rendered, so their height may vary, and narrow screens show each row on several lines.
+ * all rows are rendered, so their height may vary, and narrow screens show each row on several lines. `empty` is shown instead of a
+ * table without rows.
  */
-export function Rows({ label, columns, rows, keyOf, sort, isShort }) {
+export function Rows({ empty, ...table }) {
+  return table.rows.length === 0 && empty ? h('p', { class: 'empty' }, empty) : h(VisibleRows, table);
+}
+
+function VisibleRows({ label, columns, rows, keyOf, sort, isShort }) {
   const [top, setTop] = useState(0);
   const container = useRef(null);
   const height = container.current?.clientHeight || 800;
@@ -113,7 +125,7 @@ export function Rows({ label, columns, rows, keyOf, sort, isShort }) {
               'tr',
               { key: keyOf(row), 'aria-rowindex': from + index + 2 },
               columns.map((column) =>
-                h('td', { key: column.name, class: classOf(column), 'data-label': column.title ?? column.name }, column.show ? column.show(row) : column.value(row)),
+                h('td', { key: column.name, class: classOf(column), 'data-label': column.title ?? column.name }, cellOf(column, row)),
               ),
             ),
           ),

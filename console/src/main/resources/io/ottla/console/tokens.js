@@ -7,7 +7,7 @@ import { useAction, useLive } from './live.js';
 import { canAdminister } from './permissions.js';
 import { h, useState } from './preact.js';
 import { Table } from './table.js';
-import { AdminOnly, CopyButton, Dialog, Field, Form, Notice, Section } from './ui.js';
+import { AdminOnly, CopyButton, Dialog, Field, Form, Notice, Section, useFields } from './ui.js';
 
 const ROLES = [
   { value: '', label: 'None: only the grants below' },
@@ -27,7 +27,7 @@ export function Tokens() {
   const columns = [
     { name: 'name', value: (token) => token.name },
     { name: 'permissions', value: (token) => [token.role, ...token.grants].filter(Boolean).join(', ') },
-    { name: 'expires', value: (token) => token.expires_at, show: (token) => (token.expires_at ? time(Date.parse(token.expires_at)) : 'never') },
+    { name: 'expires', value: (token) => token.expires_at, show: (token) => (token.expires_at ? time(token.expires_at) : 'never') },
     { name: 'actions', isActions: true, show: (token) => canAdminister() && h('button', { type: 'button', onClick: () => setNameToRevoke(token.name) }, `Revoke ${token.name}`) },
   ];
   return [
@@ -47,9 +47,8 @@ export function Tokens() {
 }
 
 function CreateToken({ onClose }) {
-  const [fields, setFields] = useState({ name: '', role: '', grants: '' });
+  const { fields, bind } = useFields({ name: '', role: '', grants: '' });
   const [created, setCreated] = useState(null);
-  const set = (name) => (value) => setFields({ ...fields, [name]: value });
   const [create, state] = useAction(async () => {
     const grants = fields.grants.split(/\s+/).filter(Boolean);
     setCreated(await sendJson('POST', '/token', { name: fields.name, ...(fields.role && { role: fields.role }), ...(grants.length > 0 && { grants }) }));
@@ -62,9 +61,9 @@ function CreateToken({ onClose }) {
       : h(
           Form,
           { submitLabel: 'Create', run: create, state },
-          h(Field, { label: 'Name', required: true, value: fields.name, onInput: set('name') }),
-          h(Field, { label: 'Role', options: ROLES, value: fields.role, onInput: set('role') }),
-          h(Field, { label: 'Grants', rows: 3, hint: 'One per line, such as produce:orders, consume:orders-*, read:orders?mine or webhook:orders@customer-*', value: fields.grants, onInput: set('grants') }),
+          h(Field, { label: 'Name', required: true, ...bind('name') }),
+          h(Field, { label: 'Role', options: ROLES, ...bind('role') }),
+          h(Field, { label: 'Grants', rows: 3, hint: 'One per line, such as produce:orders, consume:orders-*, read:orders?mine or webhook:orders@customer-*', ...bind('grants') }),
         ),
   );
 }

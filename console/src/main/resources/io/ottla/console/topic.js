@@ -14,7 +14,7 @@ import { TopicSchema } from './schemas.js';
 import { Table } from './table.js';
 import { Traffic } from './traffic.js';
 import { OpenTransactions } from './transactions.js';
-import { Field, Form, LimitField, Loaded, PropertyList, Section, Tabs, View } from './ui.js';
+import { Field, Form, LimitField, Loaded, PropertyCard, Section, Tabs, View } from './ui.js';
 
 const TABS = [
   ['', 'Events'],
@@ -71,9 +71,9 @@ function columnsOf(cluster, topic) {
           return h('span', { key: id, class: `broker ${state}`, title: `broker ${id}: ${text}` }, lag ? `${id} −${number(lag)}` : id);
         }),
     },
-    { name: 'start', isMinor: true, isNumber: true, value: (partition) => partition.start_offset, show: (partition) => number(partition.start_offset) },
-    { name: 'end', isNumber: true, value: (partition) => partition.end_offset, show: (partition) => number(partition.end_offset) },
-    { name: 'size', isNumber: true, value: sizeOf, show: (partition) => bytes(sizeOf(partition)) },
+    { name: 'start', isMinor: true, isNumber: true, value: (partition) => partition.start_offset, format: number },
+    { name: 'end', isNumber: true, value: (partition) => partition.end_offset, format: number },
+    { name: 'size', isNumber: true, value: sizeOf, format: bytes },
   ];
 }
 
@@ -97,7 +97,7 @@ function Settings({ cluster, name }) {
       'div',
       { class: 'columns' },
       !topic.internal && canOperate() && h(Section, { title: 'Storage' }, h('div', { class: 'card' }, h(SettingsForm, { cluster, topic, reload: live.reload }))),
-      h(Section, { title: 'Details' }, h('div', { class: 'card' }, h(PropertyList, { items: propertiesOf(topic) }))),
+      h(Section, { title: 'Details' }, h(PropertyCard, { items: propertiesOf(topic) })),
     ),
     !topic.internal && canOperate() && h(DeleteTopic, { cluster, topic }),
   ]);
@@ -113,7 +113,7 @@ function retentionOf(topic) {
 function propertiesOf(topic) {
   return [
     ['Id', h('code', null, topic.topic_id)],
-    ['Created', time(Date.parse(topic.created_at))],
+    ['Created', time(topic.created_at)],
     ['Retention', retentionOf(topic)],
     ['Maximum event size', bytes(topic.max_record_bytes)],
     ['Segment size', bytes(topic.segment_bytes)],

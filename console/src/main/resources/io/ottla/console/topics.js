@@ -6,9 +6,9 @@ import { useAction, useLive } from './live.js';
 import { canOperate } from './permissions.js';
 import { h, useState } from './preact.js';
 import { useQueueHealth, withQueueLag } from './queue-health.js';
-import { link, navigate, updateQuery, useRoute } from './route.js';
+import { link, navigate, useRoute } from './route.js';
 import { clusterColumn, Table } from './table.js';
-import { Checkbox, Dialog, Field, Form, LimitField, Loaded, View } from './ui.js';
+import { Dialog, Field, Form, LimitField, Loaded, QueryCheckbox, useFields, View } from './ui.js';
 
 const COMPRESSIONS = [{ value: '', label: 'Default' }, 'lz4', 'zstd', 'snappy', 'gzip', 'none'];
 const CLEANUPS = [
@@ -20,14 +20,14 @@ const CLEANUPS = [
 /** The columns common to all topic lists. */
 export const TOPIC_COLUMNS = [
   { name: 'name', value: (topic) => topic.name, show: (topic) => h('a', { href: link(['topic', topic.cluster, topic.name]) }, topic.name) },
-  { name: 'in', title: 'published/s', isNumber: true, value: (topic) => topic.published_per_second, show: (topic) => rate(topic.published_per_second) },
-  { name: 'out', isMinor: true, title: 'read/s', isNumber: true, value: (topic) => topic.read_per_second, show: (topic) => rate(topic.read_per_second) },
-  { name: 'lag', isNumber: true, value: (topic) => topic.lag, show: (topic) => number(topic.lag) },
+  { name: 'in', title: 'published/s', isNumber: true, value: (topic) => topic.published_per_second, format: rate },
+  { name: 'out', isMinor: true, title: 'read/s', isNumber: true, value: (topic) => topic.read_per_second, format: rate },
+  { name: 'lag', isNumber: true, value: (topic) => topic.lag, format: number },
 ];
 
 const DETAILS = [
-  { name: 'events', isMinor: true, isNumber: true, value: (topic) => topic.events, show: (topic) => number(topic.events) },
-  { name: 'size', isMinor: true, isNumber: true, value: (topic) => topic.size_bytes, show: (topic) => bytes(topic.size_bytes) },
+  { name: 'events', isMinor: true, isNumber: true, value: (topic) => topic.events, format: number },
+  { name: 'size', isMinor: true, isNumber: true, value: (topic) => topic.size_bytes, format: bytes },
   { name: 'partitions', isMinor: true, isNumber: true, value: (topic) => topic.num_partitions },
   { name: 'retention', isMinor: true, isNumber: true, value: (topic) => topic.retention_ms, show: (topic) => (topic.cleanup_policy === 'compact' ? 'compacted' : duration(topic.cleanup_policy === 'none' ? -1 : topic.retention_ms)) },
 ];
@@ -47,7 +47,7 @@ export function Topics() {
       return h(
         Table,
         { label: 'Topics', columns: [...TOPIC_COLUMNS, ...DETAILS, ...clusterColumn(shown)], rows: shown, keyOf: (topic) => topic.topic_id, defaultSort: 'name', search: (topic) => topic.name, empty: 'No topics yet.' },
-        h(Checkbox, { label: 'Internal topics', checked: query.internal === 'true', onInput: (checked) => updateQuery({ internal: checked ? 'true' : '' }) }),
+        h(QueryCheckbox, { label: 'Internal topics', name: 'internal' }),
       );
     }),
     isCreating && h(CreateTopic, { cluster, onClose: () => setCreating(false) }),
@@ -57,8 +57,7 @@ export function Topics() {
 /** The dialog that creates a topic. If no cluster exists, the server creates one first. */
 export function CreateTopic({ cluster, onClose }) {
   const clusters = useLive((signal) => get('/cluster', {}, signal), [], 0).value?.clusters ?? [];
-  const [fields, setFields] = useState({ name: '', cluster, partitions: '', retention_hours: '', compression: '', cleanup_policy: 'delete' });
-  const set = (name) => (value) => setFields({ ...fields, [name]: value });
+  const { fields, bind } = useFields({ name: '', cluster, partitions: '', retention_hours: '', compression: '', cleanup_policy: 'delete' });
   const [create, state] = useAction(async () => {
     const { partitions, retention_hours: hours, compression, ...texts } = fields;
     const topic = await sendJson('POST', '/topic', {
@@ -77,12 +76,12 @@ export function CreateTopic({ cluster, onClose }) {
     h(
       Form,
       { submitLabel: 'Create', run: create, state },
-      h(Field, { label: 'Name', required: true, value: fields.name, onInput: set('name') }),
-      clusters.length > 1 && h(Field, { label: 'Cluster', options: clusters.map((each) => each.name), value: fields.cluster || clusters[0].name, onInput: set('cluster') }),
-      h(Field, { label: 'Partitions', type: 'number', min: 1, max: 1000, placeholder: 'Default', value: fields.partitions, onInput: set('partitions') }),
-      h(Field, { label: 'Cleanup policy', options: CLEANUPS, value: fields.cleanup_policy, onInput: set('cleanup_policy') }),
-      fields.cleanup_policy !== 'compact' && h(LimitField, { label: 'Retention in hours', unlimited: 'No time limit', step: 'any', placeholder: 'Default', value: fields.retention_hours, onInput: set('retention_hours') }),
-      h(Field, { label: 'Compression on disk', options: COMPRESSIONS, value: fields.compression, onInput: set('compression') }),
+      h(Field, { label: 'Name', required: true, ...bind('name') }),
+      clusters.length > 1 && h(Field, { label: 'Cluster', options: clusters.map((each) => each.name), ...bind('cluster'), value: fields.cluster || clusters[0].name }),
+      h(Field, { label: 'Partitions', type: 'number', min: 1, max: 1000, placeholder: 'Default', ...bind('partitions') }),
+      h(Field, { label: 'Cleanup policy', options: CLEANUPS, ...bind('cleanup_policy') }),
+      fields.cleanup_policy !== 'compact' && h(LimitField, { label: 'Retention in hours', unlimited: 'No time limit', step: 'any', placeholder: 'Default', ...bind('retention_hours') }),
+      h(Field, { label: 'Compression on disk', options: COMPRESSIONS, ...bind('compression') }),
     ),
   );
 }

@@ -2,7 +2,7 @@
 
 import { get, pathOf, send } from './api.js';
 import { useCommands } from './commands.js';
-import { time } from './format.js';
+import { msSince, time } from './format.js';
 import { useLive } from './live.js';
 import { canOperate } from './permissions.js';
 import { h } from './preact.js';
@@ -24,13 +24,13 @@ export function OpenTransactions({ cluster, topic }) {
       await send('DELETE', pathOf('transaction', id), { query: { cluster } });
     },
   });
-  const open = (live.value?.transactions ?? []).filter(({ since, partitions }) => Date.now() - Date.parse(since) > SHOWN_AFTER_MS && partitions.some((one) => one.topic === topic));
+  const open = (live.value?.transactions ?? []).filter(({ since, partitions }) => msSince(since) > SHOWN_AFTER_MS && partitions.some((one) => one.topic === topic));
   return [
     open.map(({ transactional_id: id, since }) =>
       h(
         Notice,
         { kind: 'warning', key: id },
-        `Readers are blocked by the transaction of ${id}, open since ${time(Date.parse(since))}. `,
+        `Readers are blocked by the transaction of ${id}, open since ${time(since)}. `,
         canOperate() && commands.button(`Abort ${id}`, abort(id)),
       ),
     ),

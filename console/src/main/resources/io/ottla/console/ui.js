@@ -2,7 +2,7 @@
 
 import { age, capitalize, msSince, timeToSecond } from './format.js';
 import { h, useEffect, useId, useRef, useState } from './preact.js';
-import { link } from './route.js';
+import { link, updateQuery, useRoute } from './route.js';
 
 /** True until the first view is mounted. On page load, focus stays at the top of the page instead of moving to the heading. */
 let isFirstView = true;
@@ -195,6 +195,24 @@ export function Checkbox({ label, checked, onInput, ...rest }) {
   );
 }
 
+/** A checkbox that is stored in the URL parameter `name`. */
+export function QueryCheckbox({ label, name }) {
+  const { query } = useRoute();
+  return h(Checkbox, { label, checked: query[name] === 'true', onInput: (checked) => updateQuery({ [name]: checked ? 'true' : '' }) });
+}
+
+/**
+ * Holds the texts of a form's inputs by name. `bind(name)` returns the properties that connect a `Field` to one of them.
+ *
+ * @param {!Object|function(): !Object} initial
+ * @return {{fields: ?, setFields: function(!Object): void, bind: function(string): !Object}}
+ */
+export function useFields(initial) {
+  const [fields, setFields] = useState(initial);
+  const bind = (name) => ({ value: fields[name], onInput: (value) => setFields({ ...fields, [name]: value }) });
+  return { fields, setFields, bind };
+}
+
 /**
  * A form with a submit button and an error message.
  *
@@ -232,6 +250,11 @@ export function PropertyList({ items }) {
     { class: 'facts' },
     items.filter(Boolean).map(([name, value]) => h('div', { key: name }, h('dt', null, name), h('dd', null, value))),
   );
+}
+
+/** A `PropertyList` in a card. */
+export function PropertyCard({ items }) {
+  return h('div', { class: 'card' }, h(PropertyList, { items }));
 }
 
 /** A button that copies text to the clipboard and shows a brief confirmation. */
