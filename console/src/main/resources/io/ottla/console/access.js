@@ -2,7 +2,7 @@
 
 import { get } from './api.js';
 import { memberName, time } from './format.js';
-import { useLive } from './live.js';
+import { NO_POLLING, useLive } from './live.js';
 import { h } from './preact.js';
 import { link } from './route.js';
 import { Table } from './table.js';
@@ -30,10 +30,10 @@ export function Access({ tab = '' }) {
 }
 
 function CurrentPrincipal() {
-  const live = useLive((signal) => get('/caller', {}, signal), [], 0);
+  const live = useLive((signal) => get('/caller', {}, signal), [], NO_POLLING);
   return h(Loaded, { live }, (principal) =>
     principal.authentication === 'none'
-      ? h(Notice, { kind: 'warning' }, h('strong', null, 'Authentication is off.'), ' Anyone who can reach this server has full access. Start it with ', h('kbd', null, '--tokens'), ' to require a token.')
+      ? h(Notice, { tone: 'warning' }, h('strong', null, 'Authentication is off.'), ' Anyone who can reach this server has full access. Start it with ', h('kbd', null, '--tokens'), ' to require a token.')
       : [h('p', null, 'Signed in as ', h('strong', null, principal.name), `. Permissions: ${principal.rights.join(', ')}`), h(Tokens)],
   );
 }

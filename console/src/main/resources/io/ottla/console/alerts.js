@@ -15,7 +15,7 @@ const MAX_LAG_ENTRIES = 10_000;
  * Fetches the current alerts: outages from the readiness check, and early warnings from metrics.
  *
  * @param {!AbortSignal} signal
- * @return {!Promise<!Array<{text: string, isError: boolean}>>}
+ * @return {!Promise<!Array<{text: string, tone: string}>>}
  */
 async function fetchAlerts(signal) {
   const [unready, metrics] = await Promise.all([fetchReadinessAlerts(signal), fetchMetrics(signal)]);
@@ -25,10 +25,10 @@ async function fetchAlerts(signal) {
 async function fetchReadinessAlerts(signal) {
   try {
     const { warnings = [] } = await get('/health/ready', {}, signal);
-    return warnings.map((text) => ({ text, isError: false }));
+    return warnings.map((text) => ({ text, tone: 'warning' }));
   } catch (problem) {
     if (problem.document?.reasons) {
-      return problem.document.reasons.map((text) => ({ text, isError: true }));
+      return problem.document.reasons.map((text) => ({ text, tone: 'error' }));
     }
     throw problem;
   }
@@ -69,8 +69,8 @@ function diskAlerts(metrics) {
     .filter((disk) => disk.freeBytes < 2 * disk.reserveBytes)
     .map(({ directory, freeBytes, reserveBytes }) =>
       freeBytes < reserveBytes
-        ? { isError: true, text: `The disk of ${directory} is full: ${bytes(freeBytes)} free, and publishing requires ${bytes(reserveBytes)}.` }
-        : { isError: false, text: `The disk of ${directory} is nearly full: ${bytes(freeBytes)} free. Ottla rejects new events below ${bytes(reserveBytes)}.` },
+        ? { tone: 'error', text: `The disk of ${directory} is full: ${bytes(freeBytes)} free, and publishing requires ${bytes(reserveBytes)}.` }
+        : { tone: 'warning', text: `The disk of ${directory} is nearly full: ${bytes(freeBytes)} free. Ottla rejects new events below ${bytes(reserveBytes)}.` },
     );
 }
 
@@ -78,9 +78,9 @@ function replicaAlerts(metrics) {
   return metrics.flatMap(({ name, labels, value }) => {
     const replica = `The replica of group ${labels.raft_group} on broker ${labels.broker} of cluster ${labels.cluster}`;
     if (name === 'ottla_replica_stalled' && value === 1) {
-      return [{ isError: true, text: `${replica} is stalled. Its disk may be unresponsive.` }];
+      return [{ tone: 'error', text: `${replica} is stalled. Its disk may be unresponsive.` }];
     }
-    return name === 'ottla_replica_lag_entries' && value > MAX_LAG_ENTRIES ? [{ isError: false, text: `${replica} is ${number(value)} entries behind.` }] : [];
+    return name === 'ottla_replica_lag_entries' && value > MAX_LAG_ENTRIES ? [{ tone: 'warning', text: `${replica} is ${number(value)} entries behind.` }] : [];
   });
 }
 
@@ -101,6 +101,6 @@ export function Alerts({ about = '', isEmpty = false }) {
     const alerts = all.filter(({ text }) => text.includes(about));
     return alerts.length === 0
       ? !live.problem && h(HealthStatus, { tone: 'good' }, isEmpty ? 'The server is ready.' : 'All topics are available.')
-      : alerts.map(({ text, isError }) => h(Notice, { key: text, kind: isError ? 'error' : 'warning' }, text));
+      : alerts.map(({ text, tone }) => h(Notice, { key: text, tone }, text));
   });
 }

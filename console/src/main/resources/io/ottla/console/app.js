@@ -5,7 +5,7 @@ import { isSignedIn, onUnauthorized, signIn } from './api.js';
 import { Cluster } from './cluster.js';
 import { Group } from './group.js';
 import { Groups } from './groups.js';
-import { IncomingWebhook } from './incoming.js';
+import { IncomingWebhook } from './incoming-webhooks.js';
 import { Overview } from './overview.js';
 import { isReadOnly, loadPermissions, principalName, setReadOnly } from './permissions.js';
 import { h, render, useEffect, useErrorBoundary, useState } from './preact.js';
@@ -66,7 +66,7 @@ function viewOf([section = '', ...names]) {
     case 'api':
       return h(Reference, { key, id: names[0] });
     default:
-      return h(View, { key, title: 'Not found' }, h(Notice, { kind: 'error' }, 'This page does not exist. The link may be incomplete.'));
+      return h(View, { key, title: 'Not found' }, h(Notice, { tone: 'error' }, 'This page does not exist. The link may be incomplete.'));
   }
 }
 
@@ -95,6 +95,7 @@ function App() {
     setReadOnly(isOn);
     setGeneration(generation + 1);
   };
+  const view = viewOf(path);
   return [
     h('a', { class: 'skip', href: '#view', onClick: skipToView }, 'Skip to the content'),
     h(
@@ -114,14 +115,14 @@ function App() {
         isSignedIn() && !authError && [h('strong', { key: 'name' }, principalName()), h('button', { key: 'sign-out', type: 'button', onClick: signOut }, 'Sign out')],
       ),
     ),
-    authError && path[0] !== 'api' ? h(SignIn, { onSignIn: handleSignIn }) : generation !== null && h(ErrorBoundary, { key: `${generation} ${viewOf(path).key}` }, viewOf(path)),
+    authError && path[0] !== 'api' ? h(SignIn, { onSignIn: handleSignIn }) : generation !== null && h(ErrorBoundary, { key: `${generation} ${view.key}` }, view),
   ];
 }
 
 /** Catches errors in a view, so that navigation keeps working. */
 function ErrorBoundary({ children }) {
   const [renderError] = useErrorBoundary((error) => reportError(error));
-  return renderError ? h(View, { title: 'This page failed to render' }, h(Notice, { kind: 'error' }, renderError.message)) : children;
+  return renderError ? h(View, { title: 'This page failed to render' }, h(Notice, { tone: 'error' }, renderError.message)) : children;
 }
 
 /** Returns whether a route belongs to a navigation section, such as `topic` to `topics`, or `cluster` to the overview. */
@@ -145,7 +146,7 @@ function SignIn({ onSignIn }) {
   return h(
     View,
     { title: 'Sign in' },
-    isSignedIn() && h(Notice, { kind: 'error' }, 'This token is invalid, expired or revoked.'),
+    isSignedIn() && h(Notice, { tone: 'error' }, 'This token is invalid, expired or revoked.'),
     h(
       Form,
       { submitLabel: 'Sign in', run: handleSignIn, state: { isRunning: false, problem: null } },

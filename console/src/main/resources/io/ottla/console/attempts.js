@@ -5,8 +5,8 @@ import { useCommands } from './commands.js';
 import { eventRef, fetchEvent, isTombstone, Value } from './event.js';
 import { number, parseTime, pluralize, time, timeToSecond, timeZoneHint } from './format.js';
 import { JobLink, jobName, jobRef } from './job.js';
-import { useLive } from './live.js';
-import { PAGE_SIZE, PagedTable, SearchForm } from './pages.js';
+import { NO_POLLING, useLive } from './live.js';
+import { PAGE_SIZE, PagedTable, SearchForm } from './pagination.js';
 import { canManageQueue } from './permissions.js';
 import { h, useState } from './preact.js';
 import { updateQuery, useRoute } from './route.js';
@@ -120,6 +120,6 @@ function AttemptDialog({ webhook, attempt, onChange, onClose }) {
 }
 
 function SentValue({ cluster, attempt }) {
-  const live = useLive((signal) => fetchEvent(cluster, attempt.topic, eventRef(attempt), signal), [], 0);
+  const live = useLive((signal) => fetchEvent(cluster, attempt.topic, eventRef(attempt), signal), [], NO_POLLING);
   return h(Loaded, { live }, (event) => !isTombstone(event) && h(Value, { event }));
 }

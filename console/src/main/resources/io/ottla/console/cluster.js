@@ -5,7 +5,7 @@ import { get, pathOf, sendJson } from './api.js';
 import { DeleteSection } from './delete.js';
 import { number } from './format.js';
 import { Limits } from './limits.js';
-import { useAction, useLive } from './live.js';
+import { NO_POLLING, useAction, useLive } from './live.js';
 import { canOperate } from './permissions.js';
 import { h, useState } from './preact.js';
 import { QuarantinedDirectories } from './quarantine.js';
@@ -47,7 +47,7 @@ export function Cluster({ name }) {
 export function Durability({ cluster }) {
   const problem = cluster.backup && backupProblem(cluster.backup);
   return [
-    problem && h(Notice, { kind: 'warning' }, `The backup of cluster ${cluster.name} ${problem}. For details, run `, h('code', null, 'ottla backup status'), '.'),
+    problem && h(Notice, { tone: 'warning' }, `The backup of cluster ${cluster.name} ${problem}. For details, run `, h('code', null, 'ottla backup status'), '.'),
     h('p', { class: 'hint' }, h('a', { href: link(['cluster', cluster.name]) }, `Cluster ${cluster.name}`), ` ${cluster.durability}.`),
   ];
 }
@@ -70,7 +70,7 @@ function Brokers({ cluster, reload }) {
   const { name, brokers } = cluster;
   const count = useLive(async (signal) => (await get('/topic', { cluster: name, view: 'summary' }, signal)).topics.filter((topic) => !topic.internal).length, [name], 30_000).value;
   const isSmall = count !== null && count <= MAX_TOPICS;
-  const live = useLive(async (signal) => (isSmall ? (await get(pathOf('cluster', name), {}, signal)).topics : []), [name, isSmall], isSmall ? 2000 : 0);
+  const live = useLive(async (signal) => (isSmall ? (await get(pathOf('cluster', name), {}, signal)).topics : []), [name, isSmall], isSmall ? 2000 : NO_POLLING);
   const topics = (live.value ?? []).filter((topic) => topic.name !== '__consumer_offsets');
   return h(
     Section,

@@ -69,5 +69,5 @@ function Row({ event, isExpanded, previousDay }) {
 
 /** Warns about events that are not shown because the filter expression failed on them. */
 export function FilterErrors({ count }) {
-  return count > 0 && h(Notice, { kind: 'warning' }, `The filter failed on ${pluralize(count, 'event')}, for example because a field is missing. Such events do not match.`);
+  return count > 0 && h(Notice, { tone: 'warning' }, `The filter failed on ${pluralize(count, 'event')}, for example because a field is missing. Such events do not match.`);
 }

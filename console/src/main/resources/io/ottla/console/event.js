@@ -3,7 +3,7 @@
 import { isSignedIn, urlOf } from './api.js';
 import { bytes, fromBase64, time, truncate } from './format.js';
 import { parseTree, prettyPrint } from './json.js';
-import { useLive } from './live.js';
+import { NO_POLLING, useLive } from './live.js';
 import { canOperate, canProduce } from './permissions.js';
 import { h, useState } from './preact.js';
 import { link, navigate } from './route.js';
@@ -68,7 +68,7 @@ export async function fetchEvent(cluster, topic, reference, signal) {
 /** Shows the event that `reference` identifies. */
 export function EventDialog({ reference, cluster, topic, onClose }) {
   const [partition, offset] = reference.split('-');
-  const live = useLive((signal) => fetchEvent(cluster, topic, reference, signal), [reference], 0);
+  const live = useLive((signal) => fetchEvent(cluster, topic, reference, signal), [reference], NO_POLLING);
   return h(Dialog, { title: `${topic} · partition ${partition} · offset ${offset}`, onClose, isWide: true }, h(Loaded, { live }, (event) => h(Details, { event, cluster, topic })));
 }
 

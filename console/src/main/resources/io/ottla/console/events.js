@@ -52,7 +52,7 @@ export function Events({ cluster, topic }) {
   return [
     h(Volume, { cluster, topic, filters }),
     h(Filters, { key: JSON.stringify([urlFilters, query.utc]), filters: urlFilters, last }),
-    (isTail || filters.offset) && hasSearchFilters && h(Notice, { kind: 'warning' }, `Only the partition and the filter expression apply ${isTail ? 'to new events' : 'from an offset'}.`),
+    (isTail || filters.offset) && hasSearchFilters && h(Notice, { tone: 'warning' }, `Only the partition and the filter expression apply ${isTail ? 'to new events' : 'from an offset'}.`),
     isTail
       ? h(Tail, { key: `tail ${filters.partition} ${filters.filter}`, cluster, topic, partition: filters.partition, filter: filters.filter })
       : h(SearchResults, { key: `found ${JSON.stringify(filters)}`, cluster, topic, filters }),
@@ -220,7 +220,7 @@ function Export({ cluster, topic, filters }) {
   };
   return [
     h('button', { type: 'button', disabled: state.isRunning, onClick: save }, state.isRunning ? `Saving, ${number(state.count)} so far…` : 'Save as NDJSON'),
-    state.isTruncated && h(Notice, { kind: 'warning' }, `Only the newest ${number(state.count)} events were saved, because the export size limit was reached. Narrow the time range, or use the CLI.`),
+    state.isTruncated && h(Notice, { tone: 'warning' }, `Only the newest ${number(state.count)} events were saved, because the export size limit was reached. Narrow the time range, or use the CLI.`),
     h(ErrorNotice, { problem: state.problem }),
   ];
 }

@@ -3,7 +3,7 @@
 import { get, pathOf } from './api.js';
 import { DeleteSection } from './delete.js';
 import { age, memberName, msSince, number, pluralize } from './format.js';
-import { statusOf } from './groups.js';
+import { groupStatus } from './groups.js';
 import { useLive } from './live.js';
 import { canOperate } from './permissions.js';
 import { h, useState } from './preact.js';
@@ -49,7 +49,7 @@ function Summary({ group }) {
   const members = group.members.filter((member) => member.active).length;
   return h(Stats, {
     stats: [
-      ['Status', h(Badge, statusOf({ members, lag: group.lag, lag_ms: group.lag_ms, recent_lags: [] }))],
+      ['Status', h(Badge, groupStatus({ members, lag: group.lag, lag_ms: group.lag_ms, recent_lags: [] }))],
       ['Lag', number(group.lag), group.lag === 1 ? 'event' : 'events'],
       ['Behind by', age(group.lag_ms)],
       ['Active members', members, group.state === 'balancing' && 'rebalancing'],

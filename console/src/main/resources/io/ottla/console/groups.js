@@ -17,7 +17,7 @@ const BEHIND_MS = 60_000;
  * @param {{members: number, lag: ?number, lag_ms: ?number, recent_lags: !Array<number>}} group `members` counts the active ones
  * @return {{tone: string, text: string}}
  */
-export function statusOf({ members, lag, lag_ms: lagMs, recent_lags: recent }) {
+export function groupStatus({ members, lag, lag_ms: lagMs, recent_lags: recent }) {
   if (members === 0) {
     return { tone: 'idle', text: 'No consumers' };
   }
@@ -36,7 +36,7 @@ export function statusOf({ members, lag, lag_ms: lagMs, recent_lags: recent }) {
 
 /** Sorts groups by urgency: lagging groups, then other active groups, then groups without consumers. */
 export function byUrgency(groups) {
-  const rank = (group) => (group.members === 0 ? 2 : statusOf(group).tone === 'warning' ? 0 : 1);
+  const rank = (group) => (group.members === 0 ? 2 : groupStatus(group).tone === 'warning' ? 0 : 1);
   return [...groups].sort((one, other) => rank(one) - rank(other) || other.lag - one.lag);
 }
 
@@ -46,13 +46,13 @@ function Trend({ group }) {
   const highest = Math.max(100, ...lags); // a minimum scale keeps a small lag from looking like a spike
   const points = lags.map((lag, index) => `${(64 * index) / (lags.length - 1)},${18 - (16 * lag) / highest}`).join(' ');
   const label = `from ${number(lags[0])} to ${number(lags[lags.length - 1])}`;
-  return lags.length > 1 && h('svg', { class: `trend ${statusOf(group).tone}`, role: 'img', 'aria-label': label }, h('polyline', { points }));
+  return lags.length > 1 && h('svg', { class: `trend ${groupStatus(group).tone}`, role: 'img', 'aria-label': label }, h('polyline', { points }));
 }
 
 /** The columns common to all group lists. */
 export const GROUP_COLUMNS = [
   { name: 'group', value: (group) => group.group, show: (group) => h('a', { href: link(['group', group.cluster, group.group]) }, group.group) },
-  { name: 'status', value: (group) => statusOf(group).text, show: (group) => h(Badge, statusOf(group)) },
+  { name: 'status', value: (group) => groupStatus(group).text, show: (group) => h(Badge, groupStatus(group)) },
   { name: 'lag', isNumber: true, value: (group) => group.lag, show: (group) => h('span', { class: group.members ? '' : 'muted' }, number(group.lag)) },
   { name: 'trend', isMinor: true, value: (group) => group.lag - (group.recent_lags[0] ?? group.lag), show: (group) => group.members > 0 && h(Trend, { group }) },
 ];

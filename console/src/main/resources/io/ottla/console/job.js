@@ -4,7 +4,7 @@ import { getEvents, pathOf, sendJson } from './api.js';
 import { useCommands } from './commands.js';
 import { eventRef, isTombstone, Key, Value } from './event.js';
 import { number, parseTime, timeToSecond, timeZoneHint } from './format.js';
-import { useLive } from './live.js';
+import { NO_POLLING, useLive } from './live.js';
 import { canManageQueue } from './permissions.js';
 import { h } from './preact.js';
 import { link, updateQuery } from './route.js';
@@ -111,7 +111,7 @@ export function JobDialog({ queue, reference, id, onChange }) {
     }
     return events;
   };
-  const live = useLive(load, [], reference ? 2000 : 0);
+  const live = useLive(load, [], reference ? 2000 : NO_POLLING);
   const commands = useCommands(() => {
     live.reload();
     onChange();
@@ -152,23 +152,23 @@ function JobDetails({ queue, job, commands }) {
 /** Returns the tone and the text of an entry in a job's history. */
 function describeEntry({ type, delivery }) {
   const descriptions = {
-    published: ['active', 'Published'],
-    failed: ['warning', `Attempt ${delivery} failed`],
-    dead_lettered: ['error', 'Became a dead letter'],
-    postponed: ['active', 'Postponed by a worker'],
-    rescheduled: ['active', 'Rescheduled'],
-    redriven: ['active', 'Redriven'],
-    cancelled: ['idle', 'Cancelled'],
-    accepted: ['good', `Attempt ${delivery} succeeded`],
-    due: ['idle', 'Next attempt'],
+    published: { tone: 'active', text: 'Published' },
+    failed: { tone: 'warning', text: `Attempt ${delivery} failed` },
+    dead_lettered: { tone: 'error', text: 'Became a dead letter' },
+    postponed: { tone: 'active', text: 'Postponed by a worker' },
+    rescheduled: { tone: 'active', text: 'Rescheduled' },
+    redriven: { tone: 'active', text: 'Redriven' },
+    cancelled: { tone: 'idle', text: 'Cancelled' },
+    accepted: { tone: 'good', text: `Attempt ${delivery} succeeded` },
+    due: { tone: 'idle', text: 'Next attempt' },
   };
-  return descriptions[type] ?? ['idle', type];
+  return descriptions[type] ?? { tone: 'idle', text: type };
 }
 
 function History({ job }) {
   const entries = [{ type: 'published', at: job.timestamp }, ...job.history, ...(job.due_at ? [{ type: 'due', at: job.due_at }] : [])];
   const itemOf = (entry) => {
-    const [tone, text] = describeEntry(entry);
+    const { tone, text } = describeEntry(entry);
     return h('li', { class: tone }, h('strong', null, text), ' ', h('small', null, timeToSecond(entry.at)), entry.reason && h('code', null, entry.reason));
   };
   return h('div', null, h('h3', null, 'History'), h('ol', { class: 'timeline', 'aria-label': 'History' }, entries.map(itemOf)));

@@ -6,7 +6,7 @@ import { preview } from './event-list.js';
 import { keyText } from './event.js';
 import { pluralize } from './format.js';
 import { fetchJobs, jobButtons, JobLink, jobRef } from './job.js';
-import { PAGE_SIZE, PagedTable, SearchForm } from './pages.js';
+import { PAGE_SIZE, PagedTable, SearchForm } from './pagination.js';
 import { canManageQueue } from './permissions.js';
 import { h, useState } from './preact.js';
 import { updateQuery } from './route.js';

@@ -41,7 +41,7 @@ export function Limits({ cluster }) {
   return h(
     Section,
     { title: 'Limits' },
-    nearLimit.map(({ kind, remedy }) => h(Notice, { kind: 'warning', key: kind }, `The limit on ${kind} is nearly reached: ${remedy}.`)),
+    nearLimit.map(({ kind, remedy }) => h(Notice, { tone: 'warning', key: kind }, `The limit on ${kind} is nearly reached: ${remedy}.`)),
     h('p', { class: 'hint' }, isIncomplete ? 'Some Raft groups did not report their usage.' : 'Sizes are those of the fullest data group.'),
     h(Rows, { label: 'Limits', columns: COLUMNS, rows, keyOf: (row) => row.kind }),
   );

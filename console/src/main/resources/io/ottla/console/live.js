@@ -2,12 +2,15 @@
 
 import { useCallback, useEffect, useRef, useState } from './preact.js';
 
+/** The interval of a value that is not polled. It is still loaded again when the page becomes visible. */
+export const NO_POLLING = 0;
+
 /**
  * Polls `load` while the page is visible, one request at a time. The last value is kept after a failure.
  *
  * @param {function(!AbortSignal): !Promise<?>} load
  * @param {!Array<?>} inputs the dependencies of `load`; a change discards the value and reloads immediately
- * @param {number=} intervalMs the delay between loads; 0 disables periodic polling
+ * @param {number=} intervalMs the delay between loads, or `NO_POLLING`
  * @return {{value: ?, problem: ?Error, isLoading: boolean, reload: function(): void}}
  */
 export function useLive(load, inputs, intervalMs = 5000) {
@@ -40,7 +43,7 @@ export function useLive(load, inputs, intervalMs = 5000) {
         }
       } while (isReloadPending && !abortController.signal.aborted);
       isBusy = false;
-      if (intervalMs > 0 && !document.hidden && !abortController.signal.aborted) {
+      if (intervalMs !== NO_POLLING && !document.hidden && !abortController.signal.aborted) {
         timer = setTimeout(poll, intervalMs);
       }
     };

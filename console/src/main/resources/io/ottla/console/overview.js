@@ -5,8 +5,8 @@ import { get, pathOf, sendJson } from './api.js';
 import { Durability } from './cluster.js';
 import { Features } from './features.js';
 import { bytes, duration, number, pluralize, rate } from './format.js';
-import { byUrgency, GROUP_COLUMNS, statusOf } from './groups.js';
-import { IncomingHealth } from './incoming.js';
+import { byUrgency, GROUP_COLUMNS, groupStatus } from './groups.js';
+import { IncomingHealth } from './incoming-webhooks.js';
 import { useAction, useLive } from './live.js';
 import { canOperate } from './permissions.js';
 import { h, useState } from './preact.js';
@@ -50,7 +50,7 @@ export function Overview() {
     ),
     hasSeveralNodes && h(QuorumStatus, { nodes: deployment.value.nodes, onRecovered: deployment.reload }),
     h(Loaded, { live }, ({ clusters, offline = [] }) => [
-      offline.map((cluster) => h(Notice, { kind: 'error', key: cluster.log_directory }, `The cluster ${cluster.name ?? `in ${cluster.log_directory}`} is offline (${cluster.state}). ${cluster.reason ?? ''}`)),
+      offline.map((cluster) => h(Notice, { tone: 'error', key: cluster.log_directory }, `The cluster ${cluster.name ?? `in ${cluster.log_directory}`} is offline (${cluster.state}). ${cluster.reason ?? ''}`)),
       clusters.map((cluster) => h(Durability, { key: cluster.name, cluster })),
       clusters.length > 0 && h(Loaded, { live: topics }, (all) => h(Activity, { clusters, topics: withQueueLag(all, queueHealth.value), groups, ...queueHealth.value })),
       h(
@@ -69,7 +69,7 @@ export function Overview() {
 }
 
 function GroupHealth({ groups }) {
-  const behind = groups.filter((group) => statusOf(group).tone === 'warning');
+  const behind = groups.filter((group) => groupStatus(group).tone === 'warning');
   const stopped = groups.filter((group) => group.members === 0 && group.lag > 0 && group.idle_ms < ABANDONED_MS);
   return [
     behind.length > 0 && h(HealthStatus, { tone: 'warning' }, behind.length === 1 ? `Consumer group "${behind[0].group}" is lagging.` : `${number(behind.length)} consumer groups are lagging.`),
@@ -154,9 +154,9 @@ function Nodes({ nodes, moves, waiting }) {
       ),
     ),
     waiting.map(({ node, cluster, broker, reason, detail }) =>
-      h(Notice, { kind: reason === 'queued' ? 'info' : 'warning', key: `${node}/${cluster}/${broker}` }, `${cluster === null ? 'The voter' : `Broker ${broker} of ${cluster}`} is waiting to leave node ${node}: ${detail}.`),
+      h(Notice, { tone: reason === 'queued' ? 'info' : 'warning', key: `${node}/${cluster}/${broker}` }, `${cluster === null ? 'The voter' : `Broker ${broker} of ${cluster}`} is waiting to leave node ${node}: ${detail}.`),
     ),
-    nodes.map(({ id, unused }) => unused && h(Notice, { kind: 'info', key: id }, `Node ${id} is unused: ${unused.detail}.`, unused.command && [' To use it, run ', h('code', null, unused.command)])),
+    nodes.map(({ id, unused }) => unused && h(Notice, { tone: 'info', key: id }, `Node ${id} is unused: ${unused.detail}.`, unused.command && [' To use it, run ', h('code', null, unused.command)])),
   );
 }
 

@@ -135,7 +135,7 @@ function PublishResult({ result, cluster, topic }) {
   const partitions = Object.entries(result.partitions ?? {});
   return h(
     Notice,
-    { kind: result.committed ? 'info' : 'error' },
+    { tone: result.committed ? 'info' : 'error' },
     result.committed ? `Committed: ${pluralize(result.count, 'event')}, ` : 'Not all events were committed: ',
     partitions.map(([partition, { first, last, error }]) =>
       error ? `partition ${partition}: ${error.code}. ` : h('a', { key: partition, href: link(['topic', cluster, topic], { partition, event: first === last ? `${partition}-${first}` : '' }) }, `partition ${partition}, ${first === last ? `offset ${first}` : `offsets ${first} to ${last}`} `),

@@ -8,38 +8,41 @@ import { link } from './route.js';
 import { HealthStatus } from './ui.js';
 
 /**
- * The conditions of a queue or webhook by their API names, most severe first. The overview reports those with `predicates`, which complete a
- * sentence in the singular and the plural.
+ * The conditions of a queue or webhook by their API names, most severe first. The overview reports those with `singular` and
+ * `plural`, which complete a sentence.
  */
 export const CONDITIONS = [
   {
     name: 'losing_events',
     tone: 'error',
     text: 'Losing events',
-    predicates: ['is losing events', 'are losing events'],
+    singular: 'is losing events',
+    plural: 'are losing events',
     explanation: 'Unfinished events expired or were dropped in the last hour. Check the retention of the topics, and the limits of the cluster.',
   },
   {
     name: 'down',
     tone: 'error',
     text: 'Down',
-    predicates: ['is down', 'are down'],
+    singular: 'is down',
+    plural: 'are down',
     explanation: 'The endpoint is unavailable, so it is only probed from time to time. A successful test resumes delivery at once.',
   },
   {
     name: 'stalled',
     tone: 'error',
     text: 'Stalled',
-    predicates: ['is stalled', 'are stalled'],
+    singular: 'is stalled',
+    plural: 'are stalled',
     explanation: 'Waiting events fill the available memory, so later events are not delivered. Clear a blocked key, or cancel waiting events.',
   },
-  { name: 'failing', tone: 'error', text: 'Failing', predicates: ['is failing', 'are failing'], explanation: 'Events are being retried, and none has succeeded in the last five minutes.' },
-  { name: 'no_workers', tone: 'warning', text: 'No workers', predicates: ['has no workers', 'have no workers'], explanation: 'Jobs are ready, but no worker has asked for one in the last minute.' },
-  { name: 'blocked', tone: 'warning', text: 'Blocked', predicates: ['is blocked', 'are blocked'], explanation: 'A failed or scheduled event holds up the later events of its partition.' },
-  { name: 'throttled', tone: 'warning', text: 'Throttled', predicates: ['is throttled', 'are throttled'], explanation: 'The endpoint asked for a delay with a Retry-After header.' },
-  { name: 'dead_letters', tone: 'warning', text: 'Dead letters', predicates: ['has dead letters', 'have dead letters'] },
+  { name: 'failing', tone: 'error', text: 'Failing', singular: 'is failing', plural: 'are failing', explanation: 'Events are being retried, and none has succeeded in the last five minutes.' },
+  { name: 'no_workers', tone: 'warning', text: 'No workers', singular: 'has no workers', plural: 'have no workers', explanation: 'Jobs are ready, but no worker has asked for one in the last minute.' },
+  { name: 'blocked', tone: 'warning', text: 'Blocked', singular: 'is blocked', plural: 'are blocked', explanation: 'A failed or scheduled event holds up the later events of its partition.' },
+  { name: 'throttled', tone: 'warning', text: 'Throttled', singular: 'is throttled', plural: 'are throttled', explanation: 'The endpoint asked for a delay with a Retry-After header.' },
+  { name: 'dead_letters', tone: 'warning', text: 'Dead letters', singular: 'has dead letters', plural: 'have dead letters' },
   { name: 'retrying', tone: 'warning', text: 'Retrying' },
-  { name: 'paused', tone: 'idle', text: 'Paused', predicates: ['is paused', 'are paused'], explanation: 'Delivery is paused. Events wait for as long as their topic retains them.' },
+  { name: 'paused', tone: 'idle', text: 'Paused', singular: 'is paused', plural: 'are paused', explanation: 'Delivery is paused. Events wait for as long as their topic retains them.' },
   { name: 'ok', tone: 'good', text: 'Healthy' },
 ];
 
@@ -99,7 +102,7 @@ export function QueueHealth({ live }) {
   if (!live.value) {
     return null;
   }
-  return CONDITIONS.filter((condition) => condition.predicates).map(({ name, tone, text, predicates: [singular, plural] }) => {
+  return CONDITIONS.filter((condition) => condition.singular).map(({ name, tone, text, singular, plural }) => {
     const message = (href, sentence) => h(HealthStatus, { tone }, h('a', { href }, sentence));
     const queues = live.value.queues.filter((queue) => queue.status === name);
     const webhooks = live.value.webhooks.conditions[name] ?? 0;

@@ -4,7 +4,7 @@ import { get, pathOf, sendJson } from './api.js';
 import { AS_LIST, AS_SECONDS } from './commands.js';
 import { DeleteSection } from './delete.js';
 import { duration, labelOf, number, pluralize } from './format.js';
-import { useLive } from './live.js';
+import { NO_POLLING, useLive } from './live.js';
 import { canManageQueue, canOperate } from './permissions.js';
 import { h } from './preact.js';
 import { backlogOf } from './queue-health.js';
@@ -95,7 +95,7 @@ function settingFields(resource, queue) {
 
 /** Returns the inputs for the name of a new resource and, if there are several clusters, for its cluster. */
 export function useNameFields() {
-  const clusters = useLive((signal) => get('/cluster', {}, signal), [], 0).value?.clusters ?? [];
+  const clusters = useLive((signal) => get('/cluster', {}, signal), [], NO_POLLING).value?.clusters ?? [];
   const options = [{ value: '', label: 'The one that has the topic' }, ...clusters.map((cluster) => cluster.name)];
   return [{ name: 'name', label: 'Name', input: { required: true } }, ...(clusters.length > 1 ? [{ name: 'cluster', label: 'Cluster', input: { options } }] : [])];
 }

@@ -55,7 +55,7 @@ export function QueueSummary({ queue, stats, properties }) {
   const { tone, explanation } = conditionOf(queue);
   const losses = [['Expired', queue.expired], ['Dropped', queue.dropped]].filter(([, count]) => count > 0);
   return [
-    explanation && h(Notice, { kind: tone }, explanation),
+    explanation && h(Notice, { tone }, explanation),
     h(Stats, { stats: [...stats, ...losses.map(([name, count]) => [name, number(count)])] }),
     h('div', { class: 'cards summary' }, h(PropertyCard, { items: properties }), h(QueueThroughput, { cluster: queue.cluster, name: queue.name })),
   ];

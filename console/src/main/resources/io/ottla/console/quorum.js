@@ -1,7 +1,7 @@
 /** The recovery of a controller quorum that has lost its majority. */
 
 import { sendJson } from './api.js';
-import { useAction, useLive } from './live.js';
+import { NO_POLLING, useAction, useLive } from './live.js';
 import { canOperate } from './permissions.js';
 import { h, useState } from './preact.js';
 import { Dialog, Field, Form, Loaded, Notice, PropertyList } from './ui.js';
@@ -14,7 +14,7 @@ export function QuorumStatus({ nodes, onRecovered }) {
     !hasController &&
       h(
         Notice,
-        { kind: 'error' },
+        { tone: 'error' },
         'There is no controller, so administration is unavailable. An election takes a few seconds. If two voters are down, start one of them, or recover the quorum if both are lost.',
         canOperate() && h('button', { type: 'button', onClick: () => setOpen(true) }, 'Plan a recovery'),
       ),
@@ -26,7 +26,7 @@ export function QuorumStatus({ nodes, onRecovered }) {
 function RecoverQuorum({ onRecovered, onClose }) {
   const [typed, setTyped] = useState('');
   const [result, setResult] = useState(null);
-  const live = useLive(() => sendJson('POST', '/quorum/recover', {}), [], 0);
+  const live = useLive(() => sendJson('POST', '/quorum/recover', {}), [], NO_POLLING);
   const [recover, state] = useAction(async () => {
     setResult(await sendJson('POST', '/quorum/recover', { lost: live.value.lost, execute: true }));
     onRecovered();
@@ -50,6 +50,6 @@ function RecoveryReport({ report }) {
   const ids = (nodes) => nodes.join(', ') || 'none';
   return [
     h(PropertyList, { items: [['Surviving nodes', ids(report.survivors)], ['Lost nodes', ids(report.lost)], ['New voters', ids(report.voters)]] }),
-    report.warnings.map((warning) => h(Notice, { kind: 'warning', key: warning }, `Warning: ${warning}`)),
+    report.warnings.map((warning) => h(Notice, { tone: 'warning', key: warning }, `Warning: ${warning}`)),
   ];
 }

@@ -42,8 +42,8 @@ export function ReaderLosses({ cluster, topic }) {
     const names = queues.slice(0, MAX_NAMES).map((queue) => queue.name).join(', ') + (queues.length > MAX_NAMES ? ', …' : '');
     const losses = `${total(backlogOf, 'pending job')}, ${total((queue) => queue.scheduled, 'scheduled job')} and ${total((queue) => queue.dead, 'dead letter')}`;
     return [
-      queues.length > 0 && h(Notice, { kind: 'warning' }, `${pluralize(queues.length, 'queue')} (${names}) will lose ${losses}.`),
-      webhookCount > 0 && h(Notice, { kind: 'warning' }, `${pluralize(webhookCount, 'webhook')} will lose all undelivered events of this topic.`),
+      queues.length > 0 && h(Notice, { tone: 'warning' }, `${pluralize(queues.length, 'queue')} (${names}) will lose ${losses}.`),
+      webhookCount > 0 && h(Notice, { tone: 'warning' }, `${pluralize(webhookCount, 'webhook')} will lose all undelivered events of this topic.`),
     ];
   });
 }

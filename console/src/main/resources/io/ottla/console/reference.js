@@ -3,7 +3,7 @@
 import { get, Problem, send, urlOf } from './api.js';
 import { truncate } from './format.js';
 import { prettyPrint } from './json.js';
-import { useAction, useLive } from './live.js';
+import { NO_POLLING, useAction, useLive } from './live.js';
 import { isReadOnly } from './permissions.js';
 import { h, useEffect, useRef, useState } from './preact.js';
 import { link } from './route.js';
@@ -37,7 +37,7 @@ function operationsOf(api) {
 
 /** Shows the list of operations, or the operation whose `operationId` is `id`. */
 export function Reference({ id }) {
-  const live = useLive((signal) => get('/docs/openapi.json', {}, signal), [], 0);
+  const live = useLive((signal) => get('/docs/openapi.json', {}, signal), [], NO_POLLING);
   const operations = live.value ? operationsOf(live.value) : [];
   const selected = operations.find((each) => each.operationId === id);
   return h(

@@ -74,7 +74,7 @@ async function apply(cluster, group, topic, resets) {
 /** Lists the active members, because the server rejects an offset reset while there are any. */
 export function ActiveMembersWarning({ members }) {
   const names = members.filter((member) => member.active).map((member) => memberName(member) + (member.address ? ` at ${member.address}` : ''));
-  return names.length > 0 && h(Notice, { kind: 'warning' }, `Stop ${pluralize(names.length, 'active member')} first: ${names.slice(0, 5).join(', ')}${names.length > 5 ? '…' : '.'}`);
+  return names.length > 0 && h(Notice, { tone: 'warning' }, `Stop ${pluralize(names.length, 'active member')} first: ${names.slice(0, 5).join(', ')}${names.length > 5 ? '…' : '.'}`);
 }
 
 /** Prompts for the reset target, previews its effect, and applies it. */
@@ -141,6 +141,6 @@ function Preview({ resets, onChange }) {
   ];
   return [
     h(Rows, { label: 'Preview', columns, rows: resets, keyOf: (reset) => reset.partition }),
-    h(Notice, { kind: skipped > 0 ? 'warning' : 'info' }, `${pluralize(replayed, 'event')} will be read again, and ${number(skipped)} will be skipped.`),
+    h(Notice, { tone: skipped > 0 ? 'warning' : 'info' }, `${pluralize(replayed, 'event')} will be read again, and ${number(skipped)} will be skipped.`),
   ];
 }

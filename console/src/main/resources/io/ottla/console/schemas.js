@@ -5,7 +5,7 @@ import { useCommands } from './commands.js';
 import { Diff } from './diff.js';
 import { labelOf, number, timeToSecond } from './format.js';
 import { prettyPrint } from './json.js';
-import { useLive } from './live.js';
+import { NO_POLLING, useLive } from './live.js';
 import { canOperate, canRegisterSchemas } from './permissions.js';
 import { h } from './preact.js';
 import { link, navigate, updateQuery, useRoute } from './route.js';
@@ -149,7 +149,7 @@ function changeButtons(commands, cluster, { selected, level }) {
 /** One subject, with the differences between two of its versions. */
 export function Subject({ cluster, name }) {
   const { query } = useRoute();
-  const live = useLive((signal) => loadVersions(cluster, name, query, signal), [query.version, query.base], 0);
+  const live = useLive((signal) => loadVersions(cluster, name, query, signal), [query.version, query.base], NO_POLLING);
   const commands = useCommands(live.reload);
   return h(
     View,

@@ -2,14 +2,14 @@
 
 import { get, pathOf, sendJson } from './api.js';
 import { pluralize } from './format.js';
-import { useAction, useLive } from './live.js';
+import { NO_POLLING, useAction, useLive } from './live.js';
 import { h, useState } from './preact.js';
 import { ActiveMembersWarning } from './reset.js';
 import { link, useRoute } from './route.js';
 import { Field, Form, Loaded, Notice } from './ui.js';
 
 /**
- * Returns the group's members, and the reason why this event cannot be skipped individually (empty if it can).
+ * Returns the group's members, and the reason why this event cannot be skipped individually (null if it can).
  *
  * @param {{cluster: string, topic: string, group: string, event: !EventDocument}} skip
  * @param {!AbortSignal=} signal
@@ -25,13 +25,13 @@ async function checkSkip({ cluster, topic, group, event: { partition, offset } }
     return { members, blockedReason: `${group} is already past this event.` };
   }
   const earlier = `${group} continues at offset ${next}. Skipping this event would also skip up to ${pluralize(offset - next, 'earlier event')}.`;
-  return { members, blockedReason: next < offset ? earlier : '' };
+  return { members, blockedReason: next < offset ? earlier : null };
 }
 
 /** Prompts for a group, and enables the action if no other event would be skipped. */
 export function Skip({ cluster, topic, event }) {
   const [group, setGroup] = useState(useRoute().query.group ?? '');
-  const live = useLive((signal) => get('/group', { cluster, topic }, signal), [cluster, topic], 0);
+  const live = useLive((signal) => get('/group', { cluster, topic }, signal), [cluster, topic], NO_POLLING);
   return h(Loaded, { live }, ({ groups }) => [
     h(Field, { label: 'Group', options: [{ value: '', label: groups.length ? 'Choose a group' : 'No group reads this topic' }, ...groups.map((each) => each.group)], value: group, onInput: setGroup }),
     group && h(SkipFor, { key: group, cluster, topic, group, event }),
@@ -57,9 +57,9 @@ function SkipFor(skip) {
   return h(Loaded, { live }, ({ members, blockedReason }) =>
     h(
       Form,
-      { submitLabel: 'Skip this event', run, state, isDisabled: blockedReason !== '' || members.some((member) => member.active) },
+      { submitLabel: 'Skip this event', run, state, isDisabled: blockedReason !== null || members.some((member) => member.active) },
       blockedReason
-        ? h(Notice, { kind: 'warning' }, `${blockedReason} `, toGroup)
+        ? h(Notice, { tone: 'warning' }, `${blockedReason} `, toGroup)
         : [h('p', null, `${group} will continue at offset ${event.offset + 1} of partition ${event.partition}. No other event is skipped.`), h(ActiveMembersWarning, { members })],
     ),
   );

@@ -103,7 +103,7 @@ export function Tail({ cluster, topic, partition, filter }) {
     ),
     h(ErrorNotice, { problem }),
     skipped.map((range) =>
-      h(Notice, { kind: 'warning', key: `${range.partition}-${range.from}` }, `Partition ${range.partition}: the offsets ${range.from} to ${range.to} were deleted before they were read.`),
+      h(Notice, { tone: 'warning', key: `${range.partition}-${range.from}` }, `Partition ${range.partition}: the offsets ${range.from} to ${range.to} were deleted before they were read.`),
     ),
     h(FilterErrors, { count: filterErrors }),
     h(EventList, { events, label: 'New events' }),

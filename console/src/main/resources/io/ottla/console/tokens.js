@@ -57,7 +57,7 @@ function CreateToken({ onClose }) {
     Dialog,
     { title: 'Create a token', onClose },
     created
-      ? [h(Notice, { kind: 'warning' }, 'Copy the token now. The server does not store it, so it cannot be shown again.'), h('pre', { tabIndex: 0 }, created.token), h('div', { class: 'actions' }, h(CopyButton, { text: created.token }, 'Copy the token'))]
+      ? [h(Notice, { tone: 'warning' }, 'Copy the token now. The server does not store it, so it cannot be shown again.'), h('pre', { tabIndex: 0 }, created.token), h('div', { class: 'actions' }, h(CopyButton, { text: created.token }, 'Copy the token'))]
       : h(
           Form,
           { submitLabel: 'Create', run: create, state },

@@ -4,7 +4,7 @@ import { get, pathOf, sendJson } from './api.js';
 import { DeleteSection } from './delete.js';
 import { Events } from './events.js';
 import { bytes, duration, number, pluralize, time } from './format.js';
-import { useAction, useLive } from './live.js';
+import { NO_POLLING, useAction, useLive } from './live.js';
 import { canOperate, canProduce } from './permissions.js';
 import { h, useState } from './preact.js';
 import { Produce } from './produce.js';
@@ -91,7 +91,7 @@ function Partitions({ cluster, name }) {
 }
 
 function Settings({ cluster, name }) {
-  const live = useLive((signal) => get(pathOf('topic', name), { cluster }, signal), [cluster, name], 0);
+  const live = useLive((signal) => get(pathOf('topic', name), { cluster }, signal), [cluster, name], NO_POLLING);
   return h(Loaded, { live }, (topic) => [
     h(
       'div',

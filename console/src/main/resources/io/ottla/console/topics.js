@@ -2,7 +2,7 @@
 
 import { get, sendJson } from './api.js';
 import { bytes, duration, number, rate } from './format.js';
-import { useAction, useLive } from './live.js';
+import { NO_POLLING, useAction, useLive } from './live.js';
 import { canOperate } from './permissions.js';
 import { h, useState } from './preact.js';
 import { useQueueHealth, withQueueLag } from './queue-health.js';
@@ -56,7 +56,7 @@ export function Topics() {
 
 /** The dialog that creates a topic. If no cluster exists, the server creates one first. */
 export function CreateTopic({ cluster, onClose }) {
-  const clusters = useLive((signal) => get('/cluster', {}, signal), [], 0).value?.clusters ?? [];
+  const clusters = useLive((signal) => get('/cluster', {}, signal), [], NO_POLLING).value?.clusters ?? [];
   const { fields, bind } = useFields({ name: '', cluster, partitions: '', retention_hours: '', compression: '', cleanup_policy: 'delete' });
   const [create, state] = useAction(async () => {
     const { partitions, retention_hours: hours, compression, ...texts } = fields;

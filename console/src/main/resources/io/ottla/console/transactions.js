@@ -29,7 +29,7 @@ export function OpenTransactions({ cluster, topic }) {
     open.map(({ transactional_id: id, since }) =>
       h(
         Notice,
-        { kind: 'warning', key: id },
+        { tone: 'warning', key: id },
         `Readers are blocked by the transaction of ${id}, open since ${time(since)}. `,
         canOperate() && commands.button(`Abort ${id}`, abort(id)),
       ),

@@ -89,9 +89,9 @@ export function Stats({ stats }) {
   return h('dl', { class: 'stats' }, stats.map(([name, value, unit]) => h('div', { key: name }, h('dt', null, name), h('dd', null, value, unit && [' ', h('small', null, unit)]))));
 }
 
-/** A message. `kind` is `error`, `warning`, `idle` or `info`. */
-export function Notice({ kind = 'info', children }) {
-  return h('p', { class: `notice ${kind}`, role: kind === 'error' ? 'alert' : 'status' }, children);
+/** A message. `tone` is `error`, `warning`, `idle` or `info`. */
+export function Notice({ tone = 'info', children }) {
+  return h('p', { class: `notice ${tone}`, role: tone === 'error' ? 'alert' : 'status' }, children);
 }
 
 /** An error message with an optional retry button. Renders nothing if `problem` is null. */
@@ -100,7 +100,7 @@ export function ErrorNotice({ problem, retry }) {
     problem &&
     h(
       Notice,
-      { kind: 'error' },
+      { tone: 'error' },
       capitalize(problem.message),
       problem.code && h('code', null, problem.code),
       retry && h('button', { type: 'button', onClick: retry }, 'Try again'),
@@ -169,7 +169,7 @@ export function Field({ label, hint, error, isCompact, options, rows, value, onI
     h('label', { for: id, class: isCompact ? 'visually-hidden' : '' }, label),
     input,
     hint && h('small', { id: `${id}-hint` }, hint),
-    error && h(Notice, { kind: 'error' }, error),
+    error && h(Notice, { tone: 'error' }, error),
   );
 }
 

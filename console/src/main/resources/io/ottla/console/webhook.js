@@ -23,7 +23,7 @@ export function Webhook({ cluster, name, tab = '' }) {
     { title: `Webhook ${name}`, status: webhook && h(Badge, conditionOf(webhook)), actions: webhook && canManageQueue(webhook) && buttons() },
     commands.output,
     h(Loaded, { live }, () => [
-      conditionOf(webhook).name === 'ok' && webhook.last_attempt?.succeeded === false && h(Notice, { kind: 'warning' }, 'No events are being retried, but the latest attempt failed.'),
+      conditionOf(webhook).name === 'ok' && webhook.last_attempt?.succeeded === false && h(Notice, { tone: 'warning' }, 'No events are being retried, but the latest attempt failed.'),
       h(QueueSummary, { queue: webhook, ...summaryOf(webhook, commands) }),
       h(QueueTabs, { queue: webhook, tab, firstTabs: [['', 'Attempts']], onChange: live.reload }, tab === '' && h(Attempts, { webhook, onChange: live.reload })),
     ]),

@@ -3,9 +3,9 @@
 import { get } from './api.js';
 import { useCommands } from './commands.js';
 import { number, percent } from './format.js';
-import { createIncomingCommand, IncomingWebhooks } from './incoming.js';
+import { createIncomingCommand, IncomingWebhooks } from './incoming-webhooks.js';
 import { useLive } from './live.js';
-import { PAGE_SIZE, PagedTable, SearchForm } from './pages.js';
+import { PAGE_SIZE, PagedTable, SearchForm } from './pagination.js';
 import { canCreateWebhook, canOperate } from './permissions.js';
 import { h } from './preact.js';
 import { backlogOf, conditionOf, CONDITIONS } from './queue-health.js';
