@@ -77,7 +77,7 @@ var EventDocument;
 
 /**
  * @typedef {{events: !Array<EventDocument>, cursor: (string|undefined), scanned_events: number, remaining_events: number,
- *   next_offset: number, end_offset: number, last_stable_offset: number, topic_id: (string|undefined), consumer_id: (number|undefined),
+ *   next_offset: number, end_offset: number, last_stable_offset: number, topic_id: (string|undefined),
  *   skipped: (!Array<SkippedRange>|undefined), filter_errors: (number|undefined), scan_limit_reached: (boolean|undefined)}}
  */
 var EventsResponse;
@@ -246,9 +246,6 @@ var IncomingWebhookList;
 
 /** @typedef {{queues: !Array<QueueDocument>}} */
 var QueueList;
-
-/** @typedef {{delivery: number, reason: string}} */
-var DeadLetter;
 
 /** @typedef {{transactional_id: string, since: string, partitions: !Array<{topic: string}>}} */
 var OpenTransaction;

@@ -58,7 +58,7 @@ function withQuery(path, parameters = {}) {
  * @param {string} method
  * @param {string} path
  * @param {{query: (Object|undefined), json: (Object|undefined), body: (string|undefined), headers: (Object|undefined),
- *   signal: (AbortSignal|undefined), keepalive: (boolean|undefined)}=} options
+ *   signal: (AbortSignal|undefined)}=} options
  * @throws {Problem} on an error status or a network failure
  */
 export async function send(method, path, options = {}) {
@@ -79,7 +79,6 @@ export async function send(method, path, options = {}) {
       headers,
       body,
       signal: options.signal,
-      keepalive: options.keepalive,
       credentials: 'same-origin',
       cache: 'no-store',
     });

@@ -23,7 +23,7 @@ const LARGE_RESPONSE_CHARACTERS = 100_000;
  */
 export async function follow(start, listener, signal) {
   const { cluster, topic, partition, filter } = start;
-  const source = partition === '' ? { cluster, topic, auto_commit: 'false' } : { cluster, topic, partition };
+  const source = { cluster, topic, partition: partition || 'all' };
   let position = start.position ?? { from: 'latest' };
   while (!signal.aborted) {
     let delayMs = RETRY_DELAY_MS;
@@ -49,10 +49,7 @@ export async function follow(start, listener, signal) {
   }
 }
 
-/**
- * Returns whether a retry would fail again. `poll_superseded` is retriable: a poll aborted by a pause can arrive late and supersede the
- * next.
- */
+/** Returns whether a retry would fail again. */
 function isPermanent(problem) {
-  return problem instanceof Problem && problem.status >= 400 && problem.status < 500 && !problem.document.retriable && problem.code !== 'poll_superseded';
+  return problem instanceof Problem && problem.status >= 400 && problem.status < 500 && !problem.document.retriable;
 }

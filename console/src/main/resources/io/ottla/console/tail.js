@@ -1,6 +1,5 @@
 /** Live tail. It resumes without gaps after a pause or a lost connection, and counts any missing offsets. */
 
-import { pathOf, send } from './api.js';
 import { EventList, FilterErrors } from './event-list.js';
 import { follow } from './follow.js';
 import { number } from './format.js';
@@ -40,7 +39,6 @@ class TailBuffer {
  */
 export function Tail({ cluster, topic, partition, filter }) {
   const received = useRef(new TailBuffer());
-  const consumer = useRef('');
   const polls = useRef(new AbortController());
   const [isPaused, setPaused] = useState(false);
   const [isConnected, setConnected] = useState(false);
@@ -58,7 +56,6 @@ export function Tail({ cluster, topic, partition, filter }) {
     let frame = 0;
     const listener = {
       onResponse: (response, position) => {
-        consumer.current = response.consumer_id ?? '';
         received.current.add(response.events, position);
         setProblem(null);
         setConnected(true);
@@ -85,7 +82,6 @@ export function Tail({ cluster, topic, partition, filter }) {
       setConnected(false);
     };
   }, [isPaused]);
-  useEffect(() => () => deleteConsumer(consumer.current), []);
 
   const pause = () => {
     polls.current.abort(); // abort now, without waiting for the effect cleanup
@@ -109,11 +105,4 @@ export function Tail({ cluster, topic, partition, filter }) {
     h(EventList, { events, label: 'New events' }),
     count === 0 && !problem && h('p', { class: 'empty' }, 'Waiting for new events.'),
   ];
-}
-
-/** Deletes the tail's consumer. Errors are ignored, because the consumer eventually expires. */
-function deleteConsumer(consumer) {
-  if (consumer) {
-    send('DELETE', pathOf('consumer', consumer), { keepalive: true }).catch(() => {});
-  }
 }
