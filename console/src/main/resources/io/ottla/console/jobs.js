@@ -17,9 +17,8 @@ async function fetchPage(queue, state, cursor, signal) {
   const rows = [];
   let next = cursor;
   do {
-    const query = { cursor: next, max_events: PAGE_SIZE - rows.length };
-    const page = await (state === 'dead' ? fetchJobs(queue, 'dead', query, signal) : fetchJobs(queue, 'jobs', { state, ...query }, signal));
-    rows.push(...page.events.map((job) => ({ state, last_error: job.reason, ...job })));
+    const page = await fetchJobs(queue, 'jobs', { state, cursor: next, max_events: PAGE_SIZE - rows.length }, signal);
+    rows.push(...page.events);
     next = page.cursor;
   } while (next && rows.length < PAGE_SIZE);
   return { rows, next };
