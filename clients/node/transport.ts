@@ -28,9 +28,9 @@ export interface Problem {
 /**
  * An error response from the server, or a client-side error with one of these codes:
  *
- * - `no_answer`: the connection failed or the request timed out.
+ * - `no_response`: the connection failed or the request timed out.
  * - `tls_failed`: the TLS handshake failed.
- * - `bad_answer`: the response did not come from the Ottla API, for example an error page of a proxy.
+ * - `bad_response`: the response did not come from the Ottla API, for example an error page of a proxy.
  * - `buffer_full`: the producer's buffer is full.
  */
 export class OttlaError extends Error {
@@ -172,7 +172,7 @@ function parseResponse({ ok, status, headers }: Response, text: string): unknown
   }
   if (type.startsWith('application/problem+json')) throw new OttlaError(JSON.parse(text));
   const detail = `Unexpected non-JSON response: ${status} ${text.slice(0, 200)}`;
-  throw new OttlaError({ code: 'bad_answer', detail, status, retriable: [429, 502, 503, 504].includes(status) });
+  throw new OttlaError({ code: 'bad_response', detail, status, retriable: [429, 502, 503, 504].includes(status) });
 }
 
 function networkError(url: string, error: Error): OttlaError {
@@ -180,7 +180,7 @@ function networkError(url: string, error: Error): OttlaError {
   if (/CERT|UNABLE_TO_VERIFY|WRONG_VERSION_NUMBER/.test(code)) {
     return new OttlaError({ code: 'tls_failed', detail: `TLS with ${url} failed: ${message}`, appended: false });
   }
-  return new OttlaError({ code: 'no_answer', detail: `No response from ${url}: ${message || code}`, retriable: true });
+  return new OttlaError({ code: 'no_response', detail: `No response from ${url}: ${message || code}`, retriable: true });
 }
 
 /** Returns a signal that aborts after `ms` milliseconds, when `parent` aborts, or when `end` is called. */

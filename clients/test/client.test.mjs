@@ -128,7 +128,7 @@ test('the Node client', async (suite) => {
   await it('reports whether a failed event may be stored', async ({ ottla, topic, proxy }) => {
     await assert.rejects(ottla.publish('absent', { value: 1 }), { code: 'topic_not_found', status: 404, appended: false });
     proxy.dropResponse(/^POST/);
-    await assert.rejects(new Ottla(proxy.url, { retryMs: 0 }).publish(topic, { value: 1 }), { code: 'no_answer', appended: 'unknown' });
+    await assert.rejects(new Ottla(proxy.url, { retryMs: 0 }).publish(topic, { value: 1 }), { code: 'no_response', appended: 'unknown' });
     proxy.dropResponse(/^POST/, () => ottla.request('DELETE', `/topic/${topic}`));
     await assert.rejects(ottla.publish(topic, { value: 1 }), { code: 'topic_not_found', appended: 'unknown' });
   });

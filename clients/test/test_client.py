@@ -227,7 +227,7 @@ class ClientTest(unittest.TestCase):
         with self.assert_fails(code="topic_not_found", status=404, appended=False):
             self.ottla.publish("absent", 1)
         self.drop_response("^POST")
-        with self.assert_fails(code="no_answer", appended="unknown"):
+        with self.assert_fails(code="no_response", appended="unknown"):
             Ottla(self.url, retry_for=0).publish(self.topic, 1)
         self.drop_response("^POST", lambda: self.direct.request("DELETE", f"/topic/{self.topic}"))
         with self.assert_fails(code="topic_not_found", appended="unknown"):

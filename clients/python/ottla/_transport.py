@@ -27,9 +27,9 @@ _FAILURES_PER_WARNING = 30
 class OttlaError(Exception):
     """An error response from the server, or a client-side error with one of these codes:
 
-    - `no_answer`: the connection failed or the request timed out.
+    - `no_response`: the connection failed or the request timed out.
     - `tls_failed`: the TLS handshake failed.
-    - `bad_answer`: the response did not come from the Ottla API, for example an error page of a proxy.
+    - `bad_response`: the response did not come from the Ottla API, for example an error page of a proxy.
     """
 
     def __init__(self, code: str, detail: str = "", **problem: Any) -> None:
@@ -127,7 +127,7 @@ class Transport:
             connection.close()
             if isinstance(raised, ssl.SSLError) and re.search("CERT|WRONG_VERSION_NUMBER", str(raised)):
                 raise OttlaError("tls_failed", f"TLS with {url.geturl()} failed: {raised}", appended=False) from None
-            error = raised if isinstance(raised, OttlaError) else OttlaError("no_answer", f"{url.netloc}: {raised}", retriable=True)
+            error = raised if isinstance(raised, OttlaError) else OttlaError("no_response", f"{url.netloc}: {raised}", retriable=True)
             with self._lock:
                 if error.retriable and self._node == node:
                     self._node = (node + 1) % len(self._urls)
@@ -183,7 +183,8 @@ def _parse_response(response: HTTPResponse, parse: Callable[[str], Any]) -> Any:
         return parse(body.decode(errors="surrogatepass"))
     if content_type == "application/problem+json":
         raise OttlaError(**json.loads(body))
-    raise OttlaError("bad_answer", f"Non-JSON response: {status} {body[:200]!r}", status=status, retriable=status in (429, 502, 503, 504))
+    detail = f"Unexpected non-JSON response: {status} {body[:200]!r}"
+    raise OttlaError("bad_response", detail, status=status, retriable=status in (429, 502, 503, 504))
 
 
 def back_off(error: OttlaError, failures: int) -> float:
