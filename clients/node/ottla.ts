@@ -103,12 +103,11 @@ export class Ottla {
    * other error it is retried, by the queue's retry policy or after the delay of a `RetryLater`. Errors are logged. At the queue's time
    * limit, the attempt fails, `job.leaseLost` aborts, and the worker continues without waiting for the handler.
    *
-   * @param options the options, or only their `signal`
    * @throws OttlaError on a non-retriable error, such as `queue_not_found`
    * @throws TypeError if the handler is a generator
    */
-  work<T>(queue: string, handle: Handler<Job<T>>, options: WorkOptions | AbortSignal = {}): Promise<void> {
-    return work(this.#transport, queue, handle, options instanceof AbortSignal ? { signal: options } : options);
+  work<T>(queue: string, handle: Handler<Job<T>>, options: WorkOptions = {}): Promise<void> {
+    return work(this.#transport, queue, handle, options);
   }
 
   /**

@@ -88,7 +88,7 @@ test('the Node client in a backend', async (suite) => {
     await ottla.work(name, () => {
       stop.abort();
       throw new Rejected('never');
-    }, stop.signal);
+    }, { signal: stop.signal });
 
     const [job] = await ottla.jobs.describe(name, 'a&b+7');
     assert.deepEqual([job.state, job.history[0].type], ['dead', 'rescheduled']);
@@ -153,7 +153,7 @@ test('the Node client in a backend', async (suite) => {
     assert.deepEqual((await ottla.read(name)).events.map((event) => event.rawValue), [...texts, undefined, undefined]);
 
     await ottla.queues.create(name, { topics: [name] });
-    await ottla.work(name, (job) => stop.abort(job.rawValue), stop.signal);
+    await ottla.work(name, (job) => stop.abort(job.rawValue), { signal: stop.signal });
     assert.equal(stop.signal.reason, texts[0]);
   });
 

@@ -54,7 +54,7 @@ test('the Node client', async (suite) => {
       if (value !== 'slow') return;
       seen.push(...(await server.request(`/queue/${topic}/take`, { wait_ms: 4000 })).events);
       stop.abort();
-    }, stop.signal);
+    }, { signal: stop.signal });
 
     assert.deepEqual(seen, ['bad', 'flaky', 'flaky', 'slow']);
     const { accepted, dead } = await server.request(`/queue/${topic}`);
@@ -72,7 +72,7 @@ test('the Node client', async (suite) => {
     await new Ottla(server.url, { warn: (message) => warnings.push(message) }).work(topic, () => {
       post('take', { accept: post('take', { wait_ms: 20_000 }).lease, wait_ms: 1000 });
       stop.abort();
-    }, stop.signal);
+    }, { signal: stop.signal });
 
     assert.match(warnings.join(), /Lease lost.*offset=0/);
   });
