@@ -1,6 +1,6 @@
 import type { NewEvent, Receipt } from './events.js';
 import { addTraceContext, currentTraceContext } from './trace.js';
-import { OttlaError, type Problem, timeoutSignal, type Transport } from './transport.js';
+import { copyError, OttlaError, type Problem, timeoutSignal, type Transport } from './transport.js';
 
 export interface ProducerOptions {
   /** How long to wait for more events before sending a batch, in milliseconds. Default: 5. */
@@ -97,7 +97,7 @@ export class Producer {
         await this.#deliver(batch.slice(0, batch.length >> 1));
         return this.#deliver(batch.slice(batch.length >> 1));
       } else {
-        return failed.forEach((last, event) => event.reject(new OttlaError({ ...last, detail: last.message, appended: event.appended })));
+        return failed.forEach((last, event) => event.reject(copyError(last, { appended: event.appended })));
       }
     }
   }

@@ -1,5 +1,5 @@
 import type { DeliveryAttempt, NewWebhook, Position, Webhook, WebhookChanges } from './resource-types.js';
-import { OttlaError, type Transport } from './transport.js';
+import { copyError, OttlaError, type Transport } from './transport.js';
 
 type Kind = 'topic' | 'queue' | 'webhook' | 'incoming-webhook';
 
@@ -107,7 +107,7 @@ export class Webhooks extends Resources<Webhook, NewWebhook, WebhookChanges, Web
     } catch (error) {
       // Space becomes free as the earlier pages are delivered. Starting again would repeat them.
       const isFull = error instanceof OttlaError && error.code === 'too_many_queues';
-      throw isFull && after ? new OttlaError({ ...error, detail: error.message, retriable: true }) : error;
+      throw isFull && after ? copyError(error, { retriable: true }) : error;
     }
   }
 }

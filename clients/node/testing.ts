@@ -83,7 +83,7 @@ export async function startServer(...args: string[]): Promise<TemporaryServer> {
       return logLines.join('\n');
     },
     async apply(manifest) {
-      await client.request('POST', '/manifest', { yaml: await readFile(manifest, 'utf8') });
+      await client.apply(await readFile(manifest, 'utf8'));
     },
     async close() {
       child.stdin.destroy();

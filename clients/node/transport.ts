@@ -62,6 +62,11 @@ export class OttlaError extends Error {
   }
 }
 
+/** Returns a copy of an error with some fields changed. */
+export function copyError(error: OttlaError, changes: Partial<Problem>): OttlaError {
+  return new OttlaError({ ...error, detail: error.message, ...changes });
+}
+
 const REQUEST_TIMEOUT_MS = 30_000;
 const FAILURES_PER_WARNING = 30;
 
@@ -112,7 +117,7 @@ export class Transport {
         signal?.throwIfAborted();
         if (!(error instanceof OttlaError)) throw error;
         appended ||= error.appended;
-        if (!error.retriable || performance.now() >= deadlineMs) throw new OttlaError({ ...error, detail: error.message, appended });
+        if (!error.retriable || performance.now() >= deadlineMs) throw copyError(error, { appended });
         await this.backOff(error, failures);
       }
     }

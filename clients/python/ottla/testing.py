@@ -64,7 +64,7 @@ class TemporaryServer:
         Raises:
             OttlaError: If the manifest is invalid.
         """
-        self.client.request("POST", "/manifest", {"yaml": Path(manifest).read_text(encoding="utf-8")})
+        self.client.apply(Path(manifest).read_text(encoding="utf-8"))
 
     def close(self) -> None:
         """Stops the server, and blocks until it has deleted its data. Kills it after 30 seconds. Idempotent."""
