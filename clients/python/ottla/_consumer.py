@@ -11,7 +11,7 @@ from ._handler import run_handler
 from ._reader import POLL_WAIT_MS, Page, SkipLog, fetch_page
 from ._trace import use_trace_context
 from ._transaction import commit_transaction, transaction_events
-from ._transport import OttlaError, Transport, back_off, retry_delay
+from ._transport import OttlaError, Transport, retry_delay
 
 # The errors of a transaction after which a new member can continue at the committed offsets.
 _REJOIN_CODES = "stale_cursor", "not_assigned", "consumer_not_found"
@@ -128,8 +128,10 @@ class Consumer:
                 try:
                     page = self._poll(cursor)
                 except OttlaError as error:
+                    if not error.retriable and error.code != "poll_superseded":
+                        raise
                     failures += 1
-                    self._stop.wait(back_off(error, failures))
+                    self._stop.wait(retry_delay(error, failures))
                     # Without a cursor, this consumer would skip the events of the lost response. A new one starts at the committed offsets.
                     if cursor is None:
                         self._leave()

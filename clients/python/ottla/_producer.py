@@ -10,7 +10,7 @@ from datetime import datetime
 from typing import Literal, Self
 
 from ._events import Headers, NewEvent, Receipt, event_fields, to_json
-from ._transport import OttlaError, Transport, back_off
+from ._transport import OttlaError, Transport, retry_delay
 
 
 class PendingEvent:
@@ -40,7 +40,7 @@ class Sender:
             error = min(failed.values(), key=lambda each: each.retriable)
             if error.retriable and time.monotonic() < deadline:
                 failures += 1
-                time.sleep(back_off(error, failures))
+                time.sleep(retry_delay(error, failures))
             elif not error.retriable and len(batch) > 1 and error.status in (207, 400, 413, 422):
                 # One invalid event also fails the valid events of its batch. Bisecting isolates it while preserving order.
                 self.deliver(batch[: len(batch) // 2])

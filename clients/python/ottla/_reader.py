@@ -7,7 +7,7 @@ from typing import Any
 
 from ._events import Event, parse_event
 from ._json import parse_events
-from ._transport import LOG, OttlaError, Transport, back_off
+from ._transport import LOG, OttlaError, Transport, retry_delay
 
 POLL_WAIT_MS = 1000  # Kept short because `stop` is only checked between polls.
 _MAX_QUERY_CURSOR_CHARS = 2000
@@ -75,8 +75,10 @@ class TopicReader:
                 # The first request does not wait, so that it turns `latest` into a cursor at once.
                 page = self.read(cursor, POLL_WAIT_MS if cursor else 0)
             except OttlaError as error:
+                if not error.retriable:
+                    raise
                 failures += 1
-                stop.wait(back_off(error, failures))
+                stop.wait(retry_delay(error, failures))
             else:
                 cursor = page.cursor
                 failures = 0

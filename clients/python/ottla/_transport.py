@@ -101,7 +101,7 @@ class Transport:
                 if not error.retriable or time.monotonic() >= deadline:
                     raise
                 failures += 1
-                time.sleep(back_off(error, failures))
+                time.sleep(retry_delay(error, failures))
 
     def request(
         self,
@@ -185,13 +185,6 @@ def _parse_response(response: HTTPResponse, parse: Callable[[str], Any]) -> Any:
         raise OttlaError(**json.loads(body))
     detail = f"Unexpected non-JSON response: {status} {body[:200]!r}"
     raise OttlaError("bad_response", detail, status=status, retriable=status in (429, 502, 503, 504))
-
-
-def back_off(error: OttlaError, failures: int) -> float:
-    """Returns the `retry_delay`, or raises `error` if it is not retriable."""
-    if not error.retriable and error.code != "poll_superseded":
-        raise error
-    return retry_delay(error, failures)
 
 
 def retry_delay(error: OttlaError, failures: int) -> float:

@@ -13,7 +13,7 @@ from ._handler import UnusableHandler, run_handler
 from ._job import Job, Postpone, Rejected, RetryLater
 from ._lease import Lease, QueueClient
 from ._threads import DaemonExecutor, run_on_new_thread
-from ._transport import LOG, OttlaError, back_off
+from ._transport import LOG, OttlaError, retry_delay
 
 # Short, because a stop waits for the poll. Aborting it could discard a response with a lease, which would cost the event an attempt.
 _POLL_WAIT_MS = 2000
@@ -99,8 +99,10 @@ class _WorkerLoop:
             try:
                 response = self._queue.post("take", request)
             except OttlaError as error:
+                if not error.retriable:
+                    raise
                 failures += 1
-                self._worker.stop.wait(back_off(error, failures))
+                self._worker.stop.wait(retry_delay(error, failures))
             else:
                 if self._finished and response["lost"]:
                     self._finished.mark_lost()
@@ -199,7 +201,7 @@ class _WorkerLoop:
                     return
                 else:
                     failures += 1
-                    time.sleep(back_off(error, failures))
+                    time.sleep(retry_delay(error, failures))
 
 
 def _reason(error: BaseException) -> str:
