@@ -17,6 +17,7 @@ from contextlib import contextmanager, suppress
 from http.client import HTTPException
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from itertools import islice
+from unittest.mock import patch
 from urllib.error import HTTPError
 from urllib.request import Request, urlopen
 
@@ -278,3 +279,33 @@ class ClientTest(unittest.TestCase):
         self.assertRaises(ValueError, Ottla, "localhost:8080")
         self.assertRaises(ValueError, Ottla, self.url, token="secret\n")
         self.assertRaises(ValueError, self.ottla.producer(self.topic).send, float("nan"))
+
+
+class ConnectionTest(unittest.TestCase):
+    def test_does_not_reuse_an_old_connection_while_another_stays_in_use(self):
+        connections = set()
+        both_arrived = threading.Barrier(2)
+
+        class Handler(Proxy):
+            protocol_version = "HTTP/1.1"
+
+            def do_GET(self):
+                connections.add(self.client_address)
+                if self.path == "/concurrent":
+                    both_arrived.wait()
+                self.send_response(204)
+                self.end_headers()
+
+        endpoint = self.enterContext(ThreadingHTTPServer(("127.0.0.1", 0), Handler))
+        threading.Thread(target=endpoint.serve_forever, args=[0.05]).start()
+        self.addCleanup(endpoint.shutdown)
+        monotonic = self.enterContext(patch("ottla._transport.time")).monotonic
+        monotonic.return_value = 0
+        ottla = self.enterContext(Ottla(f"http://127.0.0.1:{endpoint.server_port}"))
+        pool = self.enterContext(ThreadPoolExecutor(2))
+
+        for seconds, paths in (0, ["/concurrent"] * 2), (3, ["/single"]), (6, ["/concurrent"] * 2):
+            monotonic.return_value = seconds
+            list(pool.map(lambda path: ottla.request("GET", path), paths))
+
+        self.assertEqual(len(connections), 3)

@@ -11,7 +11,7 @@ import time
 from collections.abc import Callable, Mapping
 from functools import partial
 from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnection
-from typing import Any, Literal, TypeVar
+from typing import Any, Literal, NamedTuple, TypeVar
 from urllib.parse import quote, urlencode, urlsplit
 
 from ._json import parse_json
@@ -49,6 +49,12 @@ class OttlaError(Exception):
         self.pointer: str | None = problem.get("pointer")
 
 
+class _IdleConnection(NamedTuple):
+    connection: HTTPConnection
+    #: The `time.monotonic` value of its last use.
+    since: float
+
+
 class Transport:
     """Sends requests to one of several equivalent nodes, and switches to the next after a retriable error. Thread-safe."""
 
@@ -65,11 +71,10 @@ class Transport:
         self._cluster = cluster or None
         self._tracer = tracer
         self.retry_for = retry_for
-        self._lock = threading.RLock()  # Guards the four fields below.
+        self._lock = threading.RLock()  # Guards the three fields below.
         self._node = 0
-        self._idle: list[HTTPConnection] = []
+        self._idle: list[_IdleConnection] = []  # Oldest first.
         self._pid = os.getpid()
-        self._used_at = time.monotonic()
 
     def path(self, *segments: str, **parameters: object) -> str:
         """Returns an encoded path, whose query has the cluster and the parameters that are not None."""
@@ -138,9 +143,8 @@ class Transport:
             connection.close()
             raise
         with self._lock:
-            self._idle.append(connection)
+            self._idle.append(_IdleConnection(connection, time.monotonic()))
             self._pid = os.getpid()
-            self._used_at = time.monotonic()
             if self._node != node:
                 self.close()
         return response
@@ -149,16 +153,16 @@ class Transport:
         """Closes the idle connections. The client stays usable."""
         with self._lock:
             while self._idle:
-                self._idle.pop().close()
+                self._idle.pop().connection.close()
 
     def _connection(self) -> tuple[int, HTTPConnection]:
         with self._lock:
             # A forked process must not share its parent's sockets, and a proxy may have closed old ones.
-            if self._pid != os.getpid() or time.monotonic() - self._used_at > _MAX_IDLE_SECONDS:
+            if self._pid != os.getpid() or (self._idle and time.monotonic() - self._idle[-1].since > _MAX_IDLE_SECONDS):
                 self.close()
             url = self._urls[self._node]
             if self._idle:
-                return self._node, self._idle.pop()
+                return self._node, self._idle.pop().connection
             if url.scheme == "https":
                 return self._node, HTTPSConnection(url.netloc, context=self._tls)
             return self._node, HTTPConnection(url.netloc)
