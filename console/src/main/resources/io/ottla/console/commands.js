@@ -67,6 +67,7 @@ function initialText({ name, format = String }, values) {
   return values[name] === undefined || values[name] === null ? '' : format(values[name]);
 }
 
+/** @param {{command: !Command, perform: function(!Command, !Object): !Promise<?>, onClose: function(): void}} properties */
 function CommandDialog({ command, perform, onClose }) {
   const { title, text, submitLabel, kind, fields = [], values = {} } = command;
   const initial = Object.fromEntries(fields.map((field) => [field.name, initialText(field, values)]));

@@ -61,7 +61,11 @@ export function parseEvents(text) {
  */
 let JsonNode;
 
-/** Parses valid JSON into a tree that preserves number literals and duplicate keys. */
+/**
+ * Parses valid JSON into a tree that preserves number literals and duplicate keys.
+ *
+ * @return {!JsonNode}
+ */
 export function parseTree(text) {
   const all = tokens(text);
   const next = () => all.next().value.text;
