@@ -89,16 +89,21 @@ export async function fetchDisks(signal) {
   return disksIn(await fetchMetrics(signal));
 }
 
+/** Returns whether a text contains a whole name, which may end a sentence. */
+function mentions(text, name) {
+  return text.split(/[^\w.-]+/).some((word) => word === name || word === `${name}.`);
+}
+
 /**
  * Shows one line per alert, or a single healthy status. Polls less often than other views, because metrics are computed per request.
  *
- * @param {{about: (string|undefined), isEmpty: (boolean|undefined)}} properties `about` restricts the list to alerts that contain this text;
+ * @param {{cluster: (string|undefined), isEmpty: (boolean|undefined)}} properties `cluster` restricts the list to alerts that name it;
  *   `isEmpty` means that there are no topics
  */
-export function Alerts({ about = '', isEmpty = false }) {
+export function Alerts({ cluster, isEmpty = false }) {
   const live = useLive(fetchAlerts, [], 10_000);
   return h(Loaded, { live }, (all) => {
-    const alerts = all.filter(({ text }) => text.includes(about));
+    const alerts = all.filter(({ text }) => !cluster || mentions(text, cluster));
     return alerts.length === 0
       ? !live.problem && h(HealthStatus, { tone: 'good' }, isEmpty ? 'The server is ready.' : 'All topics are available.')
       : alerts.map(({ text, tone }) => h(Notice, { key: text, tone }, text));

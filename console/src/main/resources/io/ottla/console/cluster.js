@@ -31,7 +31,7 @@ export function Cluster({ name }) {
       title: `Cluster ${name}`,
       actions: [h('a', { href: link(['topics'], { cluster: name }) }, 'Topics'), '·', h('a', { href: link(['groups'], { cluster: name }) }, 'Groups')],
     },
-    h(Alerts, { about: name }),
+    h(Alerts, { cluster: name }),
     h(Loaded, { live }, (cluster) => [
       h(Durability, { cluster }),
       h(Traffic, { query: { cluster: name } }),

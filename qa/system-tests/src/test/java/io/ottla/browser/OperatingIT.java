@@ -244,6 +244,21 @@ class OperatingIT {
   }
 
   @Test
+  void clusterViewOmitsAlertsOfClustersWithSimilarNames() {
+    String body = "{\"warnings\":[\"cluster c1: ours\",\"cluster c10: not ours\"]}";
+    FulfillOptions response = new FulfillOptions().setContentType("application/json").setBody(body);
+    console.page().route("**/health/ready", route -> route.fulfill(response));
+    try {
+      console.open("cluster/c1");
+
+      assertThat(console.text("cluster c1: ours")).isVisible();
+      assertThat(console.text("cluster c10")).isHidden();
+    } finally {
+      console.page().unroute("**/health/ready");
+    }
+  }
+
+  @Test
   void createsAltersAndDeletesTopic() throws IOException, InterruptedException {
     console.open("topics");
     console.click("Create a topic");
