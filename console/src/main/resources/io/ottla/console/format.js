@@ -49,8 +49,14 @@ export function bytes(value) {
   return `${unit === 0 || scaled >= 100 ? Math.round(scaled) : scaled.toFixed(1)} ${UNITS[unit]}`;
 }
 
-/** Formats epoch milliseconds as a date and time without a zone suffix, in local time or, if the URL selects it, in UTC. */
-export function time(ms) {
+/** Converts a time in epoch milliseconds or ISO 8601 to epoch milliseconds. */
+function epochMs(at) {
+  return typeof at === 'string' ? Date.parse(at) : at;
+}
+
+/** Formats epoch milliseconds or ISO 8601 as a date and time without a zone suffix, in local time or, if the URL selects it, in UTC. */
+export function time(at) {
+  const ms = epochMs(at);
   const date = new Date(ms);
   if (Number.isNaN(date.getTime())) {
     return String(ms);
@@ -59,14 +65,14 @@ export function time(ms) {
   return (isInUtc() || Number.isNaN(local.getTime()) ? date : local).toISOString().slice(0, -1).replace('T', ' ');
 }
 
-/** Like `time`, but without the milliseconds. `at` is in epoch milliseconds or ISO 8601. */
+/** Like `time`, but without the milliseconds. */
 export function timeToSecond(at) {
-  return time(typeof at === 'string' ? Date.parse(at) : at).replace(/\.\d+$/, '');
+  return time(at).replace(/\.\d+$/, '');
 }
 
 /** Returns the milliseconds since a time in epoch milliseconds or ISO 8601: negative for a future time, and null for a missing one. */
 export function msSince(at) {
-  return at === null || at === undefined ? null : Date.now() - (typeof at === 'string' ? Date.parse(at) : at);
+  return at === null || at === undefined ? null : Date.now() - epochMs(at);
 }
 
 /** Returns a sentence that names the zone in which times are entered. */
@@ -90,6 +96,11 @@ export function withTimeZone(text) {
   return lacksZone && !Number.isNaN(date.getTime()) ? date.toISOString() : text;
 }
 
+/** Returns the bytes of a Base64 text. */
+export function fromBase64(base64) {
+  return Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
+}
+
 /**
  * Decodes Base64-encoded bytes as text.
  *
@@ -97,10 +108,9 @@ export function withTimeZone(text) {
  * @param {boolean=} isPrefix whether the input is truncated, and may end within a character
  * @return {?string} null if the bytes are not UTF-8 text
  */
-export function textOf(base64, isPrefix = false) {
-  const content = Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
+export function decodeText(base64, isPrefix = false) {
   try {
-    const text = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(content, { stream: isPrefix });
+    const text = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(fromBase64(base64), { stream: isPrefix });
     return /[\x00-\x08\x0e-\x1f]/.test(text) ? null : text;
   } catch {
     return null;
@@ -142,4 +152,14 @@ export function percent(fraction) {
 /** Returns the text with its first letter in upper case. */
 export function capitalize(text) {
   return text.charAt(0).toUpperCase() + text.slice(1);
+}
+
+/** Returns the text, or its first `maxLength` characters and an ellipsis. */
+export function truncate(text, maxLength) {
+  return text.length > maxLength ? `${text.slice(0, maxLength)}…` : text;
+}
+
+/** Returns the label of a value among the options of a `Field`, or the value itself if there is none. */
+export function labelOf(options, value) {
+  return options.find((option) => option.value === value)?.label ?? value;
 }

@@ -1,12 +1,13 @@
 /** The interactive HTTP API reference, rendered from the OpenAPI document. */
 
 import { get, Problem, send, urlOf } from './api.js';
+import { truncate } from './format.js';
 import { prettyPrint } from './json.js';
-import { useAction, useLive } from './live.js';
+import { NO_POLLING, useAction, useLive } from './live.js';
 import { isReadOnly } from './permissions.js';
 import { h, useEffect, useRef, useState } from './preact.js';
 import { link } from './route.js';
-import { Badge, Field, Form, Loaded, Section, View } from './ui.js';
+import { Badge, Field, Form, Loaded, Section, useFields, View } from './ui.js';
 
 const TONES = { get: 'idle', post: 'good', put: 'warning', patch: 'warning', delete: 'error' };
 
@@ -36,7 +37,7 @@ function operationsOf(api) {
 
 /** Shows the list of operations, or the operation whose `operationId` is `id`. */
 export function Reference({ id }) {
-  const live = useLive((signal) => get('/docs/openapi.json', {}, signal), [], 0);
+  const live = useLive((signal) => get('/docs/openapi.json', {}, signal), [], NO_POLLING);
   const operations = live.value ? operationsOf(live.value) : [];
   const selected = operations.find((each) => each.operationId === id);
   return h(
@@ -128,11 +129,10 @@ function exampleBody(content, type) {
 function RequestForm({ operation }) {
   const content = operation.requestBody?.content ?? {};
   const types = Object.keys(content);
-  const [fields, setFields] = useState({ target: exampleTarget(operation), headers: '', ...exampleBody(content, types[0]) });
+  const { fields, setFields, bind } = useFields({ target: exampleTarget(operation), headers: '', ...exampleBody(content, types[0]) });
   const [response, setResponse] = useState(null);
   const abortController = useRef(new AbortController());
   useEffect(() => () => abortController.current.abort(), []);
-  const set = (name) => (value) => setFields({ ...fields, [name]: value });
   const [run, state] = useAction(async () => {
     setResponse(null);
     const typed = [...fields.headers.matchAll(/^([^:\n]+):(.*)$/gm)].map(([, name, value]) => [name.trim(), value.trim()]);
@@ -150,10 +150,10 @@ function RequestForm({ operation }) {
     h(
       Form,
       { submitLabel: 'Send', kind: operation.method === 'delete' ? 'danger' : '', run, state, isDisabled: isReadOnly() && operation.method !== 'get' },
-      h(Field, { label: 'Path and query', required: true, pattern: '/.*', hint: 'This sends a real request to this server.', value: fields.target, onInput: set('target') }),
-      h(Field, { label: 'Headers', rows: 1, placeholder: 'Name: value', value: fields.headers, onInput: set('headers') }),
+      h(Field, { label: 'Path and query', required: true, pattern: '/.*', hint: 'This sends a real request to this server.', ...bind('target') }),
+      h(Field, { label: 'Headers', rows: 1, placeholder: 'Name: value', ...bind('headers') }),
       types.length > 1 && h(Field, { label: 'Content type', options: types, value: fields.type, onInput: (type) => setFields({ ...fields, ...exampleBody(content, type) }) }),
-      fields.type && h(Field, { label: 'Body', rows: 8, value: fields.body, onInput: set('body') }),
+      fields.type && h(Field, { label: 'Body', rows: 8, ...bind('body') }),
     ),
     response && [h('p', { role: 'status' }, h(Badge, { tone: response.status < 400 ? 'good' : 'error', text: `Status ${response.status}` })), response.text && h('pre', { tabIndex: 0 }, response.text)],
   ];
@@ -166,7 +166,7 @@ async function displayResponse({ status, headers, body }, setResponse) {
   for (let chunk = await reader?.read(); chunk && !chunk.done; chunk = await reader.read()) {
     text += decoder.decode(chunk.value, { stream: true });
     if (text.length > MAX_CHARACTERS) {
-      setResponse({ status, text: `${text.slice(0, MAX_CHARACTERS)}…` });
+      setResponse({ status, text: truncate(text, MAX_CHARACTERS) });
       await reader.cancel();
       return;
     }

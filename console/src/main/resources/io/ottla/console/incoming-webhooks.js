@@ -2,14 +2,14 @@
 
 import { get, pathOf, sendJson, urlOf } from './api.js';
 import { AS_LIST, AS_SECONDS, useCommands } from './commands.js';
-import { duration, msSince, number, pluralize, timeToSecond } from './format.js';
+import { DeleteSection } from './delete.js';
+import { duration, labelOf, msSince, number, pluralize, timeToSecond } from './format.js';
 import { useLive } from './live.js';
 import { canOperate } from './permissions.js';
 import { h } from './preact.js';
-import { DeleteResource } from './queue-settings.js';
 import { link, navigate } from './route.js';
 import { clusterColumn, Rows, Table } from './table.js';
-import { Badge, CopyButton, HealthStatus, Loaded, PropertyList, RelativeTime, Section, Stats, View } from './ui.js';
+import { Badge, CopyButton, HealthStatus, Loaded, PropertyCard, RelativeTime, Section, Stats, View } from './ui.js';
 
 const RESOURCE = 'incoming-webhook';
 
@@ -26,7 +26,7 @@ const VERIFICATIONS = [
 const SECRET_FIELD = { name: 'secret', label: 'Secret', input: { type: 'password', required: true, autocomplete: 'new-password', hint: 'The one that the provider uses. It is not shown again.' } };
 const TOPIC_FIELD = { name: 'topic', label: 'Topic', input: { required: true } };
 
-const verificationOf = (webhook) => VERIFICATIONS.find(({ value }) => value === webhook.verification)?.label ?? webhook.verification;
+const verificationOf = (webhook) => labelOf(VERIFICATIONS, webhook.verification);
 
 function isRejecting(webhook) {
   const sinceRejectionMs = msSince(webhook.recent_rejections[0]?.at) ?? Infinity;
@@ -119,7 +119,7 @@ export function IncomingWebhooks() {
     { name: 'status', value: (webhook) => statusOf(webhook).text, show: (webhook) => h(Badge, statusOf(webhook)) },
     { name: 'verification', isMinor: true, value: verificationOf },
     { name: 'topic', isMinor: true, value: (webhook) => webhook.topic },
-    ...['accepted', 'rejected'].map((name) => ({ name, isNumber: true, isMinor: name === 'rejected', value: (webhook) => webhook[name], show: (webhook) => number(webhook[name]) })),
+    ...['accepted', 'rejected'].map((name) => ({ name, isNumber: true, isMinor: name === 'rejected', value: (webhook) => webhook[name], format: number })),
   ];
   return h(Loaded, { live }, (rows) =>
     h(Table, {
@@ -138,7 +138,14 @@ export function IncomingWebhook({ cluster, name }) {
   const live = useLive((signal) => get(pathOf(RESOURCE, name), { cluster }, signal), [], 2000);
   const commands = useCommands(live.reload);
   const webhook = live.value;
-  const deletion = { resource: RESOURCE, noun: 'incoming webhook', cluster, name, listRoute: ['webhooks', 'incoming'] };
+  const deletion = {
+    noun: 'incoming webhook',
+    name,
+    path: pathOf(RESOURCE, name),
+    cluster,
+    summary: 'Further requests of the provider will be rejected. Stored events remain in the topic.',
+    onDeleted: () => navigate(['webhooks', 'incoming']),
+  };
   return h(
     View,
     { title: `Incoming webhook ${name}`, status: webhook && h(Badge, statusOf(webhook)), actions: webhook && canOperate() && changeButtons(commands, webhook) },
@@ -153,9 +160,9 @@ export function IncomingWebhook({ cluster, name }) {
         ],
       }),
       h('p', { class: 'hint' }, 'Each node counts the requests since it started.'),
-      h(Section, { title: 'Settings' }, h('div', { class: 'card' }, h(PropertyList, { items: propertiesOf(webhook) }))),
+      h(Section, { title: 'Settings' }, h(PropertyCard, { items: propertiesOf(webhook) })),
       h(Section, { title: 'Recent rejections' }, h(Rejections, { rejections: webhook.recent_rejections })),
-      canOperate() && h(DeleteResource, deletion, 'Further requests of the provider will be rejected. Stored events remain in the topic.'),
+      canOperate() && h(DeleteSection, deletion),
     ]),
   );
 }
@@ -180,7 +187,6 @@ function Rejections({ rejections }) {
     { name: 'response', show: (rejection) => h(Badge, { tone: 'error', text: `${rejection.status} ${rejection.code}` }) },
     { name: 'reason', isFlexible: true, show: (rejection) => h('div', { class: 'prose' }, rejection.detail) },
   ];
-  return rejections.length === 0
-    ? h('p', { class: 'empty' }, 'No rejected requests.')
-    : h(Rows, { label: 'Recent rejections', columns, rows: rejections, keyOf: (rejection) => rejections.indexOf(rejection), isShort: true });
+  const keyOf = (rejection) => rejections.indexOf(rejection);
+  return h(Rows, { label: 'Recent rejections', columns, rows: rejections, keyOf, isShort: true, empty: 'No rejected requests.' });
 }
