@@ -18,6 +18,7 @@ import io.ottla.cli.queue.QueueCommands;
 import io.ottla.cli.queue.WebhookCommands;
 import io.ottla.cli.queue.WorkCommand;
 import io.ottla.cli.terminal.Console;
+import io.ottla.cli.terminal.ConsoleCommand;
 import io.ottla.cli.terminal.ErrorReporter;
 import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.token.CertsCommand;
@@ -26,9 +27,11 @@ import io.ottla.cli.topic.IncomingWebhookCommands;
 import io.ottla.cli.topic.SchemaCommands;
 import io.ottla.cli.topic.TopicCommands;
 import io.ottla.cli.transaction.TransactionCommands;
-import java.util.List;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
 import picocli.CommandLine;
-import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Command;
 
 /**
  * Builds the picocli command hierarchy.
@@ -37,35 +40,56 @@ import picocli.CommandLine.Model.CommandSpec;
  * reference picocli, and linking the first one would take a tenth of a command's run time.
  */
 final class CommandTree {
-  private static final List<String> COMMAND_NAMES =
-      List.of(
-          "cluster",
-          "topic",
-          "produce",
-          "consume",
-          "offset",
-          "group",
-          "transaction",
-          "limits",
-          "queue",
-          "job",
-          "work",
-          "webhook",
-          "incoming-webhook",
-          "schema",
-          "apply",
-          "export",
-          "broker",
-          "node",
-          "feature",
-          "token",
-          "certs",
-          "backup",
-          "restore",
-          "status",
-          "completion");
+  /** The top-level commands, in the order of the help. */
+  private static final Map<String, Class<?>> COMMANDS = new LinkedHashMap<>();
+
+  static {
+    COMMANDS.put("cluster", ClusterCommands.class);
+    COMMANDS.put("topic", TopicCommands.class);
+    COMMANDS.put("produce", ProduceCommand.class);
+    COMMANDS.put("consume", ConsumeCommand.class);
+    COMMANDS.put("offset", OffsetCommands.class);
+    COMMANDS.put("group", GroupCommands.class);
+    COMMANDS.put("transaction", TransactionCommands.class);
+    COMMANDS.put("limits", LimitCommands.class);
+    COMMANDS.put("queue", QueueCommands.class);
+    COMMANDS.put("job", JobCommands.class);
+    COMMANDS.put("work", WorkCommand.class);
+    COMMANDS.put("webhook", WebhookCommands.class);
+    COMMANDS.put("incoming-webhook", IncomingWebhookCommands.class);
+    COMMANDS.put("schema", SchemaCommands.class);
+    COMMANDS.put("apply", ApplyCommand.class);
+    COMMANDS.put("export", ExportCommand.class);
+    COMMANDS.put("broker", BrokerCommands.class);
+    COMMANDS.put("node", NodeCommands.class);
+    COMMANDS.put("feature", FeatureCommands.class);
+    COMMANDS.put("token", TokenCommands.class);
+    COMMANDS.put("certs", CertsCommand.class);
+    COMMANDS.put("backup", BackupCommands.class);
+    COMMANDS.put("restore", RestoreCommand.class);
+    COMMANDS.put("status", StatusCommand.class);
+    COMMANDS.put("completion", CompletionCommand.class);
+  }
+
+  /** Creates the objects that picocli needs, and binds commands to the console. */
+  private record Factory(Console console) implements CommandLine.IFactory {
+    @Override
+    public <T> T create(Class<T> type) throws Exception {
+      T object = CommandLine.defaultFactory().create(type);
+      if (object instanceof ConsoleCommand command) {
+        command.bind(console);
+      }
+      return object;
+    }
+  }
 
   private CommandTree() {}
+
+  /** Returns whether a word names a top-level command that has subcommands. */
+  static boolean hasSubcommands(String name) {
+    return COMMANDS.containsKey(name)
+        && COMMANDS.get(name).getAnnotation(Command.class).subcommands().length > 0;
+  }
 
   /**
    * Builds the root command. If the first argument names a command, only that command is
@@ -78,8 +102,8 @@ final class CommandTree {
       ExternalCommands.addTo(root);
     }
     for (String name :
-        COMMAND_NAMES.contains(firstArgument) ? List.of(firstArgument) : COMMAND_NAMES) {
-      CommandLine command = createCommand(name, console);
+        COMMANDS.containsKey(firstArgument) ? Set.of(firstArgument) : COMMANDS.keySet()) {
+      CommandLine command = new CommandLine(COMMANDS.get(name), new Factory(console));
       if (isRootHelp && !command.getSubcommands().isEmpty()) {
         listSubcommandsInSummary(command);
       }
@@ -91,67 +115,8 @@ final class CommandTree {
     ErrorReporter errorReporter = new ErrorReporter(console);
     root.setExecutionExceptionHandler(errorReporter);
     root.setParameterExceptionHandler(errorReporter);
-    describeExitCodes(root);
+    addCommonHelp(root);
     return root;
-  }
-
-  private static CommandLine createCommand(String name, Console console) {
-    return switch (name) {
-      case "cluster" -> commandGroup("Manages clusters.", ClusterCommands.subcommands(console));
-      case "topic" -> commandGroup("Manages topics.", TopicCommands.subcommands(console));
-      case "produce" -> new CommandLine(new ProduceCommand(console));
-      case "consume" -> new CommandLine(new ConsumeCommand(console));
-      case "offset" ->
-          commandGroup(
-              "Shows and changes the committed offsets of consumer groups.",
-              OffsetCommands.subcommands(console));
-      case "group" ->
-          commandGroup(
-              "Describes and deletes consumer groups.", GroupCommands.subcommands(console));
-      case "transaction" ->
-          commandGroup(
-              "Publishes events atomically, and manages Kafka transactions.",
-              TransactionCommands.subcommands(console));
-      case "limits" ->
-          commandGroup(
-              "Shows the usage of limits, and deletes idle producers.",
-              LimitCommands.subcommands(console));
-      case "queue" -> commandGroup("Manages job queues.", QueueCommands.subcommands(console));
-      case "job" -> commandGroup("Finds and changes jobs.", JobCommands.subcommands(console));
-      case "work" -> new CommandLine(new WorkCommand(console));
-      case "webhook" ->
-          commandGroup("Manages outgoing webhooks.", WebhookCommands.subcommands(console));
-      case "incoming-webhook" ->
-          commandGroup("Manages incoming webhooks.", IncomingWebhookCommands.subcommands(console));
-      case "schema" -> commandGroup("Manages schemas.", SchemaCommands.subcommands(console));
-      case "apply" -> new CommandLine(new ApplyCommand(console));
-      case "export" -> new CommandLine(new ExportCommand(console));
-      case "broker" ->
-          commandGroup("Stops and starts brokers.", BrokerCommands.subcommands(console));
-      case "node" ->
-          commandGroup(
-              "Lists, drains, removes and replaces nodes.", NodeCommands.subcommands(console));
-      case "token" ->
-          commandGroup("Creates, lists and revokes tokens.", TokenCommands.subcommands(console));
-      case "feature" ->
-          commandGroup("Shows and raises the feature level.", FeatureCommands.subcommands(console));
-      case "certs" -> new CommandLine(new CertsCommand(console));
-      case "backup" -> commandGroup("Manages backups.", BackupCommands.subcommands(console));
-      case "restore" -> new CommandLine(new RestoreCommand(console));
-      case "status" -> new CommandLine(new StatusCommand(console));
-      case "completion" -> new CommandLine(new CompletionCommand(console));
-      default -> throw new IllegalStateException(name);
-    };
-  }
-
-  private static CommandLine commandGroup(String description, List<Object> subcommands) {
-    CommandSpec spec = CommandSpec.create().mixinStandardHelpOptions(true);
-    spec.usageMessage().description(description);
-    CommandLine group = new CommandLine(spec);
-    for (Object subcommand : subcommands) {
-      group.addSubcommand(subcommand);
-    }
-    return group;
   }
 
   private static void listSubcommandsInSummary(CommandLine command) {
@@ -160,11 +125,13 @@ final class CommandTree {
     usage.description(usage.description()[0] + "%n  " + names);
   }
 
-  private static void describeExitCodes(CommandLine command) {
+  /** Gives a command and its subcommands the version and the list of exit codes. */
+  private static void addCommonHelp(CommandLine command) {
+    command.getCommandSpec().version("ottla ${sys:ottla.version}");
     command.getCommandSpec().usageMessage().exitCodeListHeading("%nExit codes:%n");
     command.getCommandSpec().usageMessage().exitCodeList(ExitCode.descriptions());
     for (CommandLine subcommand : command.getSubcommands().values()) {
-      describeExitCodes(subcommand);
+      addCommonHelp(subcommand);
     }
   }
 }

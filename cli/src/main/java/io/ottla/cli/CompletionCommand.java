@@ -1,8 +1,7 @@
 package io.ottla.cli;
 
-import io.ottla.cli.terminal.Console;
+import io.ottla.cli.terminal.ConsoleCommand;
 import io.ottla.cli.terminal.ExitCode;
-import java.util.concurrent.Callable;
 import picocli.AutoComplete;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -16,9 +15,8 @@ import picocli.CommandLine.Command;
     description = {
       "Prints a bash and zsh completion script for commands, options, values and resource names.",
       "To enable it, run: source <(./ottla completion)"
-    },
-    mixinStandardHelpOptions = true)
-final class CompletionCommand implements Callable<Integer> {
+    })
+final class CompletionCommand extends ConsoleCommand {
   /**
    * A shell function that lists resource names from the default server, the one used without {@code
    * --url}. Prints nothing if the server is unreachable.
@@ -31,12 +29,6 @@ final class CompletionCommand implements Callable<Integer> {
       }
       """;
 
-  private final Console console;
-
-  CompletionCommand(Console console) {
-    this.console = console;
-  }
-
   /**
    * Removes the quotes that picocli puts around each name lookup, so that the shell splits its
    * output into separate candidates.
@@ -47,13 +39,14 @@ final class CompletionCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    CommandLine root = CommandTree.build(console, "");
+    CommandLine root = CommandTree.build(console(), "");
     ExternalCommands.addTo(root);
     root.addSubcommand(new CommandLine.HelpCommand());
-    console.printLine(
-        unquoteNameLookups(AutoComplete.bash("ottla", root)).strip()
-            + LIST_NAMES_FUNCTION.stripTrailing());
-    console.flush();
+    console()
+        .printLine(
+            unquoteNameLookups(AutoComplete.bash("ottla", root)).strip()
+                + LIST_NAMES_FUNCTION.stripTrailing());
+    console().flush();
     return ExitCode.OK;
   }
 }

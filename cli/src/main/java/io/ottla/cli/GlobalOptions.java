@@ -12,22 +12,6 @@ final class GlobalOptions {
       List.of("--url", "--token", "--cacert", "--cert", "--cert-key", "--cluster");
   private static final String JSON_FLAG = "--json";
 
-  /**
-   * Commands that run without a subcommand. All others are treated as a pair, like {@code topic
-   * list}.
-   */
-  private static final List<String> LEAF_COMMANDS =
-      List.of(
-          "produce",
-          "consume",
-          "work",
-          "apply",
-          "export",
-          "certs",
-          "restore",
-          "status",
-          "completion");
-
   private GlobalOptions() {}
 
   /** Returns the arguments with any leading global options moved after the command name. */
@@ -39,7 +23,7 @@ final class GlobalOptions {
     if (commandStart == 0 || commandStart >= arguments.size()) {
       return arguments;
     }
-    int commandLength = LEAF_COMMANDS.contains(arguments.get(commandStart)) ? 1 : 2;
+    int commandLength = CommandTree.hasSubcommands(arguments.get(commandStart)) ? 2 : 1;
     int commandEnd = Math.min(commandStart + commandLength, arguments.size());
     List<String> reordered = new ArrayList<>(arguments.subList(commandStart, commandEnd));
     reordered.addAll(arguments.subList(0, commandStart));

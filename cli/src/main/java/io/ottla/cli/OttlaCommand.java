@@ -15,6 +15,5 @@ import picocli.CommandLine.Command;
       "OTTLA_JAVA_OPTS overrides the JVM options of the server and the tools."
     },
     mixinStandardHelpOptions = true,
-    version = "ottla ${sys:ottla.version}",
     subcommandsRepeatable = false)
 final class OttlaCommand {}

@@ -1,7 +1,6 @@
 package io.ottla.cli;
 
 import io.ottla.cli.terminal.AdminCommand;
-import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.Table;
 import io.ottla.cli.terminal.Text;
@@ -23,9 +22,6 @@ import picocli.CommandLine.Command;
         "Shows server liveness, readiness and partition leaders. Fails if the server is not"
             + " ready.")
 public final class StatusCommand extends AdminCommand {
-  public StatusCommand(Console console) {
-    super(console);
-  }
 
   @Override
   protected int run(OttlaAdmin admin) {

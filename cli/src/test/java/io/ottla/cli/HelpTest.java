@@ -10,6 +10,8 @@ import java.io.OutputStream;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.util.DefaultLocale;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 import picocli.CommandLine.Help.Ansi;
 
@@ -46,6 +48,14 @@ class HelpTest {
     try (Shell shell = new Shell()) {
       assertThat(shell.run("queue", "create", "--help").out())
           .containsSubsequence("  --lease-ms", "  --url");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"-V", "topic -V", "topic list -V", "webhook listen -V", "completion -V"})
+  void everyCommandPrintsTheVersion(String command) throws IOException {
+    try (Shell shell = new Shell()) {
+      assertThat(shell.run(command.split(" ")).out()).startsWith("ottla ");
     }
   }
 

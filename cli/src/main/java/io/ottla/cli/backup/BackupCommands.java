@@ -5,7 +5,6 @@ import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Confirmation;
-import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.Table;
 import io.ottla.client.OttlaException;
@@ -27,18 +26,19 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The subcommands of {@code ./ottla backup}. */
+@Command(
+    name = "backup",
+    description = "Manages backups.",
+    mixinStandardHelpOptions = true,
+    subcommands = {
+      BackupCommands.Status.class,
+      BackupCommands.Now.class,
+      OfflineBackupCommand.Verify.class,
+      OfflineBackupCommand.Copy.class,
+      BackupCommands.Delete.class
+    })
 public final class BackupCommands {
   private BackupCommands() {}
-
-  /** Creates the subcommands, bound to the given console. */
-  public static List<Object> subcommands(Console console) {
-    return List.of(
-        new Status(console),
-        new Now(console),
-        new OfflineBackupCommand.Verify(console),
-        new OfflineBackupCommand.Copy(console),
-        new Delete(console));
-  }
 
   private static Step currentStep(OttlaAdmin admin, String name) {
     try {
@@ -59,10 +59,6 @@ public final class BackupCommands {
         converter = LocationConverter.class,
         description = "An s3:// URL, or a directory on the server. Default: the server's bucket.")
     private @Nullable BucketUrl from;
-
-    Status(Console console) {
-      super(console);
-    }
 
     @Override
     protected int run(OttlaAdmin admin) {
@@ -121,10 +117,6 @@ public final class BackupCommands {
         description = "Resume a fenced backup, and fence any other server that writes it.")
     private @Nullable Boolean takesOver;
 
-    Now(Console console) {
-      super(console);
-    }
-
     @Override
     protected int run(OttlaAdmin admin) {
       String name = Objects.requireNonNullElseGet(cluster.name(), () -> soleClusterName(admin));
@@ -176,10 +168,6 @@ public final class BackupCommands {
     private boolean force;
 
     @Mixin private Confirmation confirmation;
-
-    Delete(Console console) {
-      super(console);
-    }
 
     @Override
     protected int run(OttlaAdmin admin) {

@@ -2,7 +2,7 @@ package io.ottla.cli.backup;
 
 import io.ottla.cli.backup.ProgressReporter.Step;
 import io.ottla.cli.terminal.CommandFailure;
-import io.ottla.cli.terminal.Console;
+import io.ottla.cli.terminal.ConsoleCommand;
 import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.Text;
 import io.ottla.cli.terminal.TimestampConverter;
@@ -20,7 +20,6 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -32,12 +31,8 @@ import picocli.CommandLine.Parameters;
  * Base class of the commands that read one restore point directly from a bucket, with this
  * process's credentials.
  */
-@Command(
-    sortOptions = false,
-    mixinStandardHelpOptions = true,
-    version = "ottla ${sys:ottla.version}")
-abstract class OfflineBackupCommand implements Callable<Integer> {
-  private final Console console;
+abstract class OfflineBackupCommand extends ConsoleCommand {
+
   private final String outcome;
 
   @Parameters(
@@ -65,8 +60,7 @@ abstract class OfflineBackupCommand implements Callable<Integer> {
   @Option(names = "--json", description = "Print JSON.")
   private boolean json;
 
-  private OfflineBackupCommand(Console console, String outcome) {
-    this.console = console;
+  private OfflineBackupCommand(String outcome) {
     this.outcome = outcome;
   }
 
@@ -79,7 +73,7 @@ abstract class OfflineBackupCommand implements Callable<Integer> {
     var step = new AtomicReference<>(new Step("reading the backup"));
     ServiceResult<RestorePointSummary> result;
     try (ObjectStore store = source.open();
-        var _ = ProgressReporter.start(console, step::get)) {
+        var _ = ProgressReporter.start(console(), step::get)) {
       result =
           run(
               store,
@@ -89,7 +83,7 @@ abstract class OfflineBackupCommand implements Callable<Integer> {
     }
     switch (result) {
       case ServiceResult.Ok<RestorePointSummary>(var point) ->
-          console.printLine(json ? toJson(point) : toText(point));
+          console().printLine(json ? toJson(point) : toText(point));
       case ServiceResult.Rejected<RestorePointSummary>(var error) ->
           throw CommandFailure.failed(error.detail());
     }
@@ -129,8 +123,8 @@ abstract class OfflineBackupCommand implements Callable<Integer> {
                 + " directory.")
     private Path tempDirectory = Path.of(System.getProperty("java.io.tmpdir"));
 
-    Verify(Console console) {
-      super(console, "intact");
+    Verify() {
+      super("intact");
     }
 
     @Override
@@ -142,7 +136,7 @@ abstract class OfflineBackupCommand implements Callable<Integer> {
       }
       // The directory will contain events, so it must also be deleted after a signal.
       AtomicBoolean isCancelled = new AtomicBoolean();
-      super.console.onStopSignals(() -> isCancelled.set(true));
+      console().onStopSignals(() -> isCancelled.set(true));
       Path scratch = Files.createTempDirectory(tempDirectory, "ottla-verify-");
       try {
         return BackupVerifier.verify(
@@ -173,8 +167,8 @@ abstract class OfflineBackupCommand implements Callable<Integer> {
         description = "The bucket or directory for the copy.")
     private BucketUrl destination;
 
-    Copy(Console console) {
-      super(console, "copied");
+    Copy() {
+      super("copied");
     }
 
     @Override

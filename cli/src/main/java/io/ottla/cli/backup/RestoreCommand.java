@@ -4,7 +4,6 @@ import io.ottla.cli.backup.ProgressReporter.Step;
 import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
-import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.TimestampConverter;
 import io.ottla.client.OttlaException;
@@ -97,10 +96,6 @@ public final class RestoreCommand extends AdminCommand {
           "Deliver all restored events through the topics' existing queues and webhooks. By"
               + " default, they deliver only the restored events that are not due yet.")
   private boolean replayQueues;
-
-  public RestoreCommand(Console console) {
-    super(console);
-  }
 
   @Override
   protected int run(OttlaAdmin admin) {

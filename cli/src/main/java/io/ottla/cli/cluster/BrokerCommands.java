@@ -12,7 +12,6 @@ import io.ottla.client.admin.BrokerState.StopMode;
 import io.ottla.client.admin.ClusterDescription;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.client.admin.PartitionDescription;
-import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -22,13 +21,13 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The subcommands of {@code ./ottla broker}. */
+@Command(
+    name = "broker",
+    description = "Stops and starts brokers.",
+    mixinStandardHelpOptions = true,
+    subcommands = {BrokerCommands.BrokerStop.class, BrokerCommands.BrokerStart.class})
 public final class BrokerCommands {
   private BrokerCommands() {}
-
-  /** Creates the subcommands, bound to the given console. */
-  public static List<Object> subcommands(Console console) {
-    return List.of(new BrokerStop(console), new BrokerStart(console));
-  }
 
   @Command(
       name = "stop",
@@ -61,10 +60,6 @@ public final class BrokerCommands {
       StopModeConverter() {
         super(StopMode.class);
       }
-    }
-
-    BrokerStop(Console console) {
-      super(console);
     }
 
     @Override
@@ -135,10 +130,6 @@ public final class BrokerCommands {
 
     @Parameters(index = "1", paramLabel = "ID", description = "The broker id.")
     private int id;
-
-    BrokerStart(Console console) {
-      super(console);
-    }
 
     @Override
     protected int run(OttlaAdmin admin) {

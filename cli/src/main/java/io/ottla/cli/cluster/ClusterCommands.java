@@ -3,7 +3,6 @@ package io.ottla.cli.cluster;
 import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
-import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.NamesOption;
 import io.ottla.client.admin.ClusterDescription;
@@ -18,18 +17,19 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The subcommands of {@code ./ottla cluster}. */
+@Command(
+    name = "cluster",
+    description = "Manages clusters.",
+    mixinStandardHelpOptions = true,
+    subcommands = {
+      ClusterCommands.ClusterCreate.class,
+      ClusterCommands.ClusterList.class,
+      ClusterCommands.ClusterDescribe.class,
+      ClusterCommands.ClusterAlter.class,
+      ClusterCommands.ClusterDelete.class
+    })
 public final class ClusterCommands {
   private ClusterCommands() {}
-
-  /** Creates the subcommands, bound to the given console. */
-  public static List<Object> subcommands(Console console) {
-    return List.of(
-        new ClusterCreate(console),
-        new ClusterList(console),
-        new ClusterDescribe(console),
-        new ClusterAlter(console),
-        new ClusterDelete(console));
-  }
 
   @Command(name = "create", description = "Creates a cluster and waits until it is ready.")
   static final class ClusterCreate extends AdminCommand {
@@ -74,10 +74,6 @@ public final class ClusterCommands {
                 + " them.")
     private @Nullable String kafkaPort;
 
-    ClusterCreate(Console console) {
-      super(console);
-    }
-
     @Override
     protected int run(OttlaAdmin admin) {
       ClusterDescription cluster =
@@ -102,10 +98,6 @@ public final class ClusterCommands {
   static final class ClusterList extends AdminCommand {
     @Mixin private NamesOption names;
 
-    ClusterList(Console console) {
-      super(console);
-    }
-
     @Override
     protected int run(OttlaAdmin admin) {
       List<ClusterDescription> clusters = admin.listClusters();
@@ -127,10 +119,6 @@ public final class ClusterCommands {
         completionCandidates = Completions.Clusters.class,
         description = "Cluster name.")
     private String name;
-
-    ClusterDescribe(Console console) {
-      super(console);
-    }
 
     @Override
     protected int run(OttlaAdmin admin) {
@@ -180,10 +168,6 @@ public final class ClusterCommands {
       private @Nullable String kafkaPort;
     }
 
-    ClusterAlter(Console console) {
-      super(console);
-    }
-
     @Override
     protected int run(OttlaAdmin admin) {
       Settings settings =
@@ -212,10 +196,6 @@ public final class ClusterCommands {
     private String name;
 
     @Mixin private Confirmation confirmation;
-
-    ClusterDelete(Console console) {
-      super(console);
-    }
 
     @Override
     protected int run(OttlaAdmin admin) {

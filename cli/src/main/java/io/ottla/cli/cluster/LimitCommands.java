@@ -3,13 +3,11 @@ package io.ottla.cli.cluster;
 import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.Confirmation;
-import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.Table;
 import io.ottla.client.admin.LimitsReport;
 import io.ottla.client.admin.OttlaAdmin;
 import java.time.Duration;
-import java.util.List;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -17,21 +15,17 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The subcommands of {@code ./ottla limits}. */
+@Command(
+    name = "limits",
+    description = "Shows the usage of limits, and deletes idle producers.",
+    mixinStandardHelpOptions = true,
+    subcommands = {LimitCommands.LimitList.class, LimitCommands.DeleteProducers.class})
 public final class LimitCommands {
   private LimitCommands() {}
-
-  /** Creates the subcommands, bound to the given console. */
-  public static List<Object> subcommands(Console console) {
-    return List.of(new LimitList(console), new DeleteProducers(console));
-  }
 
   @Command(name = "list", description = "Lists the usage and the largest holders of each limit.")
   static final class LimitList extends AdminCommand {
     @Mixin private ClusterOption cluster;
-
-    LimitList(Console console) {
-      super(console);
-    }
 
     @Override
     protected int run(OttlaAdmin admin) {
@@ -74,10 +68,6 @@ public final class LimitCommands {
     @Mixin private ClusterOption cluster;
 
     @Mixin private Confirmation confirmation;
-
-    DeleteProducers(Console console) {
-      super(console);
-    }
 
     @Override
     protected int run(OttlaAdmin admin) {

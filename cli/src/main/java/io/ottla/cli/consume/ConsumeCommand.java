@@ -140,11 +140,6 @@ public final class ConsumeCommand extends ServerCommand {
 
   @Mixin private ClusterOption cluster;
 
-  /** Creates the command, bound to the given console. */
-  public ConsumeCommand(Console console) {
-    super(console);
-  }
-
   @Override
   public Integer call() throws InterruptedException {
     validateOptions();

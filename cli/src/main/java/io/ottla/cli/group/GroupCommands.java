@@ -4,7 +4,6 @@ import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
-import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.NamesOption;
 import io.ottla.cli.terminal.Table;
@@ -19,23 +18,23 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** The subcommands of {@code ./ottla group}. */
+@Command(
+    name = "group",
+    description = "Describes and deletes consumer groups.",
+    mixinStandardHelpOptions = true,
+    subcommands = {
+      GroupCommands.GroupList.class,
+      GroupCommands.GroupDescribe.class,
+      GroupCommands.GroupDelete.class
+    })
 public final class GroupCommands {
   private GroupCommands() {}
-
-  /** Creates the subcommands, bound to the given console. */
-  public static List<Object> subcommands(Console console) {
-    return List.of(new GroupList(console), new GroupDescribe(console), new GroupDelete(console));
-  }
 
   @Command(name = "list", description = "Lists the consumer groups of one or all clusters.")
   static final class GroupList extends AdminCommand {
     @Mixin private NamesOption names;
 
     @Mixin private ClusterOption cluster;
-
-    GroupList(Console console) {
-      super(console);
-    }
 
     @Override
     protected int run(OttlaAdmin admin) {
@@ -67,10 +66,6 @@ public final class GroupCommands {
     private String name;
 
     @Mixin private ClusterOption cluster;
-
-    GroupDescribe(Console console) {
-      super(console);
-    }
 
     @Override
     protected int run(OttlaAdmin admin) {
@@ -138,10 +133,6 @@ public final class GroupCommands {
     @Mixin private ClusterOption cluster;
 
     @Mixin private Confirmation confirmation;
-
-    GroupDelete(Console console) {
-      super(console);
-    }
 
     @Override
     protected int run(OttlaAdmin admin) {

@@ -3,7 +3,6 @@ package io.ottla.cli.manifest;
 import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
-import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.ExitCode;
 import io.ottla.client.OttlaException;
 import io.ottla.client.admin.ManifestChanges;
@@ -50,11 +49,6 @@ public final class ApplyCommand extends AdminCommand {
   private boolean allowsDataLoss;
 
   @Mixin private ClusterOption cluster;
-
-  /** Creates the command, bound to the given console. */
-  public ApplyCommand(Console console) {
-    super(console);
-  }
 
   @Override
   protected int run(OttlaAdmin admin) {

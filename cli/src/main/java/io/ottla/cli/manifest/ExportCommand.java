@@ -2,7 +2,6 @@ package io.ottla.cli.manifest;
 
 import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.ClusterOption;
-import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.ExitCode;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.client.wire.Fields;
@@ -32,11 +31,6 @@ public final class ExportCommand extends AdminCommand {
   private boolean withSecrets;
 
   @Mixin private ClusterOption cluster;
-
-  /** Creates the command, bound to the given console. */
-  public ExportCommand(Console console) {
-    super(console);
-  }
 
   @Override
   protected int run(OttlaAdmin admin) {

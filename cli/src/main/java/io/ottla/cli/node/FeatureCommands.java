@@ -7,7 +7,6 @@ import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.Table;
 import io.ottla.client.admin.Features;
 import io.ottla.client.admin.OttlaAdmin;
-import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -15,13 +14,13 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The subcommands of {@code ./ottla feature}. */
+@Command(
+    name = "feature",
+    description = "Shows and raises the feature level.",
+    mixinStandardHelpOptions = true,
+    subcommands = {FeatureCommands.FeatureList.class, FeatureCommands.FeatureUpgrade.class})
 public final class FeatureCommands {
   private FeatureCommands() {}
-
-  /** Creates the subcommands, bound to the given console. */
-  public static List<Object> subcommands(Console console) {
-    return List.of(new FeatureList(console), new FeatureUpgrade(console));
-  }
 
   private static int print(Console console, boolean json, Features features) {
     if (json) {
@@ -44,9 +43,6 @@ public final class FeatureCommands {
 
   @Command(name = "list", description = "Shows the feature level and the version of each node.")
   static final class FeatureList extends AdminCommand {
-    FeatureList(Console console) {
-      super(console);
-    }
 
     @Override
     protected int run(OttlaAdmin admin) {
@@ -65,10 +61,6 @@ public final class FeatureCommands {
     private @Nullable Integer level;
 
     @Mixin private Confirmation confirmation;
-
-    FeatureUpgrade(Console console) {
-      super(console);
-    }
 
     @Override
     protected int run(OttlaAdmin admin) {

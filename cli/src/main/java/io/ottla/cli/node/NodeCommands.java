@@ -20,24 +20,22 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The subcommands of {@code ./ottla node}. */
+@Command(
+    name = "node",
+    description = "Lists, drains, removes and replaces nodes.",
+    mixinStandardHelpOptions = true,
+    subcommands = {
+      NodeCommands.NodeList.class,
+      NodeCommands.NodeDrain.class,
+      NodeCommands.NodeRemove.class,
+      NodeCommands.NodeReplace.class,
+      NodeRecoverQuorum.class
+    })
 public final class NodeCommands {
   private NodeCommands() {}
 
-  /** Creates the subcommands, bound to the given console. */
-  public static List<Object> subcommands(Console console) {
-    return List.of(
-        new NodeList(console),
-        new NodeDrain(console),
-        new NodeRemove(console),
-        new NodeReplace(console),
-        new NodeRecoverQuorum(console));
-  }
-
   @Command(name = "list", description = "Lists the nodes, and the reassignments that run or wait.")
   static final class NodeList extends AdminCommand {
-    NodeList(Console console) {
-      super(console);
-    }
 
     @Override
     protected int run(OttlaAdmin admin) {
@@ -130,10 +128,6 @@ public final class NodeCommands {
 
     @Mixin private Confirmation confirmation;
 
-    NodeReplace(Console console) {
-      super(console);
-    }
-
     @Override
     protected int run(OttlaAdmin admin) {
       confirm(
@@ -164,10 +158,6 @@ public final class NodeCommands {
         description = "Rebuild the brokers of an unreachable node now, instead of waiting for it.")
     private boolean lost;
 
-    NodeDrain(Console console) {
-      super(console);
-    }
-
     @Override
     protected int run(OttlaAdmin admin) {
       if (cancel && lost) {
@@ -182,10 +172,6 @@ public final class NodeCommands {
   static final class NodeRemove extends AdminCommand {
     @Parameters(paramLabel = "ID", description = "Node id.")
     private int id;
-
-    NodeRemove(Console console) {
-      super(console);
-    }
 
     @Override
     protected int run(OttlaAdmin admin) {

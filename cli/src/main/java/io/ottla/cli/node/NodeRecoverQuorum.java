@@ -1,7 +1,6 @@
 package io.ottla.cli.node;
 
 import io.ottla.cli.terminal.AdminCommand;
-import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.ExitCode;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.client.admin.QuorumRecoveryReport;
@@ -26,10 +25,6 @@ final class NodeRecoverQuorum extends AdminCommand {
 
   @Option(names = "--execute", description = "Carry out the plan.")
   private boolean execute;
-
-  NodeRecoverQuorum(Console console) {
-    super(console);
-  }
 
   @Override
   protected int run(OttlaAdmin admin) {

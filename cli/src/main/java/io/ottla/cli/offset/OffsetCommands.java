@@ -6,7 +6,6 @@ import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
-import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.Table;
 import io.ottla.cli.terminal.TimestampConverter;
@@ -31,17 +30,18 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The subcommands of {@code ./ottla offset}. */
+@Command(
+    name = "offset",
+    description = "Shows and changes the committed offsets of consumer groups.",
+    mixinStandardHelpOptions = true,
+    subcommands = {
+      OffsetCommands.OffsetShow.class,
+      OffsetCommands.OffsetCommit.class,
+      OffsetCommands.OffsetReset.class,
+      OffsetCommands.OffsetDelete.class
+    })
 public final class OffsetCommands {
   private OffsetCommands() {}
-
-  /** Creates the subcommands, bound to the given console. */
-  public static List<Object> subcommands(Console console) {
-    return List.of(
-        new OffsetShow(console),
-        new OffsetCommit(console),
-        new OffsetReset(console),
-        new OffsetDelete(console));
-  }
 
   @Command(name = "show", description = "Shows the offsets and lag of a group or a consumer.")
   static final class OffsetShow extends AdminCommand {
@@ -66,10 +66,6 @@ public final class OffsetCommands {
     private @Nullable Long consumerId;
 
     @Mixin private ClusterOption cluster;
-
-    OffsetShow(Console console) {
-      super(console);
-    }
 
     @Override
     protected int run(OttlaAdmin admin) {
@@ -125,10 +121,6 @@ public final class OffsetCommands {
         converter = PartitionOffset.OffsetConverter.class,
         description = "Offset of the next event to read in a partition; may be repeated.")
     private List<PartitionOffset> offsets = List.of();
-
-    OffsetCommit(Console console) {
-      super(console);
-    }
 
     @Override
     protected int run(OttlaAdmin admin) {
@@ -231,10 +223,6 @@ public final class OffsetCommands {
       private List<PartitionOffset> offsets = List.of();
     }
 
-    OffsetReset(Console console) {
-      super(console);
-    }
-
     @Override
     protected int run(OttlaAdmin admin) {
       TopicDescription description = admin.describeTopic(cluster.name(), topic);
@@ -323,10 +311,6 @@ public final class OffsetCommands {
 
     @Mixin private ClusterOption cluster;
     @Mixin private Confirmation confirmation;
-
-    OffsetDelete(Console console) {
-      super(console);
-    }
 
     @Override
     protected int run(OttlaAdmin admin) {

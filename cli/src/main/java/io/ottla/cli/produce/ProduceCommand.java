@@ -5,7 +5,6 @@ import io.ottla.cli.produce.InputParser.InvalidLineException;
 import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
-import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.Escapes;
 import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.LowerCaseEnumConverter;
@@ -184,11 +183,6 @@ public final class ProduceCommand extends ServerCommand {
     CompressionConverter() {
       super(ProducerConfig.Compression.class);
     }
-  }
-
-  /** Creates the command, bound to the given console. */
-  public ProduceCommand(Console console) {
-    super(console);
   }
 
   @Override

@@ -3,7 +3,6 @@ package io.ottla.cli.produce;
 import io.ottla.cli.produce.InputParser.InvalidLineException;
 import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
-import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.ServerCommand;
 import io.ottla.cli.terminal.TraceVariables;
@@ -48,11 +47,6 @@ public final class TransactionPublish extends ServerCommand {
   private @Nullable String idempotencyKey;
 
   @Mixin private ClusterOption cluster;
-
-  /** Creates the command, bound to the given console. */
-  public TransactionPublish(Console console) {
-    super(console);
-  }
 
   @Override
   public Integer call() throws IOException {

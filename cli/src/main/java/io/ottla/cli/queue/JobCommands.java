@@ -3,7 +3,6 @@ package io.ottla.cli.queue;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
-import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.LowerCaseEnumConverter;
 import io.ottla.cli.terminal.TimestampConverter;
@@ -23,18 +22,19 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The subcommands of {@code ./ottla job}. */
+@Command(
+    name = "job",
+    description = "Finds and changes jobs.",
+    mixinStandardHelpOptions = true,
+    subcommands = {
+      JobCommands.JobList.class,
+      JobCommands.JobDescribe.class,
+      JobCommands.JobCancel.class,
+      JobCommands.JobRunNow.class,
+      JobCommands.JobReschedule.class
+    })
 public final class JobCommands {
   private JobCommands() {}
-
-  /** Creates the subcommands, bound to the given console. */
-  public static List<Object> subcommands(Console console) {
-    return List.of(
-        new JobList(console),
-        new JobDescribe(console),
-        new JobCancel(console),
-        new JobRunNow(console),
-        new JobReschedule(console));
-  }
 
   enum State {
     READY,
@@ -65,10 +65,6 @@ public final class JobCommands {
     private State state;
 
     @Mixin private LimitOption limit;
-
-    JobList(Console console) {
-      super(console);
-    }
 
     @Override
     protected int run(OttlaAdmin admin) {
@@ -109,10 +105,6 @@ public final class JobCommands {
     @Option(names = "--offset", paramLabel = "N", description = "The event's offset.")
     private @Nullable Long offset;
 
-    JobSubcommand(Console console) {
-      super(console);
-    }
-
     JobSelector selector() {
       if (id != null && offset == null) {
         return JobSelector.id(id, topic, partition);
@@ -141,10 +133,6 @@ public final class JobCommands {
   @Command(name = "describe", description = "Shows a job's state, value and history.")
   static final class JobDescribe extends JobSubcommand {
 
-    JobDescribe(Console console) {
-      super(console);
-    }
-
     @Override
     protected int run(OttlaAdmin admin) {
       List<JobDescription> jobs = admin.jobs(cluster.name()).describe(name, selector());
@@ -163,10 +151,6 @@ public final class JobCommands {
   static final class JobCancel extends JobSubcommand {
     @Mixin private Confirmation confirmation;
 
-    JobCancel(Console console) {
-      super(console);
-    }
-
     @Override
     protected int run(OttlaAdmin admin) {
       JobSelector selector = selector();
@@ -177,10 +161,6 @@ public final class JobCommands {
 
   @Command(name = "run-now", description = "Makes a scheduled or retrying job due.")
   static final class JobRunNow extends JobSubcommand {
-
-    JobRunNow(Console console) {
-      super(console);
-    }
 
     @Override
     protected int run(OttlaAdmin admin) {
@@ -199,10 +179,6 @@ public final class JobCommands {
         converter = TimestampConverter.class,
         description = "Due time: 2026-01-31T12:00Z, or epoch milliseconds.")
     private @Nullable Long dueAtMs;
-
-    JobReschedule(Console console) {
-      super(console);
-    }
 
     @Override
     protected int run(OttlaAdmin admin) {

@@ -7,7 +7,6 @@ import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
-import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.ExitCode;
 import io.ottla.client.admin.ClearedKey;
 import io.ottla.client.admin.OttlaAdmin;
@@ -25,22 +24,23 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The subcommands of {@code ./ottla queue}. */
+@Command(
+    name = "queue",
+    description = "Manages job queues.",
+    mixinStandardHelpOptions = true,
+    subcommands = {
+      QueueCommands.QueueCreate.class,
+      QueueCommands.QueueList.class,
+      QueueCommands.QueueDescribe.class,
+      QueueCommands.QueueAlter.class,
+      QueueCommands.QueueDelete.class,
+      QueueCommands.QueueDeadLetters.class,
+      QueueCommands.QueueRedrive.class,
+      QueueCommands.QueueDiscard.class,
+      QueueCommands.QueueClearKey.class
+    })
 public final class QueueCommands {
   private QueueCommands() {}
-
-  /** Creates the subcommands, bound to the given console. */
-  public static List<Object> subcommands(Console console) {
-    return List.of(
-        new QueueCreate(console),
-        new QueueList(console),
-        new QueueDescribe(console),
-        new QueueAlter(console),
-        new QueueDelete(console),
-        new QueueDeadLetters(console),
-        new QueueRedrive(console),
-        new QueueDiscard(console),
-        new QueueClearKey(console));
-  }
 
   /** Base class of the subcommands that operate on one queue. */
   abstract static class QueueSubcommand extends AdminCommand {
@@ -48,10 +48,6 @@ public final class QueueCommands {
     String name;
 
     @Mixin ClusterOption cluster;
-
-    QueueSubcommand(Console console) {
-      super(console);
-    }
 
     int printQueue(QueueDescription queue) {
       if (json()) {
@@ -100,10 +96,6 @@ public final class QueueCommands {
     @Mixin private DeliveryOptions.Create delivery;
     @Mixin private LeaseOptions lease;
 
-    QueueCreate(Console console) {
-      super(console);
-    }
-
     @Override
     protected int run(OttlaAdmin admin) {
       return printQueue(
@@ -114,10 +106,6 @@ public final class QueueCommands {
   @Command(name = "list", description = "Lists the queues and webhooks of one or all clusters.")
   static final class QueueList extends AdminCommand {
     @Mixin private ClusterOption cluster;
-
-    QueueList(Console console) {
-      super(console);
-    }
 
     @Override
     protected int run(OttlaAdmin admin) {
@@ -133,9 +121,6 @@ public final class QueueCommands {
 
   @Command(name = "describe", description = "Shows a queue's settings and event counts.")
   static final class QueueDescribe extends QueueSubcommand {
-    QueueDescribe(Console console) {
-      super(console);
-    }
 
     @Override
     protected int run(OttlaAdmin admin) {
@@ -154,10 +139,6 @@ public final class QueueCommands {
         description = "Transfer the queue, for example to token:shop. Requires the operator role.")
     private @Nullable String owner;
 
-    QueueAlter(Console console) {
-      super(console);
-    }
-
     @Override
     protected int run(OttlaAdmin admin) {
       Settings changes = lease.addTo(delivery.settings()).with("owner", owner);
@@ -172,10 +153,6 @@ public final class QueueCommands {
   static final class QueueDelete extends QueueSubcommand {
     @Mixin private Confirmation confirmation;
 
-    QueueDelete(Console console) {
-      super(console);
-    }
-
     @Override
     protected int run(OttlaAdmin admin) {
       confirm(confirmation, () -> "delete queue " + name + " and its record of processed events?");
@@ -186,9 +163,6 @@ public final class QueueCommands {
 
   @Command(name = "dead", description = "Prints the dead letters as JSON, one per line.")
   static final class QueueDeadLetters extends QueueSubcommand {
-    QueueDeadLetters(Console console) {
-      super(console);
-    }
 
     @Override
     protected int run(OttlaAdmin admin) {
@@ -221,10 +195,6 @@ public final class QueueCommands {
 
     @Mixin private Confirmation confirmation;
 
-    QueueDiscard(Console console) {
-      super(console);
-    }
-
     @Override
     protected int run(OttlaAdmin admin) {
       String event = "offset %s of %s-%s".formatted(offset, topic, partition);
@@ -255,10 +225,6 @@ public final class QueueCommands {
 
     @Mixin private Confirmation confirmation;
 
-    QueueClearKey(Console console) {
-      super(console);
-    }
-
     @Override
     protected int run(OttlaAdmin admin) {
       byte[] keyBytes = decodeKey();
@@ -285,9 +251,6 @@ public final class QueueCommands {
 
   @Command(name = "redrive", description = "Requeues all dead letters for delivery.")
   static final class QueueRedrive extends QueueSubcommand {
-    QueueRedrive(Console console) {
-      super(console);
-    }
 
     @Override
     protected int run(OttlaAdmin admin) {

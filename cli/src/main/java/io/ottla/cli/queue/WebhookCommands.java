@@ -5,7 +5,6 @@ import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
-import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.TimestampConverter;
 import io.ottla.client.admin.DeliveryAttempt;
@@ -23,22 +22,23 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The subcommands of {@code ./ottla webhook}. */
+@Command(
+    name = "webhook",
+    description = "Manages outgoing webhooks.",
+    mixinStandardHelpOptions = true,
+    subcommands = {
+      WebhookCommands.WebhookCreate.class,
+      WebhookCommands.WebhookList.class,
+      WebhookCommands.WebhookDescribe.class,
+      WebhookCommands.WebhookAlter.class,
+      WebhookCommands.WebhookDelete.class,
+      WebhookCommands.WebhookSendTest.class,
+      WebhookCommands.WebhookAttempts.class,
+      WebhookCommands.WebhookResend.class,
+      WebhookListen.class
+    })
 public final class WebhookCommands {
   private WebhookCommands() {}
-
-  /** Creates the subcommands, bound to the given console. */
-  public static List<Object> subcommands(Console console) {
-    return List.of(
-        new WebhookCreate(console),
-        new WebhookList(console),
-        new WebhookDescribe(console),
-        new WebhookAlter(console),
-        new WebhookDelete(console),
-        new WebhookSendTest(console),
-        new WebhookAttempts(console),
-        new WebhookResend(console),
-        new WebhookListen(console));
-  }
 
   /** Base class of the subcommands that operate on one webhook. */
   abstract static class WebhookSubcommand extends AdminCommand {
@@ -46,10 +46,6 @@ public final class WebhookCommands {
     String name;
 
     @Mixin ClusterOption cluster;
-
-    WebhookSubcommand(Console console) {
-      super(console);
-    }
 
     int print(WebhookDescription webhook, boolean withSecrets) {
       if (json()) {
@@ -80,10 +76,6 @@ public final class WebhookCommands {
 
     @Mixin private DeliveryOptions.Create delivery;
     @Mixin private EndpointOptions options;
-
-    WebhookCreate(Console console) {
-      super(console);
-    }
 
     @Override
     protected int run(OttlaAdmin admin) {
@@ -116,10 +108,6 @@ public final class WebhookCommands {
     @Mixin private LimitOption limit;
     @Mixin private ClusterOption cluster;
 
-    WebhookList(Console console) {
-      super(console);
-    }
-
     @Override
     protected int run(OttlaAdmin admin) {
       Webhooks client = admin.webhooks(cluster.name());
@@ -143,10 +131,6 @@ public final class WebhookCommands {
         description = "Show the signing secret and the values of headers. Implied by --json.")
     private boolean withSecrets;
 
-    WebhookDescribe(Console console) {
-      super(console);
-    }
-
     @Override
     protected int run(OttlaAdmin admin) {
       return print(admin.webhooks(cluster.name()).describe(name), withSecrets);
@@ -167,10 +151,6 @@ public final class WebhookCommands {
     @Mixin private DeliveryOptions.Alter delivery;
     @Mixin private EndpointOptions options;
 
-    WebhookAlter(Console console) {
-      super(console);
-    }
-
     @Override
     protected int run(OttlaAdmin admin) {
       Settings changes =
@@ -189,10 +169,6 @@ public final class WebhookCommands {
   static final class WebhookDelete extends WebhookSubcommand {
     @Mixin private Confirmation confirmation;
 
-    WebhookDelete(Console console) {
-      super(console);
-    }
-
     @Override
     protected int run(OttlaAdmin admin) {
       confirm(confirmation, () -> "delete webhook " + name + " and its pending deliveries?");
@@ -205,10 +181,6 @@ public final class WebhookCommands {
       name = "test",
       description = "Sends a test message. Fails unless the endpoint accepts it.")
   static final class WebhookSendTest extends WebhookSubcommand {
-
-    WebhookSendTest(Console console) {
-      super(console);
-    }
 
     @Override
     protected int run(OttlaAdmin admin) {
@@ -250,10 +222,6 @@ public final class WebhookCommands {
     private @Nullable Long offset;
 
     @Mixin private LimitOption limit;
-
-    WebhookAttempts(Console console) {
-      super(console);
-    }
 
     @Override
     protected int run(OttlaAdmin admin) {
@@ -304,10 +272,6 @@ public final class WebhookCommands {
         converter = TimestampConverter.class,
         description = "End of the time range, exclusive. Default: none.")
     private @Nullable Long untilMs;
-
-    WebhookResend(Console console) {
-      super(console);
-    }
 
     @Override
     protected int run(OttlaAdmin admin) {

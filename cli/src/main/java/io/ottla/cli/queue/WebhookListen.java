@@ -3,14 +3,13 @@ package io.ottla.cli.queue;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.ottla.cli.terminal.CommandFailure;
-import io.ottla.cli.terminal.Console;
+import io.ottla.cli.terminal.ConsoleCommand;
 import io.ottla.cli.terminal.ExitCode;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.security.GeneralSecurityException;
 import java.time.Instant;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -18,13 +17,10 @@ import picocli.CommandLine.Option;
 /** The {@code ./ottla webhook listen} command: a local endpoint for testing webhooks. */
 @Command(
     name = "listen",
-    mixinStandardHelpOptions = true,
     description =
         "Runs a local webhook endpoint that verifies signatures and prints request bodies.")
-final class WebhookListen implements Callable<Integer> {
+final class WebhookListen extends ConsoleCommand {
   private static final int MAX_BODY_BYTES = 16 << 20;
-
-  private final Console console;
 
   @Option(
       names = "--port",
@@ -38,10 +34,6 @@ final class WebhookListen implements Callable<Integer> {
       description = "Signing secret of the webhook. Without it, signatures are not verified.")
   private @Nullable String secret;
 
-  WebhookListen(Console console) {
-    this.console = console;
-  }
-
   @Override
   public Integer call() throws InterruptedException {
     try {
@@ -49,7 +41,7 @@ final class WebhookListen implements Callable<Integer> {
       var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
       HttpServer server = HttpServer.create(address, 0, "/", request -> receive(request, verifier));
       server.start();
-      console.printMessage("listening at http://127.0.0.1:" + server.getAddress().getPort());
+      console().printMessage("listening at http://127.0.0.1:" + server.getAddress().getPort());
     } catch (IllegalArgumentException e) {
       throw CommandFailure.usage(
           "--secret must be whsec_ followed by base64, and --port must be from 0 to 65535");
@@ -68,12 +60,12 @@ final class WebhookListen implements Callable<Integer> {
         if (verifier != null) {
           verifier.verify(request.getRequestHeaders(), body, Instant.now());
         }
-        console.writeEscaped(body);
-        console.printLine("");
-        console.flush();
+        console().writeEscaped(body);
+        console().printLine("");
+        console().flush();
         request.sendResponseHeaders(204, -1);
       } catch (GeneralSecurityException e) {
-        console.printMessage("rejected a request: " + e.getMessage());
+        console().printMessage("rejected a request: " + e.getMessage());
         request.sendResponseHeaders(401, -1);
       }
     }

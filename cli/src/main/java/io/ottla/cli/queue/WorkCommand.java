@@ -2,7 +2,6 @@ package io.ottla.cli.queue;
 
 import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
-import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.ServerCommand;
 import io.ottla.client.consumer.Job;
@@ -97,11 +96,6 @@ public final class WorkCommand extends ServerCommand {
 
   /** Why the worker must exit with an error; null if it need not. */
   private volatile @Nullable String fatalError;
-
-  /** Creates the command, bound to the given console. */
-  public WorkCommand(Console console) {
-    super(console);
-  }
 
   @Override
   public Integer call() {

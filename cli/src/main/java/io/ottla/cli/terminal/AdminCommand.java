@@ -8,10 +8,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Base class of commands that call the admin API and print the result. */
 public abstract class AdminCommand extends ServerCommand {
-  /** Creates the command, bound to the given console. */
-  protected AdminCommand(Console console) {
-    super(console);
-  }
 
   @Override
   public final Integer call() {

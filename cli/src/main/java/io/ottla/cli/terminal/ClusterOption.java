@@ -12,9 +12,6 @@ public final class ClusterOption {
       description = "Cluster name. Optional if unambiguous.")
   private @Nullable String cluster;
 
-  /** Called by picocli. */
-  public ClusterOption() {}
-
   /** Returns the cluster name, or null if the option was omitted. */
   public @Nullable String name() {
     return cluster;

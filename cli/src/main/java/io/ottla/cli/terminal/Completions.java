@@ -17,9 +17,6 @@ public final class Completions {
 
   /** The names of the existing topics. */
   public static final class Topics implements Iterable<String> {
-    /** Called by picocli. */
-    public Topics() {}
-
     @Override
     public Iterator<String> iterator() {
       return fromServer("topic");
@@ -28,9 +25,6 @@ public final class Completions {
 
   /** The names of the existing groups. */
   public static final class Groups implements Iterable<String> {
-    /** Called by picocli. */
-    public Groups() {}
-
     @Override
     public Iterator<String> iterator() {
       return fromServer("group");
@@ -39,9 +33,6 @@ public final class Completions {
 
   /** The names of the existing clusters. */
   public static final class Clusters implements Iterable<String> {
-    /** Called by picocli. */
-    public Clusters() {}
-
     @Override
     public Iterator<String> iterator() {
       return fromServer("cluster");
@@ -50,9 +41,6 @@ public final class Completions {
 
   /** The named start and end positions of {@code consume}. */
   public static final class Positions implements Iterable<String> {
-    /** Called by picocli. */
-    public Positions() {}
-
     @Override
     public Iterator<String> iterator() {
       return List.of("beginning", "end").iterator();
@@ -61,9 +49,6 @@ public final class Completions {
 
   /** The compression codecs of a topic. */
   public static final class Codecs implements Iterable<String> {
-    /** Called by picocli. */
-    public Codecs() {}
-
     @Override
     public Iterator<String> iterator() {
       return List.of("none", "gzip", "snappy", "lz4", "zstd").iterator();
@@ -72,9 +57,6 @@ public final class Completions {
 
   /** The timestamp types of a topic. */
   public static final class TimestampTypes implements Iterable<String> {
-    /** Called by picocli. */
-    public TimestampTypes() {}
-
     @Override
     public Iterator<String> iterator() {
       return List.of("create_time", "log_append_time").iterator();
@@ -83,9 +65,6 @@ public final class Completions {
 
   /** The cleanup policies of a topic. */
   public static final class CleanupPolicies implements Iterable<String> {
-    /** Called by picocli. */
-    public CleanupPolicies() {}
-
     @Override
     public Iterator<String> iterator() {
       return List.of("delete", "compact", "compact,delete", "none").iterator();

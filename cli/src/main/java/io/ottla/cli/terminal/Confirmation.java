@@ -9,9 +9,6 @@ public final class Confirmation {
       description = "Skip the confirmation prompt. Implied without a terminal.")
   private boolean confirmed;
 
-  /** Called by picocli. */
-  public Confirmation() {}
-
   boolean isConfirmed() {
     return confirmed;
   }

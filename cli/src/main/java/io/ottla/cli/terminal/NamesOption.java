@@ -10,9 +10,6 @@ public final class NamesOption {
   @Option(names = "--names", description = "Print only the names, one per line.")
   private boolean namesOnly;
 
-  /** Called by picocli. */
-  public NamesOption() {}
-
   /** Returns whether the option was given. */
   public boolean isSet() {
     return namesOnly;

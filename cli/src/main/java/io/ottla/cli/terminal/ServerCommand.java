@@ -2,28 +2,18 @@ package io.ottla.cli.terminal;
 
 import io.ottla.client.ServerAddress;
 import java.nio.file.Path;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
  * Base class of commands that connect to a server. Provides the connection options and {@code
  * --json}.
  */
-@Command(
-    sortOptions = false,
-    mixinStandardHelpOptions = true,
-    version = "ottla ${sys:ottla.version}",
-    optionListHeading = "%n",
-    usageHelpAutoWidth = true)
-public abstract class ServerCommand implements Callable<Integer> {
+public abstract class ServerCommand extends ConsoleCommand {
   private static final String DEFAULT_URL = "http://127.0.0.1:8080";
 
   /** Lists the connection options last in the help. The default order of an option is -1. */
   private static final int CONNECTION_ORDER = 1;
-
-  private final Console console;
 
   @Option(
       names = "--url",
@@ -79,20 +69,10 @@ public abstract class ServerCommand implements Callable<Integer> {
   @Option(names = "--json", description = "Print JSON, with the fields of the HTTP API.")
   private boolean json;
 
-  /** Creates the command, bound to the given console. */
-  protected ServerCommand(Console console) {
-    this.console = console;
-  }
-
-  /** Returns the console for data and messages. */
-  protected final Console console() {
-    return console;
-  }
-
   /** Returns the server address and credentials. Options override environment variables. */
   protected final ServerAddress server() {
-    String effectiveUrl = url != null ? url : console.env("OTTLA_URL");
-    String effectiveToken = token != null ? token : console.env("OTTLA_TOKEN");
+    String effectiveUrl = url != null ? url : console().env("OTTLA_URL");
+    String effectiveToken = token != null ? token : console().env("OTTLA_TOKEN");
     return parseAddress(effectiveUrl == null ? DEFAULT_URL : effectiveUrl)
         .withToken(effectiveToken)
         .withCertificates(resolvePath(caCertificates, "OTTLA_CACERT"))
@@ -104,7 +84,7 @@ public abstract class ServerCommand implements Callable<Integer> {
    * Returns the option's path, falling back to the environment variable; null if neither is set.
    */
   private @Nullable Path resolvePath(@Nullable Path option, String variable) {
-    String envValue = console.env(variable);
+    String envValue = console().env(variable);
     return option != null || envValue == null ? option : Path.of(envValue);
   }
 

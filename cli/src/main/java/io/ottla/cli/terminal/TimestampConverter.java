@@ -35,9 +35,6 @@ public final class TimestampConverter implements ITypeConverter<Long> {
           .toFormatter(Locale.ROOT)
           .withResolverStyle(ResolverStyle.STRICT);
 
-  /** Called by picocli. */
-  public TimestampConverter() {}
-
   /**
    * Parses a timestamp into epoch milliseconds.
    *

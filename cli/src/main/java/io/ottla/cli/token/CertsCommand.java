@@ -1,7 +1,7 @@
 package io.ottla.cli.token;
 
 import io.ottla.cli.terminal.CommandFailure;
-import io.ottla.cli.terminal.Console;
+import io.ottla.cli.terminal.ConsoleCommand;
 import io.ottla.cli.terminal.ExitCode;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.security.tls.CertificateAuthority;
@@ -9,7 +9,6 @@ import io.ottla.security.tls.HostNames;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -19,20 +18,14 @@ import picocli.CommandLine.Parameters;
 /** The {@code ./ottla certs} command: issues TLS certificates from a private CA. */
 @Command(
     name = "certs",
-    sortOptions = false,
-    mixinStandardHelpOptions = true,
-    version = "ottla ${sys:ottla.version}",
-    usageHelpAutoWidth = true,
     description = {
       "Issues a certificate and key from a private CA, which is created on first use.",
       "Intended for testing TLS and for your own machines. Clients must trust ca.pem (--cacert).",
       "A server started with --tls-client-ca ca.pem authenticates clients by certificate."
     })
-public final class CertsCommand implements Callable<Integer> {
+public final class CertsCommand extends ConsoleCommand {
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._@-]{0,59}");
   private static final String SERVER = "server";
-
-  private final Console console;
 
   @Parameters(
       paramLabel = "NAME",
@@ -63,11 +56,6 @@ public final class CertsCommand implements Callable<Integer> {
       description = "Output directory. Default: ./ottla-certs.")
   private Path directory;
 
-  /** Creates the command, bound to the given console. */
-  public CertsCommand(Console console) {
-    this.console = console;
-  }
-
   @Override
   public Integer call() throws IOException {
     if (!NAME.matcher(name).matches() || name.equals("ca") || name.endsWith("-key")) {
@@ -83,10 +71,10 @@ public final class CertsCommand implements Callable<Integer> {
         isForClient
             ? authority.issueForClient(name)
             : authority.issue(name, hosts == null ? HostNames.ofLocalHost().all() : hosts);
-    console.printLine("certificate  " + certificate);
-    console.printLine("key          " + directory.resolve(name + "-key.pem"));
-    console.printLine("authority    " + authority.certificate());
-    console.flush();
+    console().printLine("certificate  " + certificate);
+    console().printLine("key          " + directory.resolve(name + "-key.pem"));
+    console().printLine("authority    " + authority.certificate());
+    console().flush();
     return ExitCode.OK;
   }
 }

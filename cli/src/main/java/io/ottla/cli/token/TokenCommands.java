@@ -2,7 +2,6 @@ package io.ottla.cli.token;
 
 import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.CommandFailure;
-import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.Table;
 import io.ottla.client.admin.NewToken;
@@ -19,13 +18,17 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The subcommands of {@code ./ottla token}. */
+@Command(
+    name = "token",
+    description = "Creates, lists and revokes tokens.",
+    mixinStandardHelpOptions = true,
+    subcommands = {
+      TokenCommands.TokenCreate.class,
+      TokenCommands.TokenList.class,
+      TokenCommands.TokenRevoke.class
+    })
 public final class TokenCommands {
   private TokenCommands() {}
-
-  /** Creates the subcommands, bound to the given console. */
-  public static List<Object> subcommands(Console console) {
-    return List.of(new TokenCreate(console), new TokenList(console), new TokenRevoke(console));
-  }
 
   @Command(
       name = "create",
@@ -91,10 +94,6 @@ public final class TokenCommands {
         description = "Time until the token expires, such as 12h or 90d. Default: no expiry.")
     private @Nullable String lifetime;
 
-    TokenCreate(Console console) {
-      super(console);
-    }
-
     @Override
     int run(TokenAdmin tokenAdmin) throws IOException {
       if (role == null && grants.isEmpty()) {
@@ -133,9 +132,6 @@ public final class TokenCommands {
 
   @Command(name = "list", description = "Lists the tokens and their permissions, without secrets.")
   static final class TokenList extends TokenSubcommand {
-    TokenList(Console console) {
-      super(console);
-    }
 
     @Override
     int run(TokenAdmin tokenAdmin) throws IOException {
@@ -161,10 +157,6 @@ public final class TokenCommands {
   static final class TokenRevoke extends TokenSubcommand {
     @Parameters(paramLabel = "NAME", description = "Token name or id.")
     private String name;
-
-    TokenRevoke(Console console) {
-      super(console);
-    }
 
     @Override
     int run(TokenAdmin tokenAdmin) throws IOException {

@@ -1,6 +1,5 @@
 package io.ottla.cli.token;
 
-import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.ServerCommand;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -20,10 +19,6 @@ abstract class TokenSubcommand extends ServerCommand {
         "A server that uses the file picks up changes within a second."
       })
   private @Nullable Path file;
-
-  TokenSubcommand(Console console) {
-    super(console);
-  }
 
   @Override
   public final Integer call() throws IOException {

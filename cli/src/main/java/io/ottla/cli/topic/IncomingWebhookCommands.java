@@ -7,7 +7,6 @@ import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
-import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.Table;
 import io.ottla.client.admin.IncomingWebhookDescription;
@@ -26,22 +25,23 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The subcommands of {@code ./ottla incoming-webhook}. */
+@Command(
+    name = "incoming-webhook",
+    description = "Manages incoming webhooks.",
+    mixinStandardHelpOptions = true,
+    subcommands = {
+      IncomingWebhookCommands.IncomingCreate.class,
+      IncomingWebhookCommands.IncomingList.class,
+      IncomingWebhookCommands.IncomingDescribe.class,
+      IncomingWebhookCommands.IncomingAlter.class,
+      IncomingWebhookCommands.IncomingDelete.class
+    })
 public final class IncomingWebhookCommands {
   private static final String SECRET_FILE_HELP =
       "File with the provider's secret, or - for standard input.";
   private static final int MAX_SECRET_FILE_BYTES = 4096;
 
   private IncomingWebhookCommands() {}
-
-  /** Creates the subcommands, bound to the given console. */
-  public static List<Object> subcommands(Console console) {
-    return List.of(
-        new IncomingCreate(console),
-        new IncomingList(console),
-        new IncomingDescribe(console),
-        new IncomingAlter(console),
-        new IncomingDelete(console));
-  }
 
   private static Table table(List<IncomingWebhookDescription> webhooks) {
     Table table =
@@ -65,10 +65,6 @@ public final class IncomingWebhookCommands {
     String name;
 
     @Mixin private ClusterOption cluster;
-
-    IncomingSubcommand(Console console) {
-      super(console);
-    }
 
     IncomingWebhooks webhooks(OttlaAdmin admin) {
       return admin.incomingWebhooks(cluster.name());
@@ -163,10 +159,6 @@ public final class IncomingWebhookCommands {
 
     @Mixin private IncomingOptions options;
 
-    IncomingCreate(Console console) {
-      super(console);
-    }
-
     @Override
     protected int run(OttlaAdmin admin) {
       return print(
@@ -178,10 +170,6 @@ public final class IncomingWebhookCommands {
   @Command(name = "list", description = "Lists the incoming webhooks of one or all clusters.")
   static final class IncomingList extends AdminCommand {
     @Mixin private ClusterOption cluster;
-
-    IncomingList(Console console) {
-      super(console);
-    }
 
     @Override
     protected int run(OttlaAdmin admin) {
@@ -198,9 +186,6 @@ public final class IncomingWebhookCommands {
 
   @Command(name = "describe", description = "Shows request counts and recent rejections.")
   static final class IncomingDescribe extends IncomingSubcommand {
-    IncomingDescribe(Console console) {
-      super(console);
-    }
 
     @Override
     protected int run(OttlaAdmin admin) {
@@ -229,10 +214,6 @@ public final class IncomingWebhookCommands {
 
     @Mixin private IncomingOptions options;
 
-    IncomingAlter(Console console) {
-      super(console);
-    }
-
     @Override
     protected int run(OttlaAdmin admin) {
       Settings changes =
@@ -251,10 +232,6 @@ public final class IncomingWebhookCommands {
   @Command(name = "delete", description = "Deletes an incoming webhook, but not its topic.")
   static final class IncomingDelete extends IncomingSubcommand {
     @Mixin private Confirmation confirmation;
-
-    IncomingDelete(Console console) {
-      super(console);
-    }
 
     @Override
     protected int run(OttlaAdmin admin) {

@@ -37,24 +37,25 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The subcommands of {@code ./ottla schema}. */
+@Command(
+    name = "schema",
+    description = "Manages schemas.",
+    mixinStandardHelpOptions = true,
+    subcommands = {
+      SchemaCommands.SchemaRegister.class,
+      SchemaCommands.SchemaCheck.class,
+      SchemaCommands.SchemaList.class,
+      SchemaCommands.SchemaGet.class,
+      SchemaCommands.SchemaCompatibility.class,
+      SchemaCommands.SchemaDelete.class,
+      SchemaCommands.SchemaImport.class,
+      SchemaCommands.SchemaRejections.class
+    })
 public final class SchemaCommands {
   private static final String SUBJECT_HELP =
       "Subject name. For the values of a topic, it is TOPIC-value.";
 
   private SchemaCommands() {}
-
-  /** Creates the subcommands, bound to the given console. */
-  public static List<Object> subcommands(Console console) {
-    return List.of(
-        new SchemaRegister(console),
-        new SchemaCheck(console),
-        new SchemaList(console),
-        new SchemaGet(console),
-        new SchemaCompatibility(console),
-        new SchemaDelete(console),
-        new SchemaImport(console),
-        new SchemaRejections(console));
-  }
 
   private static Table table(List<SchemaVersion> versions) {
     Table table = new Table("SUBJECT", "VERSION", "ID", "TYPE");
@@ -70,10 +71,6 @@ public final class SchemaCommands {
     private static final String DEFAULT_CLUSTER = "main";
 
     @Mixin private ClusterOption cluster;
-
-    SchemaSubcommand(Console console) {
-      super(console);
-    }
 
     @Override
     protected final int run(OttlaAdmin admin) {
@@ -184,10 +181,6 @@ public final class SchemaCommands {
   static final class SchemaRegister extends SchemaSubcommand {
     @Mixin private SchemaFile file;
 
-    SchemaRegister(Console console) {
-      super(console);
-    }
-
     @Override
     int runOn(Schemas schemas) {
       SchemaVersion version = schemas.register(file.subject, file.read(console()));
@@ -203,10 +196,6 @@ public final class SchemaCommands {
   @Command(name = "check", description = "Fails if a schema is incompatible with a subject.")
   static final class SchemaCheck extends SchemaSubcommand {
     @Mixin private SchemaFile file;
-
-    SchemaCheck(Console console) {
-      super(console);
-    }
 
     @Override
     int runOn(Schemas schemas) {
@@ -228,10 +217,6 @@ public final class SchemaCommands {
   static final class SchemaList extends SchemaSubcommand {
     @Parameters(arity = "0..1", paramLabel = "SUBJECT", description = SUBJECT_HELP)
     private @Nullable String subject;
-
-    SchemaList(Console console) {
-      super(console);
-    }
 
     @Override
     int runOn(Schemas schemas) {
@@ -263,10 +248,6 @@ public final class SchemaCommands {
         description = "Version number. Default: the latest.")
     private @Nullable Integer version;
 
-    SchemaGet(Console console) {
-      super(console);
-    }
-
     @Override
     int runOn(Schemas schemas) {
       SchemaVersion found = schemas.describe(subject, version);
@@ -292,10 +273,6 @@ public final class SchemaCommands {
         paramLabel = "LEVEL",
         description = "none, backward, forward or full. Append _transitive to check all versions.")
     private @Nullable String newLevel;
-
-    SchemaCompatibility(Console console) {
-      super(console);
-    }
 
     @Override
     int runOn(Schemas schemas) {
@@ -331,10 +308,6 @@ public final class SchemaCommands {
 
     @Mixin private Confirmation confirmation;
 
-    SchemaDelete(Console console) {
-      super(console);
-    }
-
     @Override
     int runOn(Schemas schemas) {
       String target = (version == null ? "" : "version " + version + " of ") + "subject " + subject;
@@ -361,10 +334,6 @@ public final class SchemaCommands {
         description = "CA certificates (PEM) to trust for the other registry.")
     private @Nullable Path sourceCertificates;
 
-    SchemaImport(Console console) {
-      super(console);
-    }
-
     @Override
     int runOn(Schemas schemas) {
       int count = schemas.importFrom(sourceAddress().withCertificates(sourceCertificates));
@@ -390,10 +359,6 @@ public final class SchemaCommands {
         completionCandidates = Completions.Topics.class,
         description = "Topic name.")
     private String topic;
-
-    SchemaRejections(Console console) {
-      super(console);
-    }
 
     @Override
     int runOn(Schemas schemas) {

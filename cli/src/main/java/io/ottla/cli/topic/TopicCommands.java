@@ -5,7 +5,6 @@ import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
-import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.NamesOption;
 import io.ottla.cli.terminal.Table;
@@ -22,19 +21,20 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The subcommands of {@code ./ottla topic}. */
+@Command(
+    name = "topic",
+    description = "Manages topics.",
+    mixinStandardHelpOptions = true,
+    subcommands = {
+      TopicCommands.TopicCreate.class,
+      TopicCommands.TopicList.class,
+      TopicCommands.TopicDescribe.class,
+      TopicCommands.TopicAlter.class,
+      TopicCommands.TopicDelete.class,
+      TopicCommands.TopicDeleteEvents.class
+    })
 public final class TopicCommands {
   private TopicCommands() {}
-
-  /** Creates the subcommands, bound to the given console. */
-  public static List<Object> subcommands(Console console) {
-    return List.of(
-        new TopicCreate(console),
-        new TopicList(console),
-        new TopicDescribe(console),
-        new TopicAlter(console),
-        new TopicDelete(console),
-        new TopicDeleteEvents(console));
-  }
 
   @Command(name = "create", description = "Creates a topic and waits until it is writable.")
   static final class TopicCreate extends AdminCommand {
@@ -106,10 +106,6 @@ public final class TopicCommands {
 
     @Mixin private ClusterOption cluster;
 
-    TopicCreate(Console console) {
-      super(console);
-    }
-
     @Override
     protected int run(OttlaAdmin admin) {
       TopicDescription topic =
@@ -145,10 +141,6 @@ public final class TopicCommands {
 
     @Mixin private ClusterOption cluster;
 
-    TopicList(Console console) {
-      super(console);
-    }
-
     @Override
     protected int run(OttlaAdmin admin) {
       List<TopicDescription> topics =
@@ -175,10 +167,6 @@ public final class TopicCommands {
     private String name;
 
     @Mixin private ClusterOption cluster;
-
-    TopicDescribe(Console console) {
-      super(console);
-    }
 
     @Override
     protected int run(OttlaAdmin admin) {
@@ -269,10 +257,6 @@ public final class TopicCommands {
 
     @Mixin private ClusterOption cluster;
 
-    TopicAlter(Console console) {
-      super(console);
-    }
-
     @Override
     protected int run(OttlaAdmin admin) {
       Settings changes =
@@ -312,10 +296,6 @@ public final class TopicCommands {
 
     @Mixin private Confirmation confirmation;
 
-    TopicDelete(Console console) {
-      super(console);
-    }
-
     @Override
     protected int run(OttlaAdmin admin) {
       confirm(confirmation, () -> "delete topic " + name + " and all its events?");
@@ -349,10 +329,6 @@ public final class TopicCommands {
     @Mixin private ClusterOption cluster;
 
     @Mixin private Confirmation confirmation;
-
-    TopicDeleteEvents(Console console) {
-      super(console);
-    }
 
     @Override
     protected int run(OttlaAdmin admin) {

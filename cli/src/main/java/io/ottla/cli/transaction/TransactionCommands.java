@@ -4,7 +4,6 @@ import io.ottla.cli.produce.TransactionPublish;
 import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.Confirmation;
-import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.Table;
 import io.ottla.client.admin.OttlaAdmin;
@@ -17,25 +16,22 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The subcommands of {@code ./ottla transaction}. */
+@Command(
+    name = "transaction",
+    description = "Publishes events atomically, and manages Kafka transactions.",
+    mixinStandardHelpOptions = true,
+    subcommands = {
+      TransactionPublish.class,
+      TransactionCommands.TransactionList.class,
+      TransactionCommands.TransactionAbort.class,
+      TransactionCommands.TransactionDeleteId.class
+    })
 public final class TransactionCommands {
   private TransactionCommands() {}
-
-  /** Creates the subcommands, bound to the given console. */
-  public static List<Object> subcommands(Console console) {
-    return List.of(
-        new TransactionPublish(console),
-        new TransactionList(console),
-        new TransactionAbort(console),
-        new TransactionDeleteId(console));
-  }
 
   @Command(name = "list", description = "Lists the open transactions of Kafka producers.")
   static final class TransactionList extends AdminCommand {
     @Mixin private ClusterOption cluster;
-
-    TransactionList(Console console) {
-      super(console);
-    }
 
     @Override
     protected int run(OttlaAdmin admin) {
@@ -66,10 +62,6 @@ public final class TransactionCommands {
 
     @Mixin private Confirmation confirmation;
 
-    TransactionAbort(Console console) {
-      super(console);
-    }
-
     @Override
     protected int run(OttlaAdmin admin) {
       confirm(confirmation, () -> "abort the transaction of " + id + " and fence its producer?");
@@ -97,10 +89,6 @@ public final class TransactionCommands {
     @Mixin private ClusterOption cluster;
 
     @Mixin private Confirmation confirmation;
-
-    TransactionDeleteId(Console console) {
-      super(console);
-    }
 
     @Override
     protected int run(OttlaAdmin admin) {
