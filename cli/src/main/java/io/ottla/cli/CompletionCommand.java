@@ -46,7 +46,7 @@ final class CompletionCommand extends ConsoleCommand {
         .printLine(
             unquoteNameLookups(AutoComplete.bash("ottla", root)).strip()
                 + LIST_NAMES_FUNCTION.stripTrailing());
-    console().flush();
+
     return ExitCode.OK;
   }
 }

@@ -1,9 +1,8 @@
 package io.ottla.cli;
 
 import io.ottla.cli.terminal.AdminCommand;
-import io.ottla.cli.terminal.ExitCode;
+import io.ottla.cli.terminal.JsonObject;
 import io.ottla.cli.terminal.Table;
-import io.ottla.cli.terminal.Text;
 import io.ottla.client.OttlaException;
 import io.ottla.client.admin.ClusterDescription;
 import io.ottla.client.admin.OttlaAdmin;
@@ -11,7 +10,6 @@ import io.ottla.client.admin.PartitionDescription;
 import io.ottla.client.admin.Readiness;
 import java.util.List;
 import java.util.Objects;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 
@@ -22,9 +20,8 @@ import picocli.CommandLine.Command;
         "Shows server liveness, readiness and partition leaders. Fails if the server is not"
             + " ready.")
 public final class StatusCommand extends AdminCommand {
-
   @Override
-  protected int run(OttlaAdmin admin) {
+  protected void run(OttlaAdmin admin) {
     boolean live = admin.isLive();
     Readiness readiness = admin.readiness();
     List<ClusterDescription> clusters;
@@ -40,34 +37,21 @@ public final class StatusCommand extends AdminCommand {
       }
       throw e;
     }
-    if (json()) {
-      console().printLine(toJson(live, readiness, clusters));
-    } else {
-      print(live, readiness, clusters);
+    print(toJson(live, readiness, clusters), () -> printTables(live, readiness, clusters));
+    if (!readiness.isReady()) {
+      markFailed();
     }
-    return readiness.isReady() ? ExitCode.OK : ExitCode.FAILED;
   }
 
   private String toJson(boolean live, Readiness readiness, List<ClusterDescription> clusters) {
-    String clustersJson =
-        clusters.stream().map(ClusterDescription::json).collect(Collectors.joining(","));
-    return "{\"url\":"
-        + Text.quoteJson(server().toString())
-        + ",\"live\":"
-        + live
-        + ",\"ready\":"
-        + readiness.isReady()
-        + ",\"reasons\":["
-        + joinQuoted(readiness.reasons())
-        + "],\"warnings\":["
-        + joinQuoted(readiness.warnings())
-        + "],\"clusters\":["
-        + clustersJson
-        + "]}";
-  }
-
-  private static String joinQuoted(List<String> values) {
-    return values.stream().map(Text::quoteJson).collect(Collectors.joining(","));
+    return new JsonObject()
+        .put("url", server())
+        .put("live", live)
+        .put("ready", readiness.isReady())
+        .putArray("reasons", readiness.reasons(), JsonObject::quote)
+        .putArray("warnings", readiness.warnings(), JsonObject::quote)
+        .putArray("clusters", clusters, ClusterDescription::json)
+        .toString();
   }
 
   private void printReasons(Readiness readiness) {
@@ -75,17 +59,15 @@ public final class StatusCommand extends AdminCommand {
     readiness.warnings().forEach(console()::printLine);
   }
 
-  private void print(boolean live, Readiness readiness, List<ClusterDescription> clusters) {
+  private void printTables(boolean live, Readiness readiness, List<ClusterDescription> clusters) {
     new Table("SERVER", "LIVE", "READY", "CLUSTERS")
         .addRow(server(), yesOrNo(live), yesOrNo(readiness.isReady()), clusters.size())
         .print(console());
     printReasons(readiness);
-    if (!clusters.isEmpty()) {
-      console().printLine("");
-      Table table = new Table("CLUSTER", "BROKER", "STATE", "LEADERS", "TOPICS", "WITHOUT LEADER");
-      clusters.forEach(cluster -> addBrokerRows(table, cluster));
-      table.print(console());
-    }
+
+    Table table = new Table("CLUSTER", "BROKER", "STATE", "LEADERS", "TOPICS", "WITHOUT LEADER");
+    clusters.forEach(cluster -> addBrokerRows(table, cluster));
+    table.printSection(console());
   }
 
   /** Adds one row per broker. Cluster-wide counts appear only in the first row. */

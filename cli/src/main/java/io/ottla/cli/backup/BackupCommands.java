@@ -5,7 +5,6 @@ import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Confirmation;
-import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.Table;
 import io.ottla.client.OttlaException;
 import io.ottla.client.admin.BackupListing;
@@ -61,13 +60,9 @@ public final class BackupCommands {
     private @Nullable BucketUrl from;
 
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       BackupListing listing = admin.backups().status(from == null ? null : from.toString());
-      if (json()) {
-        console().printLine(listing.json());
-      } else {
-        printTable(listing);
-      }
+      print(listing.json(), () -> printTable(listing));
       console().flush();
       List<String> errors =
           Stream.concat(
@@ -77,7 +72,9 @@ public final class BackupCommands {
                       .map(entry -> entry.name() + ": " + entry.error()))
               .toList();
       errors.forEach(console()::printMessage);
-      return errors.isEmpty() ? ExitCode.OK : ExitCode.FAILED;
+      if (!errors.isEmpty()) {
+        markFailed();
+      }
     }
 
     private void printTable(BackupListing listing) {
@@ -118,7 +115,7 @@ public final class BackupCommands {
     private @Nullable Boolean takesOver;
 
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       String name = Objects.requireNonNullElseGet(cluster.name(), () -> soleClusterName(admin));
       Settings options =
           Settings.NONE.with("to", to == null ? null : to.toString()).with("take_over", takesOver);
@@ -132,7 +129,6 @@ public final class BackupCommands {
                   ? point.json()
                   : "backed up cluster %s at %s%s"
                       .formatted(name, point.time(), describeDestination()));
-      return ExitCode.OK;
     }
 
     private String describeDestination() {
@@ -170,12 +166,12 @@ public final class BackupCommands {
     @Mixin private Confirmation confirmation;
 
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       confirm(confirmation, () -> "Delete all restore points of cluster " + name + "?");
       try (var _ = ProgressReporter.start(console(), () -> currentStep(admin, name))) {
         admin.backups().delete(name, force);
       }
-      return reportSuccess("deleted the backup of cluster " + name);
+      report("deleted the backup of cluster " + name);
     }
   }
 }

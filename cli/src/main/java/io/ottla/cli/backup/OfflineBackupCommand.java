@@ -4,7 +4,7 @@ import io.ottla.cli.backup.ProgressReporter.Step;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.ConsoleCommand;
 import io.ottla.cli.terminal.ExitCode;
-import io.ottla.cli.terminal.Text;
+import io.ottla.cli.terminal.JsonObject;
 import io.ottla.cli.terminal.TimestampConverter;
 import io.ottla.cluster.restore.BackupCopier;
 import io.ottla.cluster.restore.BackupVerifier;
@@ -32,7 +32,6 @@ import picocli.CommandLine.Parameters;
  * process's credentials.
  */
 abstract class OfflineBackupCommand extends ConsoleCommand {
-
   private final String outcome;
 
   @Parameters(
@@ -102,13 +101,13 @@ abstract class OfflineBackupCommand extends ConsoleCommand {
   }
 
   private static String toJson(RestorePointSummary point) {
-    return "{\"cluster\":%s,\"restore_point\":%s,\"time\":\"%s\",\"objects\":%s,\"size_bytes\":%s}"
-        .formatted(
-            Text.quoteJson(point.cluster()),
-            point.restorePoint(),
-            point.time(),
-            point.objects(),
-            point.sizeBytes());
+    return new JsonObject()
+        .put("cluster", point.cluster())
+        .put("restore_point", point.restorePoint())
+        .put("time", point.time())
+        .put("objects", point.objects())
+        .put("size_bytes", point.sizeBytes())
+        .toString();
   }
 
   @Command(

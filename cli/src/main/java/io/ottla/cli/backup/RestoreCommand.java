@@ -4,7 +4,6 @@ import io.ottla.cli.backup.ProgressReporter.Step;
 import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
-import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.TimestampConverter;
 import io.ottla.client.OttlaException;
 import io.ottla.client.admin.OttlaAdmin;
@@ -98,7 +97,7 @@ public final class RestoreCommand extends AdminCommand {
   private boolean replayQueues;
 
   @Override
-  protected int run(OttlaAdmin admin) {
+  protected void run(OttlaAdmin admin) {
     if (cluster != null && cluster.contains("/")) {
       throw CommandFailure.usage(
           "expected a cluster name; use --from for the location of a backup");
@@ -119,12 +118,7 @@ public final class RestoreCommand extends AdminCommand {
           .printMessage(
               "this is a drill: the cluster is not backed up, and its webhooks are paused");
     }
-    if (json()) {
-      console().printLine(restored.json());
-    } else {
-      restored.topics().forEach(console()::printLine);
-    }
-    return ExitCode.OK;
+    print(restored.json(), () -> restored.topics().forEach(console()::printLine));
   }
 
   private Settings options() {

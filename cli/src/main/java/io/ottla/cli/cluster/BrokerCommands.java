@@ -3,8 +3,6 @@ package io.ottla.cli.cluster;
 import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
-import io.ottla.cli.terminal.Console;
-import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.LowerCaseEnumConverter;
 import io.ottla.cli.terminal.Table;
 import io.ottla.client.admin.BrokerState;
@@ -29,20 +27,27 @@ import picocli.CommandLine.Parameters;
 public final class BrokerCommands {
   private BrokerCommands() {}
 
-  @Command(
-      name = "stop",
-      description = "Stops a broker. The remaining brokers take over its partitions.")
-  static final class BrokerStop extends AdminCommand {
+  /** Base class of the subcommands, which selects the broker. */
+  abstract static class BrokerSubcommand extends AdminCommand {
     @Parameters(
         index = "0",
         paramLabel = "CLUSTER",
         completionCandidates = Completions.Clusters.class,
         description = "The cluster name.")
-    private String cluster;
+    String cluster;
 
     @Parameters(index = "1", paramLabel = "ID", description = "The broker id.")
-    private int id;
+    int id;
 
+    void printState(BrokerState broker) {
+      print(broker.json(), new Table("BROKER", "STATE").addRow(broker.id(), broker.state()));
+    }
+  }
+
+  @Command(
+      name = "stop",
+      description = "Stops a broker. The remaining brokers take over its partitions.")
+  static final class BrokerStop extends BrokerSubcommand {
     @Option(
         names = "--mode",
         paramLabel = "MODE",
@@ -63,86 +68,43 @@ public final class BrokerCommands {
     }
 
     @Override
-    protected int run(OttlaAdmin admin) {
-      confirm(
-          confirmation,
-          () -> confirmationPrompt(QuorumImpact.ofStopping(admin.describeCluster(cluster), id)));
-      return BrokerStart.printState(console(), json(), admin.stopBroker(cluster, id, mode));
+    protected void run(OttlaAdmin admin) {
+      confirm(confirmation, () -> confirmationPrompt(admin.describeCluster(cluster)));
+      printState(admin.stopBroker(cluster, id, mode));
     }
 
-    private @Nullable String confirmationPrompt(QuorumImpact impact) {
-      return impact.isSafe()
-          ? null
-          : "without broker "
-              + id
-              + ", "
-              + impact.affectedPartitions()
-              + " partitions of cluster "
-              + cluster
-              + " lose their majority and cannot accept writes. Stop it?";
+    /** Returns null if no partition would lose its majority. */
+    private @Nullable String confirmationPrompt(ClusterDescription description) {
+      Set<Integer> runningBefore =
+          description.brokers().stream()
+              .filter(broker -> broker.state().equals("running"))
+              .map(ClusterDescription.Broker::id)
+              .collect(Collectors.toSet());
+      Set<Integer> runningAfter =
+          runningBefore.stream().filter(broker -> broker != id).collect(Collectors.toSet());
+      long affected =
+          description.topics().stream()
+              .flatMap(topic -> topic.partitions().stream())
+              .filter(partition -> hasMajority(partition, runningBefore))
+              .filter(partition -> !hasMajority(partition, runningAfter))
+              .count();
+      String prompt =
+          "without broker %s, %s partitions of cluster %s lose their majority and cannot accept"
+              + " writes. Stop it?";
+      return affected == 0 ? null : prompt.formatted(id, affected, cluster);
     }
 
-    /**
-     * The effect of stopping one more broker on a cluster's partitions. Immutable.
-     *
-     * @param affectedPartitions the number of partitions that would lose their majority
-     */
-    private record QuorumImpact(long affectedPartitions) {
-      static QuorumImpact ofStopping(ClusterDescription cluster, int brokerId) {
-        Set<Integer> runningBefore =
-            cluster.brokers().stream()
-                .filter(broker -> broker.state().equals("running"))
-                .map(ClusterDescription.Broker::id)
-                .collect(Collectors.toSet());
-        Set<Integer> runningAfter =
-            runningBefore.stream()
-                .filter(id -> id != brokerId)
-                .collect(Collectors.toUnmodifiableSet());
-        return new QuorumImpact(
-            cluster.topics().stream()
-                .flatMap(topic -> topic.partitions().stream())
-                .filter(
-                    partition ->
-                        hasMajority(partition, runningBefore)
-                            && !hasMajority(partition, runningAfter))
-                .count());
-      }
-
-      private static boolean hasMajority(PartitionDescription partition, Set<Integer> running) {
-        long runningReplicas = partition.replicas().stream().filter(running::contains).count();
-        return runningReplicas > partition.replicas().size() / 2;
-      }
-
-      boolean isSafe() {
-        return affectedPartitions == 0;
-      }
+    private static boolean hasMajority(PartitionDescription partition, Set<Integer> running) {
+      long runningReplicas = partition.replicas().stream().filter(running::contains).count();
+      return runningReplicas > partition.replicas().size() / 2;
     }
   }
 
   @Command(name = "start", description = "Starts a stopped broker.")
-  static final class BrokerStart extends AdminCommand {
-    @Parameters(
-        index = "0",
-        paramLabel = "CLUSTER",
-        completionCandidates = Completions.Clusters.class,
-        description = "The cluster name.")
-    private String cluster;
-
-    @Parameters(index = "1", paramLabel = "ID", description = "The broker id.")
-    private int id;
-
+  static final class BrokerStart extends BrokerSubcommand {
     @Override
-    protected int run(OttlaAdmin admin) {
-      return printState(console(), json(), admin.startBroker(cluster, id));
-    }
-
-    static int printState(Console console, boolean json, BrokerState broker) {
-      if (json) {
-        console.printLine(broker.json());
-      } else {
-        new Table("BROKER", "STATE").addRow(broker.id(), broker.state()).print(console);
-      }
-      return ExitCode.OK;
+    protected void run(OttlaAdmin admin) {
+      printState(admin.startBroker(cluster, id));
     }
   }
 }

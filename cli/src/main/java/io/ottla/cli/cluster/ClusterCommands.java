@@ -3,7 +3,6 @@ package io.ottla.cli.cluster;
 import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
-import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.NamesOption;
 import io.ottla.client.admin.ClusterDescription;
 import io.ottla.client.admin.OttlaAdmin;
@@ -75,7 +74,7 @@ public final class ClusterCommands {
     private @Nullable String kafkaPort;
 
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       ClusterDescription cluster =
           admin.createCluster(
               name,
@@ -85,12 +84,7 @@ public final class ClusterCommands {
                   .with("retention_policies", retentionHours)
                   .with("log_directory", logDirectory)
                   .with("kafka_port", kafkaPort == null ? null : KafkaPort.parse(kafkaPort)));
-      if (json()) {
-        console().printLine(cluster.json());
-      } else {
-        ClusterTables.printList(console(), List.of(cluster));
-      }
-      return ExitCode.OK;
+      print(cluster.json(), () -> ClusterTables.printList(console(), List.of(cluster)));
     }
   }
 
@@ -99,16 +93,15 @@ public final class ClusterCommands {
     @Mixin private NamesOption names;
 
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       List<ClusterDescription> clusters = admin.listClusters();
-      if (json()) {
-        console().printLine(jsonList("clusters", clusters, ClusterDescription::json));
-      } else if (names.isSet()) {
+      if (names.isSet() && !json()) {
         clusters.forEach(cluster -> console().printLine(cluster.name()));
       } else {
-        ClusterTables.printList(console(), clusters);
+        print(
+            jsonList("clusters", clusters, ClusterDescription::json),
+            () -> ClusterTables.printList(console(), clusters));
       }
-      return ExitCode.OK;
     }
   }
 
@@ -121,16 +114,9 @@ public final class ClusterCommands {
     private String name;
 
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       ClusterDescription cluster = admin.describeCluster(name);
-      if (json()) {
-        console().printLine(cluster.json());
-      } else {
-        ClusterTables.printList(console(), List.of(cluster));
-        console().printLine("");
-        ClusterTables.printDetails(console(), cluster);
-      }
-      return ExitCode.OK;
+      print(cluster.json(), () -> ClusterTables.printDetails(console(), cluster));
     }
   }
 
@@ -169,7 +155,7 @@ public final class ClusterCommands {
     }
 
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       Settings settings =
           change.kafkaPort == null
               ? Settings.NONE.with("num_brokers", change.brokers)
@@ -178,12 +164,7 @@ public final class ClusterCommands {
           admin.alterCluster(
               name,
               allowsShorterIdWindow ? settings.with("allow_shorter_id_window", true) : settings);
-      if (json()) {
-        console().printLine(cluster.json());
-      } else {
-        ClusterTables.printList(console(), List.of(cluster));
-      }
-      return ExitCode.OK;
+      print(cluster.json(), () -> ClusterTables.printList(console(), List.of(cluster)));
     }
   }
 
@@ -198,10 +179,10 @@ public final class ClusterCommands {
     @Mixin private Confirmation confirmation;
 
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       confirm(confirmation, () -> "delete cluster " + name + " with all its topics and files?");
       admin.deleteCluster(name);
-      return reportSuccess("deleted cluster " + name);
+      report("deleted cluster " + name);
     }
   }
 }

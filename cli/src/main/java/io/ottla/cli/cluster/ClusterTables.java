@@ -1,8 +1,8 @@
 package io.ottla.cli.cluster;
 
 import io.ottla.cli.terminal.Console;
+import io.ottla.cli.terminal.Retention;
 import io.ottla.cli.terminal.Table;
-import io.ottla.cli.terminal.Text;
 import io.ottla.client.admin.ClusterDescription;
 import io.ottla.client.admin.PartitionDescription;
 import java.util.List;
@@ -19,7 +19,7 @@ final class ClusterTables {
           cluster.name(),
           cluster.brokers().size(),
           cluster.replicationFactor(),
-          Text.formatRetention(cluster.retentionHours()),
+          Retention.format(cluster.retentionHours()),
           cluster.logDirectory(),
           cluster.kafka());
     }
@@ -27,23 +27,21 @@ final class ClusterTables {
     clusters.forEach(cluster -> console.printLine(cluster.name() + " " + cluster.durability()));
   }
 
-  /** Prints a cluster's brokers, each with its number of leader partitions, and then its topics. */
+  /** Prints a cluster, its brokers with their numbers of leader partitions, and its topics. */
   static void printDetails(Console console, ClusterDescription cluster) {
+    printList(console, List.of(cluster));
     Table brokers = new Table("BROKER", "STATE", "LEADERS", "DIRECTORY");
     for (ClusterDescription.Broker broker : cluster.brokers()) {
       brokers.addRow(
           broker.id(), broker.state(), leaderCount(cluster, broker.id()), broker.directory());
     }
-    brokers.print(console);
-    if (!cluster.topics().isEmpty()) {
-      console.printLine("");
-      Table topics = new Table("TOPIC", "PARTITIONS", "EVENTS", "WITHOUT LEADER");
-      for (ClusterDescription.Topic topic : cluster.topics()) {
-        topics.addRow(
-            topic.name(), topic.partitions().size(), eventCount(topic), leaderlessCount(topic));
-      }
-      topics.print(console);
+    brokers.printSection(console);
+    Table topics = new Table("TOPIC", "PARTITIONS", "EVENTS", "WITHOUT LEADER");
+    for (ClusterDescription.Topic topic : cluster.topics()) {
+      topics.addRow(
+          topic.name(), topic.partitions().size(), eventCount(topic), leaderlessCount(topic));
     }
+    topics.printSection(console);
   }
 
   private static long leaderCount(ClusterDescription cluster, int broker) {

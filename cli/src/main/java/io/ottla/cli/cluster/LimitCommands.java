@@ -3,7 +3,6 @@ package io.ottla.cli.cluster;
 import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.Confirmation;
-import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.Table;
 import io.ottla.client.admin.LimitsReport;
 import io.ottla.client.admin.OttlaAdmin;
@@ -28,12 +27,12 @@ public final class LimitCommands {
     @Mixin private ClusterOption cluster;
 
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       LimitsReport report = admin.describeLimits(cluster.name());
-      if (json()) {
-        console().printLine(report.json());
-        return ExitCode.OK;
-      }
+      print(report.json(), () -> printTable(report));
+    }
+
+    private void printTable(LimitsReport report) {
       Table table = new Table("KIND", "GROUP", "USED", "LIMIT", "UNIT", "LARGEST HOLDERS");
       for (LimitsReport.Limit limit : report.limits()) {
         String holders =
@@ -47,7 +46,6 @@ public final class LimitCommands {
       for (int group : report.unavailableGroups()) {
         console().printLine("group " + group + " is not listed, because it has no leader");
       }
-      return ExitCode.OK;
     }
   }
 
@@ -70,10 +68,10 @@ public final class LimitCommands {
     @Mixin private Confirmation confirmation;
 
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       confirm(confirmation, () -> "delete the idle producers of " + owner + "?");
       int deleted = admin.deleteProducers(cluster.name(), owner, Duration.ofMillis(idleMs));
-      return reportSuccess(
+      report(
           "deleted %s HTTP producers and any idle Kafka producers of %s".formatted(deleted, owner));
     }
   }

@@ -4,7 +4,6 @@ import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
-import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.NamesOption;
 import io.ottla.cli.terminal.Table;
 import io.ottla.client.admin.GroupDescription;
@@ -37,23 +36,18 @@ public final class GroupCommands {
     @Mixin private ClusterOption cluster;
 
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       List<GroupListing> groups = admin.listGroups(cluster.name());
-      if (json()) {
-        console().printLine(jsonList("groups", groups, GroupListing::json));
-        return ExitCode.OK;
-      }
-      if (names.isSet()) {
-        groups.forEach(group -> console().printLine(group.group()));
-        return ExitCode.OK;
-      }
       Table table = new Table("GROUP", "CLUSTER", "STATE", "MEMBERS", "GENERATION");
       for (GroupListing group : groups) {
         table.addRow(
             group.group(), group.cluster(), group.state(), group.members(), group.generation());
       }
-      table.print(console());
-      return ExitCode.OK;
+      if (names.isSet() && !json()) {
+        groups.forEach(group -> console().printLine(group.group()));
+      } else {
+        print(jsonList("groups", groups, GroupListing::json), table);
+      }
     }
   }
 
@@ -68,12 +62,12 @@ public final class GroupCommands {
     @Mixin private ClusterOption cluster;
 
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       GroupDescription group = admin.describeGroup(cluster.name(), name);
-      if (json()) {
-        console().printLine(group.json());
-        return ExitCode.OK;
-      }
+      print(group.json(), () -> printTables(group));
+    }
+
+    private void printTables(GroupDescription group) {
       new Table("GROUP", "CLUSTER", "STATE", "GENERATION", "LAG", "OFFSETS PARTITION")
           .addRow(
               group.group(),
@@ -83,15 +77,8 @@ public final class GroupCommands {
               group.lag(),
               group.offsetsTopic() + "-" + group.offsetsPartition())
           .print(console());
-      if (!group.members().isEmpty()) {
-        console().printLine("");
-        memberTable(group).print(console());
-      }
-      if (!group.partitions().isEmpty()) {
-        console().printLine("");
-        partitionTable(group).print(console());
-      }
-      return ExitCode.OK;
+      memberTable(group).printSection(console());
+      partitionTable(group).printSection(console());
     }
 
     private static Table memberTable(GroupDescription group) {
@@ -135,10 +122,10 @@ public final class GroupCommands {
     @Mixin private Confirmation confirmation;
 
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       confirm(confirmation, () -> "delete group " + name + " and its committed offsets?");
       admin.deleteGroup(cluster.name(), name);
-      return reportSuccess("deleted group " + name);
+      report("deleted group " + name);
     }
   }
 }

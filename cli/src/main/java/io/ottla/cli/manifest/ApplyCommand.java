@@ -3,7 +3,6 @@ package io.ottla.cli.manifest;
 import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
-import io.ottla.cli.terminal.ExitCode;
 import io.ottla.client.OttlaException;
 import io.ottla.client.admin.ManifestChanges;
 import io.ottla.client.admin.OttlaAdmin;
@@ -51,20 +50,15 @@ public final class ApplyCommand extends AdminCommand {
   @Mixin private ClusterOption cluster;
 
   @Override
-  protected int run(OttlaAdmin admin) {
+  protected void run(OttlaAdmin admin) {
     ManifestChanges result = send(admin, read());
-    if (json()) {
-      console().printLine(result.json());
-    } else {
-      result.changes().forEach(this::print);
-    }
+    print(result.json(), () -> result.changes().forEach(this::printChange));
     console().flush();
     String summary = isDryRun ? "dry run: %s to change, %s unchanged" : "%s changed, %s unchanged";
     console().printMessage(summary.formatted(result.changes().size(), result.unchanged()));
     if (isDryRun && result.canLoseData() && !allowsDataLoss) {
       throw CommandFailure.failed("these changes can delete data, and require " + ALLOW_DATA_LOSS);
     }
-    return ExitCode.OK;
   }
 
   private String read() {
@@ -105,7 +99,7 @@ public final class ApplyCommand extends AdminCommand {
     }
   }
 
-  private void print(ManifestChanges.Change change) {
+  private void printChange(ManifestChanges.Change change) {
     console().printLine(change.action() + " " + change.kind() + " " + change.name());
     for (ManifestChanges.FieldChange field : change.fields()) {
       String before = field.before() == null ? "" : field.before() + " -> ";

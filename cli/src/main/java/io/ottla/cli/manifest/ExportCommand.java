@@ -2,10 +2,8 @@ package io.ottla.cli.manifest;
 
 import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.ClusterOption;
-import io.ottla.cli.terminal.ExitCode;
+import io.ottla.cli.terminal.JsonObject;
 import io.ottla.client.admin.OttlaAdmin;
-import io.ottla.client.wire.Fields;
-import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -33,16 +31,13 @@ public final class ExportCommand extends AdminCommand {
   @Mixin private ClusterOption cluster;
 
   @Override
-  protected int run(OttlaAdmin admin) {
+  protected void run(OttlaAdmin admin) {
     String yaml =
         withSecrets
             ? admin.manifests().exportWithSecrets(cluster.name())
             : admin.manifests().export(cluster.name(), withUrls);
-    if (json()) {
-      console().printLine(new Fields(Map.of("yaml", yaml)).json());
-    } else {
-      yaml.lines().forEach(console()::printLine);
-    }
-    return ExitCode.OK;
+    print(
+        new JsonObject().put("yaml", yaml).toString(),
+        () -> yaml.lines().forEach(console()::printLine));
   }
 }

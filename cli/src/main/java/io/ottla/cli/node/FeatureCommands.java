@@ -3,7 +3,6 @@ package io.ottla.cli.node;
 import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.Confirmation;
 import io.ottla.cli.terminal.Console;
-import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.Table;
 import io.ottla.client.admin.Features;
 import io.ottla.client.admin.OttlaAdmin;
@@ -22,11 +21,7 @@ import picocli.CommandLine.Option;
 public final class FeatureCommands {
   private FeatureCommands() {}
 
-  private static int print(Console console, boolean json, Features features) {
-    if (json) {
-      console.printLine(features.json());
-      return ExitCode.OK;
-    }
+  private static void printText(Console console, Features features) {
     console.printLine("feature level " + features.level());
     Table table = new Table("NODE", "VERSION", "MAX LEVEL");
     for (Features.NodeSupport node : features.nodes()) {
@@ -38,15 +33,14 @@ public final class FeatureCommands {
       console.printLine(
           "level %s is available: ./ottla feature upgrade".formatted(features.availableLevel()));
     }
-    return ExitCode.OK;
   }
 
   @Command(name = "list", description = "Shows the feature level and the version of each node.")
   static final class FeatureList extends AdminCommand {
-
     @Override
-    protected int run(OttlaAdmin admin) {
-      return print(console(), json(), admin.describeFeatures());
+    protected void run(OttlaAdmin admin) {
+      Features features = admin.describeFeatures();
+      print(features.json(), () -> printText(console(), features));
     }
   }
 
@@ -63,7 +57,7 @@ public final class FeatureCommands {
     @Mixin private Confirmation confirmation;
 
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       Features current = admin.describeFeatures();
       int target = level == null ? highestLevel(current) : level;
       if (target > current.level()) {
@@ -71,7 +65,8 @@ public final class FeatureCommands {
             confirmation,
             () -> "raise the feature level to %s, which prevents a downgrade?".formatted(target));
       }
-      return print(console(), json(), admin.upgradeFeatureLevel(target));
+      Features features = admin.upgradeFeatureLevel(target);
+      print(features.json(), () -> printText(console(), features));
     }
 
     /** Uses the newest node, so that a node that was not upgraded causes an error. */

@@ -4,7 +4,6 @@ import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Confirmation;
 import io.ottla.cli.terminal.Console;
-import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.Table;
 import io.ottla.client.admin.BrokerReassignment;
 import io.ottla.client.admin.DeploymentDescription;
@@ -34,89 +33,89 @@ import picocli.CommandLine.Parameters;
 public final class NodeCommands {
   private NodeCommands() {}
 
+  /** Base class of the subcommands that print the nodes. */
+  abstract static class NodeSubcommand extends AdminCommand {
+    void printNodes(List<NodeDescription> nodes) {
+      print(jsonList("nodes", nodes, NodeDescription::json), table(nodes));
+    }
+
+    void printDeployment(DeploymentDescription deployment) {
+      print(deployment.json(), () -> printText(console(), deployment));
+    }
+  }
+
+  private static void printText(Console console, DeploymentDescription deployment) {
+    table(deployment.nodes()).print(console);
+    if (deployment.nodes().stream().noneMatch(NodeDescription::controller)) {
+      console.printLine(
+          "no controller is known to the responding node. If this lasts, start or reconnect the"
+              + " voters; if two are permanently lost, run: ottla node recover-quorum");
+    }
+    for (BrokerReassignment move : deployment.reassignments()) {
+      console.printLine(
+          move.cluster() == null
+              ? "moving the voter from node %s to %s".formatted(move.from(), move.to())
+              : "reassigning broker %s of %s from node %s to %s: %s %%"
+                  .formatted(
+                      move.broker(), move.cluster(), move.from(), move.to(), move.percent()));
+    }
+    for (WaitingMove move : deployment.waiting()) {
+      String subject =
+          move.cluster() == null
+              ? "the voter"
+              : "broker %s of %s".formatted(move.broker(), move.cluster());
+      console.printLine(
+          "waiting to move %s from node %s (%s): %s"
+              .formatted(subject, move.node(), move.reason(), move.detail()));
+    }
+    for (UnusedNode node : deployment.unused()) {
+      console.printLine("node %s is unused: %s".formatted(node.node(), node.detail()));
+      if (node.command() != null) {
+        console.printLine("  to use it, run: " + node.command());
+      }
+    }
+  }
+
+  private static Table table(List<NodeDescription> nodes) {
+    Table table = new Table("NODE", "STATE", "CONTROLLER", "BROKERS", "URL");
+    for (NodeDescription node : nodes) {
+      table.addRow(
+          node.id(),
+          state(node),
+          node.controller() ? "yes" : null,
+          node.brokers(),
+          node.url().isEmpty() ? null : node.url());
+    }
+    return table;
+  }
+
+  private static String state(NodeDescription node) {
+    boolean isEmpty = node.brokers() == 0 && !node.voter();
+    return node.state()
+        + (!node.draining() ? "" : isEmpty ? ", drained" : ", draining")
+        + (node.voter() && !node.voterInSync() ? ", voter not in sync" : "")
+        + (node.state().equals("up") ? brokersNotInSync(node) : "");
+  }
+
+  private static String brokersNotInSync(NodeDescription node) {
+    int count = node.brokers() - node.brokersInSync();
+    return count == 0
+        ? ""
+        : ", %s %s not in sync".formatted(count, count == 1 ? "broker" : "brokers");
+  }
+
   @Command(name = "list", description = "Lists the nodes, and the reassignments that run or wait.")
-  static final class NodeList extends AdminCommand {
-
+  static final class NodeList extends NodeSubcommand {
     @Override
-    protected int run(OttlaAdmin admin) {
-      return printDeployment(console(), json(), admin.describeDeployment());
-    }
-
-    static int printDeployment(Console console, boolean json, DeploymentDescription deployment) {
-      if (json) {
-        console.printLine(deployment.json());
-        return ExitCode.OK;
-      }
-      int exitCode = printNodes(console, false, deployment.nodes());
-      if (deployment.nodes().stream().noneMatch(NodeDescription::controller)) {
-        console.printLine(
-            "no controller is known to the responding node. If this lasts, start or reconnect the"
-                + " voters; if two are permanently lost, run: ottla node recover-quorum");
-      }
-      for (BrokerReassignment move : deployment.reassignments()) {
-        console.printLine(
-            move.cluster() == null
-                ? "moving the voter from node %s to %s".formatted(move.from(), move.to())
-                : "reassigning broker %s of %s from node %s to %s: %s %%"
-                    .formatted(
-                        move.broker(), move.cluster(), move.from(), move.to(), move.percent()));
-      }
-      for (WaitingMove move : deployment.waiting()) {
-        String subject =
-            move.cluster() == null
-                ? "the voter"
-                : "broker %s of %s".formatted(move.broker(), move.cluster());
-        console.printLine(
-            "waiting to move %s from node %s (%s): %s"
-                .formatted(subject, move.node(), move.reason(), move.detail()));
-      }
-      for (UnusedNode node : deployment.unused()) {
-        console.printLine("node %s is unused: %s".formatted(node.node(), node.detail()));
-        if (node.command() != null) {
-          console.printLine("  to use it, run: " + node.command());
-        }
-      }
-      return exitCode;
-    }
-
-    private static String state(NodeDescription node) {
-      boolean isEmpty = node.brokers() == 0 && !node.voter();
-      return node.state()
-          + (!node.draining() ? "" : isEmpty ? ", drained" : ", draining")
-          + (node.voter() && !node.voterInSync() ? ", voter not in sync" : "")
-          + (node.state().equals("up") ? brokersNotInSync(node) : "");
-    }
-
-    private static String brokersNotInSync(NodeDescription node) {
-      int count = node.brokers() - node.brokersInSync();
-      return count == 0
-          ? ""
-          : ", %s %s not in sync".formatted(count, count == 1 ? "broker" : "brokers");
-    }
-
-    static int printNodes(Console console, boolean json, List<NodeDescription> nodes) {
-      if (json) {
-        console.printLine(jsonList("nodes", nodes, NodeDescription::json));
-        return ExitCode.OK;
-      }
-      Table table = new Table("NODE", "STATE", "CONTROLLER", "BROKERS", "URL");
-      for (NodeDescription node : nodes) {
-        table.addRow(
-            node.id(),
-            state(node),
-            node.controller() ? "yes" : null,
-            node.brokers(),
-            node.url().isEmpty() ? null : node.url());
-      }
-      table.print(console);
-      return ExitCode.OK;
+    protected void run(OttlaAdmin admin) {
+      printDeployment(admin.describeDeployment());
     }
   }
 
   @Command(
       name = "replace",
       description = "Replaces a lost node with a new node that is waiting to join.")
-  static final class NodeReplace extends AdminCommand {
+  static final class NodeReplace extends NodeSubcommand {
     @Parameters(paramLabel = "ID", description = "Id of the lost node.")
     private int id;
 
@@ -129,14 +128,14 @@ public final class NodeCommands {
     @Mixin private Confirmation confirmation;
 
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       confirm(
           confirmation,
           () ->
               "the data of node "
                   + id
                   + " will never be used again, even if its machine comes back. Replace it?");
-      return NodeList.printNodes(console(), json(), admin.replaceNode(id, peer));
+      printNodes(admin.replaceNode(id, peer));
     }
   }
 
@@ -144,7 +143,7 @@ public final class NodeCommands {
       name = "drain",
       description =
           "Reassigns all of a node's brokers to other nodes. `node list` shows the progress.")
-  static final class NodeDrain extends AdminCommand {
+  static final class NodeDrain extends NodeSubcommand {
     @Parameters(paramLabel = "ID", description = "Node id.")
     private int id;
 
@@ -159,23 +158,22 @@ public final class NodeCommands {
     private boolean lost;
 
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       if (cancel && lost) {
         throw CommandFailure.usage("--cancel and --lost cannot be combined");
       }
-      return NodeList.printDeployment(
-          console(), json(), lost ? admin.drainLostNode(id) : admin.drainNode(id, !cancel));
+      printDeployment(lost ? admin.drainLostNode(id) : admin.drainNode(id, !cancel));
     }
   }
 
   @Command(name = "remove", description = "Removes a drained node from the deployment.")
-  static final class NodeRemove extends AdminCommand {
+  static final class NodeRemove extends NodeSubcommand {
     @Parameters(paramLabel = "ID", description = "Node id.")
     private int id;
 
     @Override
-    protected int run(OttlaAdmin admin) {
-      return NodeList.printNodes(console(), json(), admin.removeNode(id));
+    protected void run(OttlaAdmin admin) {
+      printNodes(admin.removeNode(id));
     }
   }
 }

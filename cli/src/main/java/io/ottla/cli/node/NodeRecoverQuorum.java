@@ -1,7 +1,6 @@
 package io.ottla.cli.node;
 
 import io.ottla.cli.terminal.AdminCommand;
-import io.ottla.cli.terminal.ExitCode;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.client.admin.QuorumRecoveryReport;
 import java.util.ArrayList;
@@ -27,12 +26,12 @@ final class NodeRecoverQuorum extends AdminCommand {
   private boolean execute;
 
   @Override
-  protected int run(OttlaAdmin admin) {
+  protected void run(OttlaAdmin admin) {
     QuorumRecoveryReport report = admin.recoverQuorum(lost, execute);
-    if (json()) {
-      console().printLine(report.json());
-      return ExitCode.OK;
-    }
+    print(report.json(), () -> printText(report));
+  }
+
+  private void printText(QuorumRecoveryReport report) {
     console().printLine("surviving nodes: " + format(report.survivors()));
     console().printLine("lost nodes:      " + format(report.lost()));
     console().printLine("new voters:      " + format(report.voters()));
@@ -46,7 +45,6 @@ final class NodeRecoverQuorum extends AdminCommand {
               "nothing was changed. Make sure that all lost nodes are stopped, and run:"
                   + " ./ottla node recover-quorum%s --execute".formatted(lostOption));
     }
-    return ExitCode.OK;
   }
 
   private static String format(List<Integer> nodes) {

@@ -6,7 +6,6 @@ import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
-import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.Table;
 import io.ottla.cli.terminal.TimestampConverter;
 import io.ottla.client.TopicPartition;
@@ -68,12 +67,8 @@ public final class OffsetCommands {
     @Mixin private ClusterOption cluster;
 
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       GroupOffsets offsets = fetchOffsets(admin);
-      if (json()) {
-        console().printLine(offsets.json());
-        return ExitCode.OK;
-      }
       Table table = new Table("TOPIC", "PARTITION", "POSITION", "COMMITTED", "END", "LAG");
       for (PartitionProgress progress : offsets.partitions()) {
         table.addRow(
@@ -84,8 +79,7 @@ public final class OffsetCommands {
             progress.endOffset(),
             progress.lag());
       }
-      table.print(console());
-      return ExitCode.OK;
+      print(offsets.json(), table);
     }
 
     private GroupOffsets fetchOffsets(OttlaAdmin admin) {
@@ -123,7 +117,7 @@ public final class OffsetCommands {
     private List<PartitionOffset> offsets = List.of();
 
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       if ((topic == null) != offsets.isEmpty()) {
         throw CommandFailure.usage("--topic and --offset must be used together");
       }
@@ -131,18 +125,13 @@ public final class OffsetCommands {
           topic == null
               ? admin.commitOffsets(consumerId)
               : admin.commitOffsets(consumerId, explicitOffsets(topic));
-      if (json()) {
-        console().printLine(committed.json());
-        return ExitCode.OK;
-      }
       Table table = new Table("TOPIC", "PARTITION", "COMMITTED");
       committed
           .offsets()
           .forEach(
               (partition, offset) ->
                   table.addRow(partition.topic(), partition.partition(), offset));
-      table.print(console());
-      return ExitCode.OK;
+      print(committed.json(), table);
     }
 
     private Map<TopicPartition, Long> explicitOffsets(String topicName) {
@@ -224,21 +213,17 @@ public final class OffsetCommands {
     }
 
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       TopicDescription description = admin.describeTopic(cluster.name(), topic);
       Map<Integer, Long> oldOffsets =
           ResetPlan.committedOffsets(() -> admin.groupOffsets(cluster.name(), group, topic));
       ResetPlan plan =
           ResetPlan.of(description, group, oldOffsets, resolveTargetOffsets(description));
       if (!execute) {
-        if (json()) {
-          console().printLine(plan.json());
-        } else {
-          plan.print(console());
-        }
+        print(plan.json(), plan.table());
         console().flush(); // so that the message comes after the table
         console().printMessage("dry run: add --execute to apply the reset");
-        return ExitCode.OK;
+        return;
       }
       Map<Integer, Long> targetOffsets = new TreeMap<>();
       plan.changes().forEach(change -> targetOffsets.put(change.partition(), change.to()));
@@ -246,16 +231,11 @@ public final class OffsetCommands {
           target.position == null
               ? admin.resetOffsets(cluster.name(), group, topic, targetOffsets)
               : admin.resetOffsets(cluster.name(), group, topic, target.position);
-      if (json()) {
-        console().printLine(committed.json());
-      } else {
-        Map<Integer, Long> newOffsets = new TreeMap<>();
-        committed
-            .offsets()
-            .forEach((partition, offset) -> newOffsets.put(partition.partition(), offset));
-        ResetPlan.of(description, group, oldOffsets, newOffsets).print(console());
-      }
-      return ExitCode.OK;
+      Map<Integer, Long> newOffsets = new TreeMap<>();
+      committed
+          .offsets()
+          .forEach((partition, offset) -> newOffsets.put(partition.partition(), offset));
+      print(committed.json(), ResetPlan.of(description, group, oldOffsets, newOffsets).table());
     }
 
     private Map<Integer, Long> resolveTargetOffsets(TopicDescription description) {
@@ -313,11 +293,11 @@ public final class OffsetCommands {
     @Mixin private Confirmation confirmation;
 
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       String offsets = "the offsets of group " + group + " in topic " + topic;
       confirm(confirmation, () -> "delete " + offsets + "?");
       admin.deleteOffsets(cluster.name(), group, topic);
-      return reportSuccess("deleted " + offsets);
+      report("deleted " + offsets);
     }
   }
 }

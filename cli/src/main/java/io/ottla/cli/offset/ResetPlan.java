@@ -1,9 +1,8 @@
 package io.ottla.cli.offset;
 
 import io.ottla.cli.terminal.CommandFailure;
-import io.ottla.cli.terminal.Console;
+import io.ottla.cli.terminal.JsonObject;
 import io.ottla.cli.terminal.Table;
-import io.ottla.cli.terminal.Text;
 import io.ottla.client.OttlaException;
 import io.ottla.client.admin.GroupOffsets;
 import io.ottla.client.admin.PartitionProgress;
@@ -58,32 +57,27 @@ record ResetPlan(String group, String topic, List<Change> changes) {
     }
   }
 
-  void print(Console console) {
+  Table table() {
     Table table = new Table("TOPIC", "PARTITION", "FROM", "TO");
     changes.forEach(change -> table.addRow(topic, change.partition(), change.from(), change.to()));
-    table.print(console);
+    return table;
   }
 
   /** Returns the plan as JSON, using the field names of the HTTP API. */
   String json() {
-    String offsets =
-        changes.stream()
-            .map(
-                change ->
-                    "{\"topic\":"
-                        + Text.quoteJson(topic)
-                        + ",\"partition\":"
-                        + change.partition()
-                        + ",\"committed\":"
-                        + change.from()
-                        + ",\"offset\":"
-                        + change.to()
-                        + "}")
-            .collect(Collectors.joining(","));
-    return "{\"group\":"
-        + Text.quoteJson(group)
-        + ",\"dry_run\":true,\"offsets\":["
-        + offsets
-        + "]}";
+    return new JsonObject()
+        .put("group", group)
+        .put("dry_run", true)
+        .putArray("offsets", changes, this::toJson)
+        .toString();
+  }
+
+  private String toJson(Change change) {
+    return new JsonObject()
+        .put("topic", topic)
+        .put("partition", change.partition())
+        .put("committed", change.from())
+        .put("offset", change.to())
+        .toString();
   }
 }

@@ -1,10 +1,10 @@
 package io.ottla.cli.produce;
 
+import io.ottla.cli.terminal.JsonObject;
 import io.ottla.client.OttlaException;
 import io.ottla.client.producer.RecordMetadata;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Aggregates the results of all sends. Thread-safe; the monitor guards all fields. */
@@ -26,7 +26,7 @@ final class DeliveryTracker {
     }
 
     private String json() {
-      return "{\"first\":" + first + ",\"last\":" + last + ",\"count\":" + count + "}";
+      return new JsonObject().put("first", first).put("last", last).put("count", count).toString();
     }
   }
 
@@ -92,8 +92,8 @@ final class DeliveryTracker {
    * response.
    */
   synchronized String partitionsJson() {
-    return partitions.entrySet().stream()
-        .map(entry -> "\"" + entry.getKey() + "\":" + entry.getValue().json())
-        .collect(Collectors.joining(",", "{", "}"));
+    var json = new JsonObject();
+    partitions.forEach((partition, range) -> json.putJson(partition.toString(), range.json()));
+    return json.toString();
   }
 }

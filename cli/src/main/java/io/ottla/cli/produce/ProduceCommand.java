@@ -7,9 +7,9 @@ import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Escapes;
 import io.ottla.cli.terminal.ExitCode;
+import io.ottla.cli.terminal.JsonObject;
 import io.ottla.cli.terminal.LowerCaseEnumConverter;
 import io.ottla.cli.terminal.ServerCommand;
-import io.ottla.cli.terminal.Text;
 import io.ottla.cli.terminal.TimestampConverter;
 import io.ottla.cli.terminal.TraceVariables;
 import io.ottla.client.Header;
@@ -327,28 +327,20 @@ public final class ProduceCommand extends ServerCommand {
       @Nullable CommandFailure inputFailure,
       long elapsedNanos) {
     double seconds = elapsedNanos / 1e9;
-    console()
-        .printMessage(
-            String.format(
-                Locale.ROOT,
-                "%d events committed in %.2f s (%d bytes read, %.0f events/s)",
-                tracker.committed(),
-                seconds,
-                lines.bytesConsumed(),
-                tracker.committed() / seconds));
-    if (json()) {
-      console()
-          .printLine(
-              "{\"topic\":"
-                  + Text.quoteJson(topic)
-                  + ",\"committed\":"
-                  + (tracker.failed() == 0)
-                  + ",\"count\":"
-                  + tracker.committed()
-                  + ",\"partitions\":"
-                  + tracker.partitionsJson()
-                  + "}");
-    }
+    report(
+        String.format(
+            Locale.ROOT,
+            "%d events committed in %.2f s (%d bytes read, %.0f events/s)",
+            tracker.committed(),
+            seconds,
+            lines.bytesConsumed(),
+            tracker.committed() / seconds),
+        new JsonObject()
+            .put("topic", topic)
+            .put("committed", tracker.failed() == 0)
+            .put("count", tracker.committed())
+            .putJson("partitions", tracker.partitionsJson())
+            .toString());
     console().flush();
     OttlaException firstFailure = tracker.firstFailure();
     if (firstFailure != null) {

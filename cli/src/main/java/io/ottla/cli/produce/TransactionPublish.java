@@ -4,6 +4,7 @@ import io.ottla.cli.produce.InputParser.InvalidLineException;
 import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.ExitCode;
+import io.ottla.cli.terminal.JsonObject;
 import io.ottla.cli.terminal.ServerCommand;
 import io.ottla.cli.terminal.TraceVariables;
 import io.ottla.client.OttlaException;
@@ -58,18 +59,13 @@ public final class TransactionPublish extends ServerCommand {
       records = read(new InputSplitter(in, new byte[] {'\n'}));
     }
     boolean repeated = commit(records);
-    console()
-        .printMessage(
-            records.size() + (repeated ? " events were already committed" : " events committed"));
-    if (json()) {
-      console()
-          .printLine(
-              "{\"committed\":true,\"count\":"
-                  + records.size()
-                  + ",\"repeated\":"
-                  + repeated
-                  + "}");
-    }
+    report(
+        records.size() + (repeated ? " events were already committed" : " events committed"),
+        new JsonObject()
+            .put("committed", true)
+            .put("count", records.size())
+            .put("repeated", repeated)
+            .toString());
     return ExitCode.OK;
   }
 

@@ -2,7 +2,7 @@ package io.ottla.cli.queue;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.ottla.cli.terminal.Text;
+import io.ottla.cli.terminal.JsonObject;
 import io.ottla.cli.terminal.TraceVariables;
 import io.ottla.client.Header;
 import io.ottla.client.consumer.ConsumerRecord;
@@ -11,7 +11,6 @@ import java.nio.charset.CharacterCodingException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,11 +49,8 @@ final class EventVariables {
     headers.forEach(header -> values.put(header.name(), decode(header.value())));
     set("OTTLA_ID", values.get("ottla-id"));
     TraceVariables.HEADERS.forEach(name -> set(TraceVariables.variableOf(name), values.get(name)));
-    var json = new StringJoiner(",", "{", "}");
-    values.forEach(
-        (name, value) ->
-            json.add(
-                Text.quoteJson(name) + ":" + (value == null ? "null" : Text.quoteJson(value))));
+    var json = new JsonObject();
+    values.forEach(json::put);
     set("OTTLA_HEADERS", json.toString());
   }
 

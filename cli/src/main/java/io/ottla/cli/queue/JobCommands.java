@@ -3,7 +3,6 @@ package io.ottla.cli.queue;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
-import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.LowerCaseEnumConverter;
 import io.ottla.cli.terminal.TimestampConverter;
 import io.ottla.client.admin.ChangedJobs;
@@ -67,17 +66,12 @@ public final class JobCommands {
     @Mixin private LimitOption limit;
 
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       Jobs client = admin.jobs(cluster.name());
       String stateName = state.name().toLowerCase(Locale.ROOT);
       List<JobDescription> jobs =
           limit.read(console(), (size, cursor) -> client.list(name, stateName, size, cursor));
-      if (json()) {
-        console().printLine(jsonList("events", jobs, JobDescription::json));
-      } else {
-        QueueTables.printJobs(console(), jobs);
-      }
-      return ExitCode.OK;
+      print(jsonList("events", jobs, JobDescription::json), QueueTables.jobs(jobs));
     }
   }
 
@@ -115,7 +109,7 @@ public final class JobCommands {
       throw CommandFailure.usage("specify either an id, or --topic, --partition and --offset");
     }
 
-    int report(ChangedJobs result) {
+    void reportChange(ChangedJobs result) {
       String change = result.dueAt() == null ? "cancelled" : "due at " + result.dueAt();
       for (ChangedJobs.Position job : result.jobs()) {
         console()
@@ -126,22 +120,17 @@ public final class JobCommands {
       if (json()) {
         console().printLine(result.json());
       }
-      return ExitCode.OK;
     }
   }
 
   @Command(name = "describe", description = "Shows a job's state, value and history.")
   static final class JobDescribe extends JobSubcommand {
-
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       List<JobDescription> jobs = admin.jobs(cluster.name()).describe(name, selector());
-      if (json()) {
-        console().printLine(jsonList("events", jobs, JobDescription::json));
-      } else {
-        jobs.forEach(job -> QueueTables.printJob(console(), job));
-      }
-      return ExitCode.OK;
+      print(
+          jsonList("events", jobs, JobDescription::json),
+          () -> jobs.forEach(job -> QueueTables.printJob(console(), job)));
     }
   }
 
@@ -152,19 +141,18 @@ public final class JobCommands {
     @Mixin private Confirmation confirmation;
 
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       JobSelector selector = selector();
       confirm(confirmation, () -> "cancel this job of queue " + name + "?");
-      return report(admin.jobs(cluster.name()).cancel(name, selector));
+      reportChange(admin.jobs(cluster.name()).cancel(name, selector));
     }
   }
 
   @Command(name = "run-now", description = "Makes a scheduled or retrying job due.")
   static final class JobRunNow extends JobSubcommand {
-
     @Override
-    protected int run(OttlaAdmin admin) {
-      return report(admin.jobs(cluster.name()).reschedule(name, selector(), Duration.ZERO));
+    protected void run(OttlaAdmin admin) {
+      reportChange(admin.jobs(cluster.name()).reschedule(name, selector(), Duration.ZERO));
     }
   }
 
@@ -181,15 +169,15 @@ public final class JobCommands {
     private @Nullable Long dueAtMs;
 
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       Jobs jobs = admin.jobs(cluster.name());
       if (delayMs != null && dueAtMs == null) {
-        return report(jobs.reschedule(name, selector(), Duration.ofMillis(delayMs)));
+        reportChange(jobs.reschedule(name, selector(), Duration.ofMillis(delayMs)));
+      } else if (dueAtMs != null && delayMs == null) {
+        reportChange(jobs.reschedule(name, selector(), Instant.ofEpochMilli(dueAtMs)));
+      } else {
+        throw CommandFailure.usage("specify either --delay-ms or --due-at");
       }
-      if (dueAtMs != null && delayMs == null) {
-        return report(jobs.reschedule(name, selector(), Instant.ofEpochMilli(dueAtMs)));
-      }
-      throw CommandFailure.usage("specify either --delay-ms or --due-at");
     }
   }
 }

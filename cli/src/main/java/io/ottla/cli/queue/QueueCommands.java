@@ -7,7 +7,6 @@ import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
-import io.ottla.cli.terminal.ExitCode;
 import io.ottla.client.admin.ClearedKey;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.client.admin.QueueDescription;
@@ -49,13 +48,8 @@ public final class QueueCommands {
 
     @Mixin ClusterOption cluster;
 
-    int printQueue(QueueDescription queue) {
-      if (json()) {
-        console().printLine(queue.json());
-      } else {
-        QueueTables.printQueue(console(), queue);
-      }
-      return ExitCode.OK;
+    void printQueue(QueueDescription queue) {
+      print(queue.json(), () -> QueueTables.printQueue(console(), queue));
     }
   }
 
@@ -97,9 +91,8 @@ public final class QueueCommands {
     @Mixin private LeaseOptions lease;
 
     @Override
-    protected int run(OttlaAdmin admin) {
-      return printQueue(
-          admin.createQueue(cluster.name(), name, topics, lease.addTo(delivery.settings())));
+    protected void run(OttlaAdmin admin) {
+      printQueue(admin.createQueue(cluster.name(), name, topics, lease.addTo(delivery.settings())));
     }
   }
 
@@ -108,23 +101,17 @@ public final class QueueCommands {
     @Mixin private ClusterOption cluster;
 
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       List<QueueDescription> queues = admin.listQueues(cluster.name());
-      if (json()) {
-        console().printLine(jsonList("queues", queues, QueueDescription::json));
-      } else {
-        QueueTables.printQueues(console(), queues);
-      }
-      return ExitCode.OK;
+      print(jsonList("queues", queues, QueueDescription::json), QueueTables.queues(queues));
     }
   }
 
   @Command(name = "describe", description = "Shows a queue's settings and event counts.")
   static final class QueueDescribe extends QueueSubcommand {
-
     @Override
-    protected int run(OttlaAdmin admin) {
-      return printQueue(admin.describeQueue(cluster.name(), name));
+    protected void run(OttlaAdmin admin) {
+      printQueue(admin.describeQueue(cluster.name(), name));
     }
   }
 
@@ -140,12 +127,12 @@ public final class QueueCommands {
     private @Nullable String owner;
 
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       Settings changes = lease.addTo(delivery.settings()).with("owner", owner);
       if (changes.isEmpty()) {
         throw CommandFailure.usage("specify at least one setting to change for queue " + name);
       }
-      return printQueue(admin.alterQueue(cluster.name(), name, changes));
+      printQueue(admin.alterQueue(cluster.name(), name, changes));
     }
   }
 
@@ -154,18 +141,17 @@ public final class QueueCommands {
     @Mixin private Confirmation confirmation;
 
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       confirm(confirmation, () -> "delete queue " + name + " and its record of processed events?");
       admin.deleteQueue(cluster.name(), name);
-      return reportSuccess("deleted queue " + name);
+      report("deleted queue " + name);
     }
   }
 
   @Command(name = "dead", description = "Prints the dead letters as JSON, one per line.")
   static final class QueueDeadLetters extends QueueSubcommand {
-
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       try (OttlaReader reader = new OttlaReader(server())) {
         String cursor = null;
         do {
@@ -176,7 +162,6 @@ public final class QueueCommands {
           cursor = page.cursor();
         } while (cursor != null);
       }
-      return ExitCode.OK;
     }
   }
 
@@ -196,13 +181,13 @@ public final class QueueCommands {
     @Mixin private Confirmation confirmation;
 
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       String event = "offset %s of %s-%s".formatted(offset, topic, partition);
       confirm(confirmation, () -> "discard " + event + " from queue " + name + "?");
       if (!admin.jobs(cluster.name()).discard(name, topic, partition, offset)) {
         throw CommandFailure.usage(event + " is not a dead letter and does not block the queue");
       }
-      return reportSuccess("discarded " + event);
+      report("discarded " + event);
     }
   }
 
@@ -226,18 +211,14 @@ public final class QueueCommands {
     @Mixin private Confirmation confirmation;
 
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       byte[] keyBytes = decodeKey();
       confirm(confirmation, () -> "dead-letter the unfinished events of key " + key + "?");
       ClearedKey result = admin.jobs(cluster.name()).clearKey(name, topic, keyBytes);
-      console().printMessage("events dead-lettered so far: " + result.dead());
-      if (json()) {
-        console().printLine(result.json());
-      }
+      report("events dead-lettered so far: " + result.dead(), result.json());
       if (!result.complete()) {
         throw CommandFailure.failed("the key is not completely cleared; repeat the command later");
       }
-      return ExitCode.OK;
     }
 
     private byte[] decodeKey() {
@@ -251,10 +232,9 @@ public final class QueueCommands {
 
   @Command(name = "redrive", description = "Requeues all dead letters for delivery.")
   static final class QueueRedrive extends QueueSubcommand {
-
     @Override
-    protected int run(OttlaAdmin admin) {
-      return reportSuccess("dead letters requeued: " + admin.jobs(cluster.name()).redrive(name));
+    protected void run(OttlaAdmin admin) {
+      report("dead letters requeued: " + admin.jobs(cluster.name()).redrive(name));
     }
   }
 }

@@ -14,7 +14,7 @@ import java.util.Objects;
 final class QueueTables {
   private QueueTables() {}
 
-  static void printQueues(Console console, List<QueueDescription> queues) {
+  static Table queues(List<QueueDescription> queues) {
     Table table =
         new Table(
             "QUEUE",
@@ -46,21 +46,20 @@ final class QueueTables {
           queue.dropped(),
           String.join(" ", queue.topics()));
     }
-    table.print(console);
+    return table;
   }
 
   static void printQueue(Console console, QueueDescription queue) {
-    printQueues(console, List.of(queue));
-    printSection(
-        console,
-        settings(queue)
-            .addRow("lease ms", queue.leaseMs())
-            .addRow("time limit ms", queue.timeLimitMs() == 0 ? null : queue.timeLimitMs()));
+    queues(List.of(queue)).print(console);
+    settings(queue)
+        .addRow("lease ms", queue.leaseMs())
+        .addRow("time limit ms", queue.timeLimitMs() == 0 ? null : queue.timeLimitMs())
+        .printSection(console);
     printBlockedKeys(console, queue);
     printFailures(console, queue);
   }
 
-  static void printWebhooks(Console console, List<WebhookDescription> webhooks) {
+  static Table webhooks(List<WebhookDescription> webhooks) {
     Table table =
         new Table(
             "WEBHOOK", "CLUSTER", "STATE", "STATUS", "SUCCESS %", "PENDING", "DEAD", "TOPICS");
@@ -83,11 +82,11 @@ final class QueueTables {
           queue.dead(),
           String.join(" ", queue.topics()));
     }
-    table.print(console);
+    return table;
   }
 
   static void printWebhook(Console console, WebhookDescription webhook, boolean withSecrets) {
-    printWebhooks(console, List.of(webhook));
+    webhooks(List.of(webhook)).print(console);
     Table table =
         settings(webhook.queue())
             .addRow("endpoint", webhook.url())
@@ -99,12 +98,12 @@ final class QueueTables {
     if (withSecrets) {
       table.addRow("secret", webhook.secret());
     }
-    printSection(console, table);
+    table.printSection(console);
     printBlockedKeys(console, webhook.queue());
     printFailures(console, webhook.queue());
   }
 
-  static void printAttempts(Console console, List<DeliveryAttempt> attempts) {
+  static Table attempts(List<DeliveryAttempt> attempts) {
     Table table =
         new Table(
             "AT", "STATUS", "MS", "TOPIC", "PARTITION", "OFFSET", "ID", "DELIVERY", "RESPONSE");
@@ -120,10 +119,10 @@ final class QueueTables {
           attempt.delivery(),
           attempt.error() == null ? attempt.response() : attempt.error());
     }
-    table.print(console);
+    return table;
   }
 
-  static void printJobs(Console console, List<JobDescription> jobs) {
+  static Table jobs(List<JobDescription> jobs) {
     Table table =
         new Table(
             "TOPIC",
@@ -148,19 +147,17 @@ final class QueueTables {
           job.dueAt(),
           job.lastError());
     }
-    table.print(console);
+    return table;
   }
 
   static void printJob(Console console, JobDescription job) {
-    printJobs(console, List.of(job));
-    printSection(console, new Table("VALUE").addRow(job.event().valueText()));
-    if (!job.history().isEmpty()) {
-      Table table = new Table("AT", "CHANGE", "DELIVERY", "REASON");
-      for (JobDescription.HistoryEntry entry : job.history()) {
-        table.addRow(entry.at(), entry.type(), entry.delivery(), entry.reason());
-      }
-      printSection(console, table);
+    jobs(List.of(job)).print(console);
+    new Table("VALUE").addRow(job.event().valueText()).printSection(console);
+    Table table = new Table("AT", "CHANGE", "DELIVERY", "REASON");
+    for (JobDescription.HistoryEntry entry : job.history()) {
+      table.addRow(entry.at(), entry.type(), entry.delivery(), entry.reason());
     }
+    table.printSection(console);
   }
 
   private static Table settings(QueueDescription queue) {
@@ -173,41 +170,30 @@ final class QueueTables {
   }
 
   private static void printBlockedKeys(Console console, QueueDescription queue) {
-    if (!queue.blockedKeys().isEmpty()) {
-      Table table = new Table("BLOCKED KEY", "EVENTS", "TOPIC", "PARTITION", "FIRST OFFSET");
-      for (QueueDescription.BlockedKey key : queue.blockedKeys()) {
-        String text = key.keyBase64() == null ? key.key() : key.keyBase64() + " (base64)";
-        table.addRow(text, key.blocked(), key.topic(), key.partition(), key.offset());
-      }
-      printSection(console, table);
+    Table table = new Table("BLOCKED KEY", "EVENTS", "TOPIC", "PARTITION", "FIRST OFFSET");
+    for (QueueDescription.BlockedKey key : queue.blockedKeys()) {
+      String text = key.keyBase64() == null ? key.key() : key.keyBase64() + " (base64)";
+      table.addRow(text, key.blocked(), key.topic(), key.partition(), key.offset());
     }
+    table.printSection(console);
   }
 
   private static void printFailures(Console console, QueueDescription queue) {
-    if (!queue.blockedBy().isEmpty()) {
-      Table table = new Table("BLOCKED TOPIC", "PARTITION", "OFFSET", "DELIVERIES", "DUE");
-      for (QueueDescription.BlockingEvent event : queue.blockedBy()) {
-        table.addRow(
-            event.topic(),
-            event.partition(),
-            event.offset(),
-            event.deliveries(),
-            Objects.toString(event.dueAt(), "now"));
-      }
-      printSection(console, table);
+    Table table = new Table("BLOCKED TOPIC", "PARTITION", "OFFSET", "DELIVERIES", "DUE");
+    for (QueueDescription.BlockingEvent event : queue.blockedBy()) {
+      table.addRow(
+          event.topic(),
+          event.partition(),
+          event.offset(),
+          event.deliveries(),
+          Objects.toString(event.dueAt(), "now"));
     }
-    if (!queue.recentFailures().isEmpty()) {
-      Table table = new Table("FAILED AT", "TOPIC", "PARTITION", "OFFSET", "REASON");
-      for (QueueDescription.Failure failure : queue.recentFailures()) {
-        table.addRow(
-            failure.at(), failure.topic(), failure.partition(), failure.offset(), failure.reason());
-      }
-      printSection(console, table);
+    table.printSection(console);
+    Table failures = new Table("FAILED AT", "TOPIC", "PARTITION", "OFFSET", "REASON");
+    for (QueueDescription.Failure failure : queue.recentFailures()) {
+      failures.addRow(
+          failure.at(), failure.topic(), failure.partition(), failure.offset(), failure.reason());
     }
-  }
-
-  private static void printSection(Console console, Table table) {
-    console.printLine("");
-    table.print(console);
+    failures.printSection(console);
   }
 }

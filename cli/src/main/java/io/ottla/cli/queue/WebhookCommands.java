@@ -5,7 +5,6 @@ import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
-import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.TimestampConverter;
 import io.ottla.client.admin.DeliveryAttempt;
 import io.ottla.client.admin.OttlaAdmin;
@@ -47,13 +46,8 @@ public final class WebhookCommands {
 
     @Mixin ClusterOption cluster;
 
-    int print(WebhookDescription webhook, boolean withSecrets) {
-      if (json()) {
-        console().printLine(webhook.json());
-      } else {
-        QueueTables.printWebhook(console(), webhook, withSecrets);
-      }
-      return ExitCode.OK;
+    void printWebhook(WebhookDescription webhook, boolean withSecrets) {
+      print(webhook.json(), () -> QueueTables.printWebhook(console(), webhook, withSecrets));
     }
   }
 
@@ -78,9 +72,9 @@ public final class WebhookCommands {
     @Mixin private EndpointOptions options;
 
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       Settings settings = options.addTo(delivery.settings());
-      return print(admin.webhooks(cluster.name()).create(name, topics, endpoint, settings), true);
+      printWebhook(admin.webhooks(cluster.name()).create(name, topics, endpoint, settings), true);
     }
   }
 
@@ -109,18 +103,14 @@ public final class WebhookCommands {
     @Mixin private ClusterOption cluster;
 
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       Webhooks client = admin.webhooks(cluster.name());
       Settings conditions =
           Settings.NONE.with("search", search).with("state", state).with("topic", topic);
       List<WebhookDescription> webhooks =
           limit.read(console(), (size, cursor) -> client.list(conditions, size, cursor));
-      if (json()) {
-        console().printLine(jsonList("webhooks", webhooks, WebhookDescription::json));
-      } else {
-        QueueTables.printWebhooks(console(), webhooks);
-      }
-      return ExitCode.OK;
+      print(
+          jsonList("webhooks", webhooks, WebhookDescription::json), QueueTables.webhooks(webhooks));
     }
   }
 
@@ -132,8 +122,8 @@ public final class WebhookCommands {
     private boolean withSecrets;
 
     @Override
-    protected int run(OttlaAdmin admin) {
-      return print(admin.webhooks(cluster.name()).describe(name), withSecrets);
+    protected void run(OttlaAdmin admin) {
+      printWebhook(admin.webhooks(cluster.name()).describe(name), withSecrets);
     }
   }
 
@@ -152,7 +142,7 @@ public final class WebhookCommands {
     @Mixin private EndpointOptions options;
 
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       Settings changes =
           options
               .addTo(delivery.settings())
@@ -161,7 +151,7 @@ public final class WebhookCommands {
       if (changes.isEmpty()) {
         throw CommandFailure.usage("specify at least one setting to change for webhook " + name);
       }
-      return print(admin.webhooks(cluster.name()).alter(name, changes), newSecret);
+      printWebhook(admin.webhooks(cluster.name()).alter(name, changes), newSecret);
     }
   }
 
@@ -170,10 +160,10 @@ public final class WebhookCommands {
     @Mixin private Confirmation confirmation;
 
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       confirm(confirmation, () -> "delete webhook " + name + " and its pending deliveries?");
       admin.webhooks(cluster.name()).delete(name);
-      return reportSuccess("deleted webhook " + name);
+      report("deleted webhook " + name);
     }
   }
 
@@ -181,16 +171,13 @@ public final class WebhookCommands {
       name = "test",
       description = "Sends a test message. Fails unless the endpoint accepts it.")
   static final class WebhookSendTest extends WebhookSubcommand {
-
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       DeliveryAttempt attempt = admin.webhooks(cluster.name()).test(name);
-      if (json()) {
-        console().printLine(attempt.json());
-      } else {
-        QueueTables.printAttempts(console(), List.of(attempt));
+      print(attempt.json(), QueueTables.attempts(List.of(attempt)));
+      if (!attempt.succeeded()) {
+        markFailed();
       }
-      return attempt.succeeded() ? ExitCode.OK : ExitCode.FAILED;
     }
   }
 
@@ -224,7 +211,7 @@ public final class WebhookCommands {
     @Mixin private LimitOption limit;
 
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       Webhooks client = admin.webhooks(cluster.name());
       Settings conditions =
           Settings.NONE
@@ -235,12 +222,7 @@ public final class WebhookCommands {
               .with("offset", offset);
       List<DeliveryAttempt> attempts =
           limit.read(console(), (size, cursor) -> client.attempts(name, conditions, size, cursor));
-      if (json()) {
-        console().printLine(jsonList("attempts", attempts, DeliveryAttempt::json));
-      } else {
-        QueueTables.printAttempts(console(), attempts);
-      }
-      return ExitCode.OK;
+      print(jsonList("attempts", attempts, DeliveryAttempt::json), QueueTables.attempts(attempts));
     }
   }
 
@@ -274,16 +256,12 @@ public final class WebhookCommands {
     private @Nullable Long untilMs;
 
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       ResentEvents result = resend(admin.webhooks(cluster.name()));
-      console()
-          .printMessage(
-              "events queued again: %s, already pending: %s"
-                  .formatted(result.count(), result.pending()));
-      if (json()) {
-        console().printLine(result.json());
-      }
-      return ExitCode.OK;
+      report(
+          "events queued again: %s, already pending: %s"
+              .formatted(result.count(), result.pending()),
+          result.json());
     }
 
     private ResentEvents resend(Webhooks webhooks) {

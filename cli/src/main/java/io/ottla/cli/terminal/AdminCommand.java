@@ -1,25 +1,28 @@
 package io.ottla.cli.terminal;
 
 import io.ottla.client.admin.OttlaAdmin;
-import java.util.List;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Base class of commands that call the admin API and print the result. */
 public abstract class AdminCommand extends ServerCommand {
+  private int exitCode = ExitCode.OK;
 
   @Override
   public final Integer call() {
     try (OttlaAdmin admin = new OttlaAdmin(server())) {
-      int exitCode = run(admin);
-      console().flush();
+      run(admin);
       return exitCode;
     }
   }
 
-  /** Runs the command and returns an {@link ExitCode} constant. */
-  protected abstract int run(OttlaAdmin admin);
+  /** Runs the command, which succeeds unless it throws or calls {@link #markFailed}. */
+  protected abstract void run(OttlaAdmin admin);
+
+  /** Makes the command exit with {@link ExitCode#FAILED}, for a reason that its output shows. */
+  protected final void markFailed() {
+    exitCode = ExitCode.FAILED;
+  }
 
   /**
    * Prompts the user for confirmation, unless {@code --yes} is set or the console is not
@@ -36,22 +39,5 @@ public abstract class AdminCommand extends ServerCommand {
     if (prompt != null && !console().confirm(prompt)) {
       throw CommandFailure.failed("nothing was changed");
     }
-  }
-
-  /**
-   * Prints a success message, plus an empty object with {@code --json}, and returns {@link
-   * ExitCode#OK}.
-   */
-  protected final int reportSuccess(String message) {
-    console().printMessage(message);
-    if (json()) {
-      console().printLine("{}");
-    }
-    return ExitCode.OK;
-  }
-
-  /** Returns a JSON object with a single field, whose value is the array of the given items. */
-  public static <T> String jsonList(String name, List<T> items, Function<T, String> toJson) {
-    return "{\"" + name + "\":[" + String.join(",", items.stream().map(toJson).toList()) + "]}";
   }
 }

@@ -2,6 +2,8 @@ package io.ottla.cli.terminal;
 
 import io.ottla.client.ServerAddress;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -103,5 +105,37 @@ public abstract class ServerCommand extends ConsoleCommand {
   /** Returns whether {@code --json} is set. */
   protected final boolean json() {
     return json;
+  }
+
+  /** Prints the JSON document with {@code --json}, and otherwise runs the action. */
+  protected final void print(String document, Runnable printText) {
+    if (json) {
+      console().printLine(document);
+    } else {
+      printText.run();
+    }
+  }
+
+  /** Prints the JSON document with {@code --json}, and otherwise the table. */
+  protected final void print(String document, Table table) {
+    print(document, () -> table.print(console()));
+  }
+
+  /** Prints a message to standard error, and with {@code --json} also the JSON document. */
+  protected final void report(String message, String document) {
+    console().printMessage(message);
+    if (json) {
+      console().printLine(document);
+    }
+  }
+
+  /** Prints a message to standard error, and with {@code --json} also an empty object. */
+  protected final void report(String message) {
+    report(message, "{}");
+  }
+
+  /** Returns a JSON object with a single field, whose value is the array of the given items. */
+  protected static <T> String jsonList(String name, List<T> items, Function<T, String> toJson) {
+    return new JsonObject().putArray(name, items, toJson).toString();
   }
 }

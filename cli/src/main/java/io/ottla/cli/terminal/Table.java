@@ -51,6 +51,14 @@ public final class Table {
     rows.forEach(row -> console.printLine(formatRow(row, widths, numeric)));
   }
 
+  /** Prints an empty line and the table, unless it has no rows. */
+  public void printSection(Console console) {
+    if (!rows.isEmpty()) {
+      console.printLine("");
+      print(console);
+    }
+  }
+
   private static String formatRow(String[] cells, int[] widths, boolean[] numeric) {
     StringBuilder line = new StringBuilder();
     for (int i = 0; i < cells.length; i++) {

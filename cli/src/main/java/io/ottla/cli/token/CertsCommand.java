@@ -74,7 +74,7 @@ public final class CertsCommand extends ConsoleCommand {
     console().printLine("certificate  " + certificate);
     console().printLine("key          " + directory.resolve(name + "-key.pem"));
     console().printLine("authority    " + authority.certificate());
-    console().flush();
+
     return ExitCode.OK;
   }
 }

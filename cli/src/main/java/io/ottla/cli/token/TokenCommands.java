@@ -1,8 +1,6 @@
 package io.ottla.cli.token;
 
-import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.CommandFailure;
-import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.Table;
 import io.ottla.client.admin.NewToken;
 import io.ottla.client.admin.TokenDescription;
@@ -95,7 +93,7 @@ public final class TokenCommands {
     private @Nullable String lifetime;
 
     @Override
-    int run(TokenAdmin tokenAdmin) throws IOException {
+    void run(TokenAdmin tokenAdmin) throws IOException {
       if (role == null && grants.isEmpty()) {
         throw CommandFailure.usage("a token requires --role or --grant");
       }
@@ -108,7 +106,6 @@ public final class TokenCommands {
                   new TokenLimits(requests, receivedBytes, sentBytes, concurrentRequests),
                   parseLifetime()));
       console().printLine(json() ? created.json() : String.valueOf(created.token()));
-      return ExitCode.OK;
     }
 
     private @Nullable Duration parseLifetime() {
@@ -132,22 +129,16 @@ public final class TokenCommands {
 
   @Command(name = "list", description = "Lists the tokens and their permissions, without secrets.")
   static final class TokenList extends TokenSubcommand {
-
     @Override
-    int run(TokenAdmin tokenAdmin) throws IOException {
+    void run(TokenAdmin tokenAdmin) throws IOException {
       List<TokenDescription> descriptions = tokenAdmin.list();
-      if (json()) {
-        console().printLine(AdminCommand.jsonList("tokens", descriptions, TokenDescription::json));
-        return ExitCode.OK;
-      }
       Table table = new Table("NAME", "ID", "ROLE", "GRANTS", "CREATED", "EXPIRES");
       for (TokenDescription token : descriptions) {
         String grants = token.grants().isEmpty() ? null : String.join(" ", token.grants());
         table.addRow(
             token.name(), token.id(), token.role(), grants, token.createdAt(), token.expiresAt());
       }
-      table.print(console());
-      return ExitCode.OK;
+      print(jsonList("tokens", descriptions, TokenDescription::json), table);
     }
   }
 
@@ -159,13 +150,9 @@ public final class TokenCommands {
     private String name;
 
     @Override
-    int run(TokenAdmin tokenAdmin) throws IOException {
+    void run(TokenAdmin tokenAdmin) throws IOException {
       tokenAdmin.revoke(name);
-      console().printMessage("revoked token " + name);
-      if (json()) {
-        console().printLine("{}");
-      }
-      return ExitCode.OK;
+      report("revoked token " + name);
     }
   }
 }

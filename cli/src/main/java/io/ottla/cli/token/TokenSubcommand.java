@@ -1,5 +1,6 @@
 package io.ottla.cli.token;
 
+import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.ServerCommand;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -24,12 +25,11 @@ abstract class TokenSubcommand extends ServerCommand {
   public final Integer call() throws IOException {
     try (TokenAdmin tokenAdmin =
         file == null ? new ServerTokenAdmin(server()) : new FileTokenAdmin(file)) {
-      int exitCode = run(tokenAdmin);
-      console().flush();
-      return exitCode;
+      run(tokenAdmin);
+      return ExitCode.OK;
     }
   }
 
-  /** Runs the command and returns an {@code ExitCode} constant. */
-  abstract int run(TokenAdmin tokenAdmin) throws IOException;
+  /** Runs the command, which succeeds unless it throws. */
+  abstract void run(TokenAdmin tokenAdmin) throws IOException;
 }

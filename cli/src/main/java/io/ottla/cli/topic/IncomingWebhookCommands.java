@@ -7,7 +7,6 @@ import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
-import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.Table;
 import io.ottla.client.admin.IncomingWebhookDescription;
 import io.ottla.client.admin.IncomingWebhooks;
@@ -80,21 +79,18 @@ public final class IncomingWebhookCommands {
       }
     }
 
-    int print(IncomingWebhookDescription webhook) {
-      if (json()) {
-        console().printLine(webhook.json());
-        return ExitCode.OK;
-      }
+    void printWebhook(IncomingWebhookDescription webhook) {
+      print(webhook.json(), () -> printTables(webhook));
+    }
+
+    private void printTables(IncomingWebhookDescription webhook) {
       table(List.of(webhook)).print(console());
-      if (!webhook.recentRejections().isEmpty()) {
-        Table table = new Table("REJECTED AT", "STATUS", "CODE", "REASON");
-        for (IncomingWebhookDescription.Rejection rejection : webhook.recentRejections()) {
-          table.addRow(rejection.at(), rejection.status(), rejection.code(), rejection.detail());
-        }
-        console().printLine("");
-        table.print(console());
+
+      Table table = new Table("REJECTED AT", "STATUS", "CODE", "REASON");
+      for (IncomingWebhookDescription.Rejection rejection : webhook.recentRejections()) {
+        table.addRow(rejection.at(), rejection.status(), rejection.code(), rejection.detail());
       }
-      return ExitCode.OK;
+      table.printSection(console());
     }
   }
 
@@ -160,8 +156,8 @@ public final class IncomingWebhookCommands {
     @Mixin private IncomingOptions options;
 
     @Override
-    protected int run(OttlaAdmin admin) {
-      return print(
+    protected void run(OttlaAdmin admin) {
+      printWebhook(
           webhooks(admin)
               .create(name, topic, verification, readSecret(secretFile), options.settings()));
     }
@@ -172,24 +168,19 @@ public final class IncomingWebhookCommands {
     @Mixin private ClusterOption cluster;
 
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       List<IncomingWebhookDescription> webhooks = admin.incomingWebhooks(cluster.name()).list(null);
-      if (json()) {
-        console()
-            .printLine(jsonList("incoming_webhooks", webhooks, IncomingWebhookDescription::json));
-      } else {
-        table(webhooks).print(console());
-      }
-      return ExitCode.OK;
+      print(
+          jsonList("incoming_webhooks", webhooks, IncomingWebhookDescription::json),
+          table(webhooks));
     }
   }
 
   @Command(name = "describe", description = "Shows request counts and recent rejections.")
   static final class IncomingDescribe extends IncomingSubcommand {
-
     @Override
-    protected int run(OttlaAdmin admin) {
-      return print(webhooks(admin).describe(name));
+    protected void run(OttlaAdmin admin) {
+      printWebhook(webhooks(admin).describe(name));
     }
   }
 
@@ -215,7 +206,7 @@ public final class IncomingWebhookCommands {
     @Mixin private IncomingOptions options;
 
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       Settings changes =
           options
               .settings()
@@ -225,7 +216,7 @@ public final class IncomingWebhookCommands {
       if (changes.isEmpty()) {
         throw CommandFailure.usage("specify at least one setting to change for " + name);
       }
-      return print(webhooks(admin).alter(name, changes));
+      printWebhook(webhooks(admin).alter(name, changes));
     }
   }
 
@@ -234,10 +225,10 @@ public final class IncomingWebhookCommands {
     @Mixin private Confirmation confirmation;
 
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       confirm(confirmation, () -> "delete incoming webhook " + name + " and its secret?");
       webhooks(admin).delete(name);
-      return reportSuccess("deleted incoming webhook " + name);
+      report("deleted incoming webhook " + name);
     }
   }
 }

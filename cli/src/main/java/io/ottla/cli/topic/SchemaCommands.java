@@ -8,9 +8,8 @@ import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
 import io.ottla.cli.terminal.Console;
-import io.ottla.cli.terminal.ExitCode;
+import io.ottla.cli.terminal.JsonObject;
 import io.ottla.cli.terminal.Table;
-import io.ottla.cli.terminal.Text;
 import io.ottla.client.OttlaException;
 import io.ottla.client.ServerAddress;
 import io.ottla.client.admin.ClusterDescription;
@@ -73,9 +72,8 @@ public final class SchemaCommands {
     @Mixin private ClusterOption cluster;
 
     @Override
-    protected final int run(OttlaAdmin admin) {
-      return runOn(
-          admin.schemas(Objects.requireNonNullElseGet(cluster.name(), () -> onlyCluster(admin))));
+    protected final void run(OttlaAdmin admin) {
+      runOn(admin.schemas(Objects.requireNonNullElseGet(cluster.name(), () -> onlyCluster(admin))));
     }
 
     private static String onlyCluster(OttlaAdmin admin) {
@@ -98,7 +96,7 @@ public final class SchemaCommands {
       }
     }
 
-    abstract int runOn(Schemas schemas);
+    abstract void runOn(Schemas schemas);
 
     /** A new subject is no error, but its name may be mistyped. */
     void warnIfUnknown(Schemas schemas, String subject) {
@@ -110,12 +108,6 @@ public final class SchemaCommands {
         }
         console().printMessage("warning: subject " + subject + " has no versions");
       }
-    }
-
-    /** Prints a line that another user may have written. */
-    void printEscaped(String line) {
-      console().writeEscaped(line.getBytes(UTF_8));
-      console().printLine("");
     }
   }
 
@@ -182,14 +174,9 @@ public final class SchemaCommands {
     @Mixin private SchemaFile file;
 
     @Override
-    int runOn(Schemas schemas) {
+    void runOn(Schemas schemas) {
       SchemaVersion version = schemas.register(file.subject, file.read(console()));
-      if (json()) {
-        console().printLine(version.json());
-      } else {
-        table(List.of(version)).print(console());
-      }
-      return ExitCode.OK;
+      print(version.json(), table(List.of(version)));
     }
   }
 
@@ -198,18 +185,18 @@ public final class SchemaCommands {
     @Mixin private SchemaFile file;
 
     @Override
-    int runOn(Schemas schemas) {
+    void runOn(Schemas schemas) {
       List<String> reasons = schemas.findIncompatibilities(file.subject, file.read(console()));
       warnIfUnknown(schemas, file.subject);
-      if (json()) {
-        console().printLine(jsonList("messages", reasons, Text::quoteJson));
-      } else {
-        reasons.forEach(this::printEscaped);
-      }
+      print(
+          jsonList("messages", reasons, JsonObject::quote),
+          () -> reasons.forEach(console()::printLine));
       console()
           .printMessage(
               (reasons.isEmpty() ? "compatible with " : "incompatible with ") + file.subject);
-      return reasons.isEmpty() ? ExitCode.OK : ExitCode.FAILED;
+      if (!reasons.isEmpty()) {
+        markFailed();
+      }
     }
   }
 
@@ -219,7 +206,7 @@ public final class SchemaCommands {
     private @Nullable String subject;
 
     @Override
-    int runOn(Schemas schemas) {
+    void runOn(Schemas schemas) {
       String name = subject;
       List<SchemaVersion> versions =
           name == null
@@ -227,12 +214,7 @@ public final class SchemaCommands {
               : schemas.versions(name).stream()
                   .map(number -> schemas.describe(name, number))
                   .toList();
-      if (json()) {
-        console().printLine(jsonList("schemas", versions, SchemaVersion::json));
-      } else {
-        table(versions).print(console());
-      }
-      return ExitCode.OK;
+      print(jsonList("schemas", versions, SchemaVersion::json), table(versions));
     }
   }
 
@@ -249,14 +231,9 @@ public final class SchemaCommands {
     private @Nullable Integer version;
 
     @Override
-    int runOn(Schemas schemas) {
+    void runOn(Schemas schemas) {
       SchemaVersion found = schemas.describe(subject, version);
-      if (json()) {
-        console().printLine(found.json());
-      } else {
-        found.schema().text().lines().forEach(this::printEscaped);
-      }
-      return ExitCode.OK;
+      print(found.json(), () -> found.schema().text().lines().forEach(console()::printLine));
     }
   }
 
@@ -275,7 +252,7 @@ public final class SchemaCommands {
     private @Nullable String newLevel;
 
     @Override
-    int runOn(Schemas schemas) {
+    void runOn(Schemas schemas) {
       if (subject != null) {
         warnIfUnknown(schemas, subject);
       }
@@ -284,8 +261,7 @@ public final class SchemaCommands {
       }
       String level = schemas.compatibility(subject);
       console()
-          .printLine(json() ? "{\"compatibilityLevel\":" + Text.quoteJson(level) + "}" : level);
-      return ExitCode.OK;
+          .printLine(json() ? new JsonObject().put("compatibilityLevel", level).toString() : level);
     }
   }
 
@@ -309,13 +285,13 @@ public final class SchemaCommands {
     @Mixin private Confirmation confirmation;
 
     @Override
-    int runOn(Schemas schemas) {
+    void runOn(Schemas schemas) {
       String target = (version == null ? "" : "version " + version + " of ") + "subject " + subject;
       confirm(
           confirmation,
           () -> "delete " + target + (permanent ? ", so that its events cannot be decoded?" : "?"));
       schemas.delete(subject, version, permanent);
-      return reportSuccess("deleted " + target);
+      report("deleted " + target);
     }
   }
 
@@ -335,9 +311,9 @@ public final class SchemaCommands {
     private @Nullable Path sourceCertificates;
 
     @Override
-    int runOn(Schemas schemas) {
+    void runOn(Schemas schemas) {
       int count = schemas.importFrom(sourceAddress().withCertificates(sourceCertificates));
-      return reportSuccess("imported %s %s".formatted(count, count == 1 ? "version" : "versions"));
+      report("imported %s %s".formatted(count, count == 1 ? "version" : "versions"));
     }
 
     private ServerAddress sourceAddress() {
@@ -361,19 +337,14 @@ public final class SchemaCommands {
     private String topic;
 
     @Override
-    int runOn(Schemas schemas) {
+    void runOn(Schemas schemas) {
       List<Schemas.Rejection> rejections = schemas.rejections(topic);
-      if (json()) {
-        console().printLine(jsonList("rejections", rejections, Schemas.Rejection::json));
-        return ExitCode.OK;
-      }
       Table table = new Table("REJECTED AT", "PROTOCOL", "PRINCIPAL", "REASON");
       for (Schemas.Rejection rejection : rejections) {
         table.addRow(
             rejection.at(), rejection.protocol(), rejection.principal(), rejection.detail());
       }
-      table.print(console());
-      return ExitCode.OK;
+      print(jsonList("rejections", rejections, Schemas.Rejection::json), table);
     }
   }
 }

@@ -5,7 +5,6 @@ import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
-import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.NamesOption;
 import io.ottla.cli.terminal.Table;
 import io.ottla.client.admin.OttlaAdmin;
@@ -107,7 +106,7 @@ public final class TopicCommands {
     @Mixin private ClusterOption cluster;
 
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       TopicDescription topic =
           admin.createTopic(
               cluster.name(),
@@ -123,12 +122,7 @@ public final class TopicCommands {
                   .with("max_record_bytes", maxRecordBytes)
                   .with("timestamp_type", timestampType)
                   .with("schema_validation", schemaValidation));
-      if (json()) {
-        console().printLine(topic.json());
-      } else {
-        TopicTables.printList(console(), List.of(topic));
-      }
-      return ExitCode.OK;
+      print(topic.json(), TopicTables.topics(List.of(topic)));
     }
   }
 
@@ -142,19 +136,16 @@ public final class TopicCommands {
     @Mixin private ClusterOption cluster;
 
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       List<TopicDescription> topics =
           admin.listTopics(cluster.name()).stream()
               .filter(topic -> internal || !topic.internal())
               .toList();
-      if (json()) {
-        console().printLine(jsonList("topics", topics, TopicDescription::json));
-      } else if (names.isSet()) {
+      if (names.isSet() && !json()) {
         topics.forEach(topic -> console().printLine(topic.name()));
       } else {
-        TopicTables.printList(console(), topics);
+        print(jsonList("topics", topics, TopicDescription::json), TopicTables.topics(topics));
       }
-      return ExitCode.OK;
     }
   }
 
@@ -169,14 +160,9 @@ public final class TopicCommands {
     @Mixin private ClusterOption cluster;
 
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       TopicDescription topic = admin.describeTopic(cluster.name(), name);
-      if (json()) {
-        console().printLine(topic.json());
-      } else {
-        TopicTables.printDetails(console(), topic);
-      }
-      return ExitCode.OK;
+      print(topic.json(), () -> TopicTables.printDetails(console(), topic));
     }
   }
 
@@ -258,7 +244,7 @@ public final class TopicCommands {
     @Mixin private ClusterOption cluster;
 
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       Settings changes =
           kafkaSettings
               .addTo(Settings.NONE, deletedConfigs)
@@ -275,12 +261,7 @@ public final class TopicCommands {
         throw CommandFailure.usage("specify at least one setting to change for topic " + name);
       }
       TopicDescription topic = admin.alterTopic(cluster.name(), name, changes);
-      if (json()) {
-        console().printLine(topic.json());
-      } else {
-        TopicTables.printList(console(), List.of(topic));
-      }
-      return ExitCode.OK;
+      print(topic.json(), TopicTables.topics(List.of(topic)));
     }
   }
 
@@ -297,10 +278,10 @@ public final class TopicCommands {
     @Mixin private Confirmation confirmation;
 
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       confirm(confirmation, () -> "delete topic " + name + " and all its events?");
       admin.deleteTopic(cluster.name(), name);
-      return reportSuccess("deleted topic " + name);
+      report("deleted topic " + name);
     }
   }
 
@@ -331,23 +312,18 @@ public final class TopicCommands {
     @Mixin private Confirmation confirmation;
 
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       if (beforeOffset != null && partition == null) {
         throw CommandFailure.usage(
             "--before requires --partition, because offsets are per partition");
       }
       confirm(confirmation, () -> "permanently delete " + describeDeletion() + "?");
       RemainingEvents remaining = admin.deleteEvents(cluster.name(), name, partition, beforeOffset);
-      if (json()) {
-        console().printLine(remaining.json());
-      } else {
-        Table table = new Table("PARTITION", "START", "END");
-        remaining
-            .partitions()
-            .forEach(p -> table.addRow(p.partition(), p.startOffset(), p.endOffset()));
-        table.print(console());
+      Table table = new Table("PARTITION", "START", "END");
+      for (RemainingEvents.Partition range : remaining.partitions()) {
+        table.addRow(range.partition(), range.startOffset(), range.endOffset());
       }
-      return ExitCode.OK;
+      print(remaining.json(), table);
     }
 
     private String describeDeletion() {

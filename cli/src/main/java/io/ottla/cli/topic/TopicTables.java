@@ -1,8 +1,8 @@
 package io.ottla.cli.topic;
 
 import io.ottla.cli.terminal.Console;
+import io.ottla.cli.terminal.Retention;
 import io.ottla.cli.terminal.Table;
-import io.ottla.cli.terminal.Text;
 import io.ottla.client.admin.PartitionDescription;
 import io.ottla.client.admin.PartitionDescription.Replica;
 import io.ottla.client.admin.TopicDescription;
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 final class TopicTables {
   private TopicTables() {}
 
-  static void printList(Console console, List<TopicDescription> topics) {
+  static Table topics(List<TopicDescription> topics) {
     Table table =
         new Table(
             "TOPIC", "CLUSTER", "PARTITIONS", "EVENTS", "RETENTION", "CLEANUP", "COMPRESSION");
@@ -26,36 +26,28 @@ final class TopicTables {
           topic.cluster(),
           topic.partitions().size(),
           topic.partitions().stream().mapToLong(p -> p.endOffset() - p.startOffset()).sum(),
-          Text.formatRetention(topic.retentionHours(), topic.retentionBytes()),
+          Retention.format(topic.retentionHours(), topic.retentionBytes()),
           topic.cleanupPolicy(),
           topic.compression());
     }
-    table.print(console);
+    return table;
   }
 
   static void printDetails(Console console, TopicDescription topic) {
-    printList(console, List.of(topic));
-    console.printLine("");
+    topics(List.of(topic)).print(console);
     new Table("SEGMENT BYTES", "MAX RECORD BYTES", "TIMESTAMPS", "CREATED")
         .addRow(
             topic.segmentBytes(), topic.maxRecordBytes(), topic.timestampType(), topic.createdAt())
-        .print(console);
-    console.printLine("");
-    if (topic.replicationFactor() != null || !topic.configs().isEmpty()) {
-      Table settings = new Table("KAFKA SETTING", "VALUE");
-      if (topic.replicationFactor() != null) {
-        settings.addRow("replication factor", topic.replicationFactor());
-      }
-      topic.configs().forEach((name, value) -> settings.addRow(name, value));
-      settings.print(console);
-      console.printLine("");
+        .printSection(console);
+    Table settings = new Table("KAFKA SETTING", "VALUE");
+    if (topic.replicationFactor() != null) {
+      settings.addRow("replication factor", topic.replicationFactor());
     }
-    if (!topic.queues().isEmpty()) {
-      Table queues = new Table("QUEUE");
-      topic.queues().forEach(queue -> queues.addRow(queue));
-      queues.print(console);
-      console.printLine("");
-    }
+    topic.configs().forEach((name, value) -> settings.addRow(name, value));
+    settings.printSection(console);
+    Table queues = new Table("QUEUE");
+    topic.queues().forEach(queue -> queues.addRow(queue));
+    queues.printSection(console);
     printPartitions(topic.partitions(), console);
   }
 
@@ -80,7 +72,7 @@ final class TopicTables {
       };
       table.addRow(Arrays.copyOf(row, columns));
     }
-    table.print(console);
+    table.printSection(console);
   }
 
   /** Returns the largest size among the replicas, or null if their details are unavailable. */

@@ -4,7 +4,6 @@ import io.ottla.cli.produce.TransactionPublish;
 import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.Confirmation;
-import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.Table;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.client.admin.TransactionListing;
@@ -34,12 +33,8 @@ public final class TransactionCommands {
     @Mixin private ClusterOption cluster;
 
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       List<TransactionListing> transactions = admin.listTransactions(cluster.name());
-      if (json()) {
-        console().printLine(jsonList("transactions", transactions, TransactionListing::json));
-        return ExitCode.OK;
-      }
       Table table = new Table("TRANSACTIONAL ID", "CLUSTER", "SINCE", "PARTITIONS");
       for (TransactionListing transaction : transactions) {
         table.addRow(
@@ -48,8 +43,7 @@ public final class TransactionCommands {
             transaction.since(),
             String.join(" ", transaction.partitions()));
       }
-      table.print(console());
-      return ExitCode.OK;
+      print(jsonList("transactions", transactions, TransactionListing::json), table);
     }
   }
 
@@ -63,10 +57,10 @@ public final class TransactionCommands {
     @Mixin private Confirmation confirmation;
 
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       confirm(confirmation, () -> "abort the transaction of " + id + " and fence its producer?");
       admin.abortTransaction(cluster.name(), id);
-      return reportSuccess("aborted the transaction of " + id);
+      report("aborted the transaction of " + id);
     }
   }
 
@@ -91,12 +85,12 @@ public final class TransactionCommands {
     @Mixin private Confirmation confirmation;
 
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       String ids =
           (isPrefix ? "finished transactional ids that start with " : "transactional id ") + id;
       confirm(confirmation, () -> "delete " + ids + "?");
       admin.deleteTransactionalIds(cluster.name(), id, isPrefix, Duration.ofMillis(idleMs));
-      return reportSuccess("deleted " + ids);
+      report("deleted " + ids);
     }
   }
 }

@@ -1,16 +1,14 @@
 package io.ottla.cli.terminal;
 
-import tools.jackson.core.io.JsonStringEncoder;
-
-/** Formats retention settings and JSON strings for output. */
-public final class Text {
-  private Text() {}
+/** Formats retention settings for tables. */
+public final class Retention {
+  private Retention() {}
 
   /**
    * Formats a retention time, such as {@code 168 h} or {@code 30 min}. A negative time is {@code
    * forever}.
    */
-  public static String formatRetention(double hours) {
+  public static String format(double hours) {
     if (hours < 0) {
       return "forever";
     }
@@ -23,17 +21,12 @@ public final class Text {
    *
    * @param bytes the size limit per partition; negative for unlimited
    */
-  public static String formatRetention(double hours, long bytes) {
-    return bytes < 0 ? formatRetention(hours) : formatRetention(hours) + ", " + bytes + " bytes";
+  public static String format(double hours, long bytes) {
+    return bytes < 0 ? format(hours) : format(hours) + ", " + bytes + " bytes";
   }
 
   /** Formats a number, omitting a zero fraction. */
   private static String formatNumber(double value) {
     return value == Math.rint(value) ? Long.toString((long) value) : Double.toString(value);
-  }
-
-  /** Returns the text as a quoted and escaped JSON string. */
-  public static String quoteJson(String text) {
-    return '"' + new String(JsonStringEncoder.getInstance().quoteAsCharArray(text)) + '"';
   }
 }
