@@ -30,6 +30,15 @@ import picocli.CommandLine.Parameters;
 public final class ClusterCommands {
   private ClusterCommands() {}
 
+  /** Base class of the subcommands that operate on an existing cluster. */
+  abstract static class ClusterSubcommand extends AdminCommand {
+    @Parameters(
+        paramLabel = "NAME",
+        completionCandidates = Completions.Clusters.class,
+        description = "Cluster name.")
+    String name;
+  }
+
   @Command(name = "create", description = "Creates a cluster and waits until it is ready.")
   static final class ClusterCreate extends AdminCommand {
     @Parameters(paramLabel = "NAME", description = "Cluster name.")
@@ -106,13 +115,7 @@ public final class ClusterCommands {
   }
 
   @Command(name = "describe", description = "Shows a cluster's brokers and topics.")
-  static final class ClusterDescribe extends AdminCommand {
-    @Parameters(
-        paramLabel = "NAME",
-        completionCandidates = Completions.Clusters.class,
-        description = "Cluster name.")
-    private String name;
-
+  static final class ClusterDescribe extends ClusterSubcommand {
     @Override
     protected void run(OttlaAdmin admin) {
       ClusterDescription cluster = admin.describeCluster(name);
@@ -121,13 +124,7 @@ public final class ClusterCommands {
   }
 
   @Command(name = "alter", description = "Adds brokers to a cluster or changes its Kafka ports.")
-  static final class ClusterAlter extends AdminCommand {
-    @Parameters(
-        paramLabel = "NAME",
-        completionCandidates = Completions.Clusters.class,
-        description = "Cluster name.")
-    private String name;
-
+  static final class ClusterAlter extends ClusterSubcommand {
     @ArgGroup(multiplicity = "1")
     private ClusterChange change;
 
@@ -169,13 +166,7 @@ public final class ClusterCommands {
   }
 
   @Command(name = "delete", description = "Deletes a cluster with all its topics and files.")
-  static final class ClusterDelete extends AdminCommand {
-    @Parameters(
-        paramLabel = "NAME",
-        completionCandidates = Completions.Clusters.class,
-        description = "Cluster name.")
-    private String name;
-
+  static final class ClusterDelete extends ClusterSubcommand {
     @Mixin private Confirmation confirmation;
 
     @Override

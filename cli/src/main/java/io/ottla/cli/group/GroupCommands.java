@@ -29,6 +29,17 @@ import picocli.CommandLine.Parameters;
 public final class GroupCommands {
   private GroupCommands() {}
 
+  /** Base class of the subcommands that operate on one group. */
+  abstract static class GroupSubcommand extends AdminCommand {
+    @Parameters(
+        paramLabel = "GROUP",
+        completionCandidates = Completions.Groups.class,
+        description = "Group name.")
+    String name;
+
+    @Mixin ClusterOption cluster;
+  }
+
   @Command(name = "list", description = "Lists the consumer groups of one or all clusters.")
   static final class GroupList extends AdminCommand {
     @Mixin private NamesOption names;
@@ -52,15 +63,7 @@ public final class GroupCommands {
   }
 
   @Command(name = "describe", description = "Shows a group's members, offsets and lag.")
-  static final class GroupDescribe extends AdminCommand {
-    @Parameters(
-        paramLabel = "GROUP",
-        completionCandidates = Completions.Groups.class,
-        description = "Group name.")
-    private String name;
-
-    @Mixin private ClusterOption cluster;
-
+  static final class GroupDescribe extends GroupSubcommand {
     @Override
     protected void run(OttlaAdmin admin) {
       GroupDescription group = admin.describeGroup(cluster.name(), name);
@@ -110,15 +113,7 @@ public final class GroupCommands {
   }
 
   @Command(name = "delete", description = "Deletes an inactive group and its committed offsets.")
-  static final class GroupDelete extends AdminCommand {
-    @Parameters(
-        paramLabel = "GROUP",
-        completionCandidates = Completions.Groups.class,
-        description = "Group name.")
-    private String name;
-
-    @Mixin private ClusterOption cluster;
-
+  static final class GroupDelete extends GroupSubcommand {
     @Mixin private Confirmation confirmation;
 
     @Override

@@ -42,6 +42,27 @@ import picocli.CommandLine.Option;
 public final class OffsetCommands {
   private OffsetCommands() {}
 
+  /** Base class of the subcommands that change a group's offsets in one topic. */
+  abstract static class OffsetSubcommand extends AdminCommand {
+    @Option(
+        names = {"-g", "--group"},
+        paramLabel = "GROUP",
+        completionCandidates = Completions.Groups.class,
+        required = true,
+        description = "Group name.")
+    String group;
+
+    @Option(
+        names = {"-t", "--topic"},
+        paramLabel = "TOPIC",
+        completionCandidates = Completions.Topics.class,
+        required = true,
+        description = "Topic name.")
+    String topic;
+
+    @Mixin ClusterOption cluster;
+  }
+
   @Command(name = "show", description = "Shows the offsets and lag of a group or a consumer.")
   static final class OffsetShow extends AdminCommand {
     @Option(
@@ -151,30 +172,12 @@ public final class OffsetCommands {
         "Resets the committed offsets of an inactive group.",
         "Without --execute, only shows what would change."
       })
-  static final class OffsetReset extends AdminCommand {
-    @Option(
-        names = {"-g", "--group"},
-        paramLabel = "GROUP",
-        completionCandidates = Completions.Groups.class,
-        required = true,
-        description = "Group name.")
-    private String group;
-
-    @Option(
-        names = {"-t", "--topic"},
-        paramLabel = "TOPIC",
-        completionCandidates = Completions.Topics.class,
-        required = true,
-        description = "Topic name.")
-    private String topic;
-
+  static final class OffsetReset extends OffsetSubcommand {
     @ArgGroup(multiplicity = "1")
     private Target target;
 
     @Option(names = "--execute", description = "Apply the reset.")
     private boolean execute;
-
-    @Mixin private ClusterOption cluster;
 
     /** Converts {@code --to} to the server's format: a named position or epoch milliseconds. */
     static final class PositionConverter implements ITypeConverter<String>, Iterable<String> {
@@ -272,24 +275,7 @@ public final class OffsetCommands {
   @Command(
       name = "delete",
       description = "Deletes a group's committed offsets in a topic that it no longer reads.")
-  static final class OffsetDelete extends AdminCommand {
-    @Option(
-        names = {"-g", "--group"},
-        required = true,
-        paramLabel = "GROUP",
-        completionCandidates = Completions.Groups.class,
-        description = "Group name.")
-    private String group;
-
-    @Option(
-        names = {"-t", "--topic"},
-        required = true,
-        paramLabel = "TOPIC",
-        completionCandidates = Completions.Topics.class,
-        description = "Topic name.")
-    private String topic;
-
-    @Mixin private ClusterOption cluster;
+  static final class OffsetDelete extends OffsetSubcommand {
     @Mixin private Confirmation confirmation;
 
     @Override

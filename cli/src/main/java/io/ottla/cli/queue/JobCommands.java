@@ -1,7 +1,6 @@
 package io.ottla.cli.queue;
 
 import io.ottla.cli.terminal.CommandFailure;
-import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
 import io.ottla.cli.terminal.LowerCaseEnumConverter;
 import io.ottla.cli.terminal.TimestampConverter;
@@ -86,25 +85,17 @@ public final class JobCommands {
                 + " --offset.")
     private @Nullable String id;
 
-    @Option(
-        names = "--topic",
-        paramLabel = "TOPIC",
-        completionCandidates = Completions.Topics.class,
-        description = "The event's topic.")
-    private @Nullable String topic;
-
-    @Option(names = "--partition", paramLabel = "N", description = "The event's partition.")
-    private @Nullable Integer partition;
-
-    @Option(names = "--offset", paramLabel = "N", description = "The event's offset.")
-    private @Nullable Long offset;
+    @Mixin private PositionOptions position;
 
     JobSelector selector() {
-      if (id != null && offset == null) {
-        return JobSelector.id(id, topic, partition);
+      if (id != null && position.offset == null) {
+        return JobSelector.id(id, position.topic, position.partition);
       }
-      if (id == null && topic != null && partition != null && offset != null) {
-        return JobSelector.at(topic, partition, offset);
+      if (id == null
+          && position.topic != null
+          && position.partition != null
+          && position.offset != null) {
+        return JobSelector.at(position.topic, position.partition, position.offset);
       }
       throw CommandFailure.usage("specify either an id, or --topic, --partition and --offset");
     }

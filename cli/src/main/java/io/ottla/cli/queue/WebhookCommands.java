@@ -195,18 +195,7 @@ public final class WebhookCommands {
         description = "The id with which the event was published.")
     private @Nullable String id;
 
-    @Option(
-        names = "--topic",
-        paramLabel = "TOPIC",
-        completionCandidates = Completions.Topics.class,
-        description = "The event's topic.")
-    private @Nullable String topic;
-
-    @Option(names = "--partition", paramLabel = "N", description = "The event's partition.")
-    private @Nullable Integer partition;
-
-    @Option(names = "--offset", paramLabel = "N", description = "The event's offset.")
-    private @Nullable Long offset;
+    @Mixin private PositionOptions position;
 
     @Mixin private LimitOption limit;
 
@@ -217,9 +206,9 @@ public final class WebhookCommands {
           Settings.NONE
               .with("outcome", outcome)
               .with("id", id)
-              .with("topic", topic)
-              .with("partition", partition)
-              .with("offset", offset);
+              .with("topic", position.topic)
+              .with("partition", position.partition)
+              .with("offset", position.offset);
       List<DeliveryAttempt> attempts =
           limit.read(console(), (size, cursor) -> client.attempts(name, conditions, size, cursor));
       print(jsonList("attempts", attempts, DeliveryAttempt::json), QueueTables.attempts(attempts));
@@ -228,18 +217,7 @@ public final class WebhookCommands {
 
   @Command(name = "resend", description = "Sends one event, or the events of a time range, again.")
   static final class WebhookResend extends WebhookSubcommand {
-    @Option(
-        names = "--topic",
-        paramLabel = "TOPIC",
-        completionCandidates = Completions.Topics.class,
-        description = "The event's topic.")
-    private @Nullable String topic;
-
-    @Option(names = "--partition", paramLabel = "N", description = "The event's partition.")
-    private @Nullable Integer partition;
-
-    @Option(names = "--offset", paramLabel = "N", description = "The event's offset.")
-    private @Nullable Long offset;
+    @Mixin private PositionOptions position;
 
     @Option(
         names = "--since",
@@ -265,12 +243,15 @@ public final class WebhookCommands {
     }
 
     private ResentEvents resend(Webhooks webhooks) {
-      if (partition != null && offset != null && sinceMs == null && untilMs == null) {
-        return webhooks.resend(name, topic, partition, offset);
+      if (position.partition != null
+          && position.offset != null
+          && sinceMs == null
+          && untilMs == null) {
+        return webhooks.resend(name, position.topic, position.partition, position.offset);
       }
-      if (sinceMs != null && partition == null && offset == null) {
+      if (sinceMs != null && position.partition == null && position.offset == null) {
         Instant until = untilMs == null ? null : Instant.ofEpochMilli(untilMs);
-        return webhooks.resend(name, topic, Instant.ofEpochMilli(sinceMs), until);
+        return webhooks.resend(name, position.topic, Instant.ofEpochMilli(sinceMs), until);
       }
       throw CommandFailure.usage(
           "specify either --partition and --offset, or --since and optionally --until");

@@ -35,6 +35,17 @@ import picocli.CommandLine.Parameters;
 public final class TopicCommands {
   private TopicCommands() {}
 
+  /** Base class of the subcommands that operate on an existing topic. */
+  abstract static class TopicSubcommand extends AdminCommand {
+    @Parameters(
+        paramLabel = "TOPIC",
+        completionCandidates = Completions.Topics.class,
+        description = "Topic name.")
+    String name;
+
+    @Mixin ClusterOption cluster;
+  }
+
   @Command(name = "create", description = "Creates a topic and waits until it is writable.")
   static final class TopicCreate extends AdminCommand {
     @Parameters(paramLabel = "TOPIC", description = "Topic name.")
@@ -46,82 +57,14 @@ public final class TopicCommands {
         description = "Number of partitions, 1 to 1000. Default: the cluster's setting.")
     private @Nullable Integer partitions;
 
-    @Option(
-        names = "--retention-hours",
-        paramLabel = "HOURS",
-        description = "Retention time; -1 for unlimited. Default: the cluster's setting.")
-    private @Nullable Double retentionHours;
-
-    @Option(
-        names = "--retention-bytes",
-        paramLabel = "BYTES",
-        description = "Retention size per partition; -1 for unlimited. Default: -1.")
-    private @Nullable Long retentionBytes;
-
-    @Option(
-        names = "--segment-bytes",
-        paramLabel = "BYTES",
-        description = "Size at which a log segment is rolled. Default: 128 MiB.")
-    private @Nullable Long segmentBytes;
-
-    @Option(
-        names = "--compression",
-        paramLabel = "CODEC",
-        completionCandidates = Completions.Codecs.class,
-        description = "Compression codec: none, gzip, snappy, lz4 or zstd. Default: gzip.")
-    private @Nullable String compression;
-
-    @Option(
-        names = "--cleanup-policy",
-        paramLabel = "POLICY",
-        completionCandidates = Completions.CleanupPolicies.class,
-        description =
-            "Cleanup policy: delete, compact (keep the latest value of each key),"
-                + " compact,delete or none. Default: delete.")
-    private @Nullable String cleanupPolicy;
-
-    @Option(
-        names = "--max-record-bytes",
-        paramLabel = "BYTES",
-        description = "Maximum event size, up to 3 MiB. Default: 1 MiB.")
-    private @Nullable Integer maxRecordBytes;
-
-    @Option(
-        names = "--timestamp-type",
-        paramLabel = "TYPE",
-        completionCandidates = Completions.TimestampTypes.class,
-        description =
-            "Timestamp type: create_time (set by the producer) or log_append_time (set by the"
-                + " server). Default: create_time.")
-    private @Nullable String timestampType;
-
-    @Option(
-        names = "--schema-validation",
-        paramLabel = "MODE",
-        description = "Validation against the subject TOPIC-value: off, framed or plain.")
-    private @Nullable String schemaValidation;
-
-    @Mixin private KafkaSettingOptions kafkaSettings;
+    @Mixin private TopicSettingOptions options;
 
     @Mixin private ClusterOption cluster;
 
     @Override
     protected void run(OttlaAdmin admin) {
-      TopicDescription topic =
-          admin.createTopic(
-              cluster.name(),
-              name,
-              kafkaSettings
-                  .addTo(Settings.NONE, List.of())
-                  .with("partitions", partitions)
-                  .with("retention_policies", retentionHours)
-                  .with("retention_bytes", retentionBytes)
-                  .with("segment_bytes", segmentBytes)
-                  .with("compression", compression)
-                  .with("cleanup_policy", cleanupPolicy)
-                  .with("max_record_bytes", maxRecordBytes)
-                  .with("timestamp_type", timestampType)
-                  .with("schema_validation", schemaValidation));
+      Settings settings = options.addTo(Settings.NONE.with("partitions", partitions), List.of());
+      TopicDescription topic = admin.createTopic(cluster.name(), name, settings);
       print(topic.json(), TopicTables.topics(List.of(topic)));
     }
   }
@@ -150,15 +93,7 @@ public final class TopicCommands {
   }
 
   @Command(name = "describe", description = "Shows a topic and its partitions.")
-  static final class TopicDescribe extends AdminCommand {
-    @Parameters(
-        paramLabel = "TOPIC",
-        completionCandidates = Completions.Topics.class,
-        description = "Topic name.")
-    private String name;
-
-    @Mixin private ClusterOption cluster;
-
+  static final class TopicDescribe extends TopicSubcommand {
     @Override
     protected void run(OttlaAdmin admin) {
       TopicDescription topic = admin.describeTopic(cluster.name(), name);
@@ -169,71 +104,14 @@ public final class TopicCommands {
   @Command(
       name = "alter",
       description = "Changes a topic's settings. Omitted settings keep their values.")
-  static final class TopicAlter extends AdminCommand {
-    @Parameters(
-        paramLabel = "TOPIC",
-        completionCandidates = Completions.Topics.class,
-        description = "Topic name.")
-    private String name;
-
+  static final class TopicAlter extends TopicSubcommand {
     @Option(
         names = "--partitions",
         paramLabel = "N",
         description = "New number of partitions. It can only be increased.")
     private @Nullable Integer partitions;
 
-    @Option(
-        names = "--retention-hours",
-        paramLabel = "HOURS",
-        description = "Retention time; -1 for unlimited.")
-    private @Nullable Double retentionHours;
-
-    @Option(
-        names = "--retention-bytes",
-        paramLabel = "BYTES",
-        description = "Retention size per partition; -1 for unlimited.")
-    private @Nullable Long retentionBytes;
-
-    @Option(
-        names = "--segment-bytes",
-        paramLabel = "BYTES",
-        description = "Size at which a log segment is rolled.")
-    private @Nullable Long segmentBytes;
-
-    @Option(
-        names = "--compression",
-        paramLabel = "CODEC",
-        completionCandidates = Completions.Codecs.class,
-        description = "Compression codec for new events: none, gzip, snappy, lz4 or zstd.")
-    private @Nullable String compression;
-
-    @Option(
-        names = "--cleanup-policy",
-        paramLabel = "POLICY",
-        completionCandidates = Completions.CleanupPolicies.class,
-        description = "Cleanup policy: delete, compact, compact,delete or none.")
-    private @Nullable String cleanupPolicy;
-
-    @Option(
-        names = "--max-record-bytes",
-        paramLabel = "BYTES",
-        description = "Maximum size of new events.")
-    private @Nullable Integer maxRecordBytes;
-
-    @Option(
-        names = "--timestamp-type",
-        paramLabel = "TYPE",
-        completionCandidates = Completions.TimestampTypes.class,
-        description = "Timestamp type for new events: create_time or log_append_time.")
-    private @Nullable String timestampType;
-
-    @Option(
-        names = "--schema-validation",
-        paramLabel = "MODE",
-        description = "Validation against the subject TOPIC-value: off, framed or plain.")
-    private @Nullable String schemaValidation;
-
-    @Mixin private KafkaSettingOptions kafkaSettings;
+    @Mixin private TopicSettingOptions options;
 
     @Option(
         names = "--delete-config",
@@ -241,22 +119,10 @@ public final class TopicCommands {
         description = "Resets a Kafka topic setting to its default. Repeatable.")
     private List<String> deletedConfigs = new ArrayList<>();
 
-    @Mixin private ClusterOption cluster;
-
     @Override
     protected void run(OttlaAdmin admin) {
       Settings changes =
-          kafkaSettings
-              .addTo(Settings.NONE, deletedConfigs)
-              .with("partitions", partitions)
-              .with("retention_policies", retentionHours)
-              .with("retention_bytes", retentionBytes)
-              .with("segment_bytes", segmentBytes)
-              .with("compression", compression)
-              .with("cleanup_policy", cleanupPolicy)
-              .with("max_record_bytes", maxRecordBytes)
-              .with("timestamp_type", timestampType)
-              .with("schema_validation", schemaValidation);
+          options.addTo(Settings.NONE.with("partitions", partitions), deletedConfigs);
       if (changes.isEmpty()) {
         throw CommandFailure.usage("specify at least one setting to change for topic " + name);
       }
@@ -266,15 +132,7 @@ public final class TopicCommands {
   }
 
   @Command(name = "delete", description = "Deletes a topic and its events.")
-  static final class TopicDelete extends AdminCommand {
-    @Parameters(
-        paramLabel = "TOPIC",
-        completionCandidates = Completions.Topics.class,
-        description = "Topic name.")
-    private String name;
-
-    @Mixin private ClusterOption cluster;
-
+  static final class TopicDelete extends TopicSubcommand {
     @Mixin private Confirmation confirmation;
 
     @Override
@@ -288,13 +146,7 @@ public final class TopicCommands {
   @Command(
       name = "delete-events",
       description = "Deletes all existing events of a topic, or the oldest events of a partition.")
-  static final class TopicDeleteEvents extends AdminCommand {
-    @Parameters(
-        paramLabel = "TOPIC",
-        completionCandidates = Completions.Topics.class,
-        description = "Topic name.")
-    private String name;
-
+  static final class TopicDeleteEvents extends TopicSubcommand {
     @Option(
         names = "--partition",
         paramLabel = "N",
@@ -306,8 +158,6 @@ public final class TopicCommands {
         paramLabel = "OFFSET",
         description = "Delete only events before this offset. Requires --partition.")
     private @Nullable Long beforeOffset;
-
-    @Mixin private ClusterOption cluster;
 
     @Mixin private Confirmation confirmation;
 

@@ -1,0 +1,108 @@
+package io.ottla.cli.topic;
+
+import io.ottla.cli.terminal.CommandFailure;
+import io.ottla.cli.terminal.Completions;
+import io.ottla.client.admin.Settings;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options that {@code topic create} and {@code topic alter} have in common. */
+final class TopicSettingOptions {
+  @Option(
+      names = "--retention-hours",
+      paramLabel = "HOURS",
+      description =
+          "Retention time; -1 for unlimited. Default for a new topic: the cluster's setting.")
+  private @Nullable Double retentionHours;
+
+  @Option(
+      names = "--retention-bytes",
+      paramLabel = "BYTES",
+      description = "Retention size per partition; -1 for unlimited. Default for a new topic: -1.")
+  private @Nullable Long retentionBytes;
+
+  @Option(
+      names = "--segment-bytes",
+      paramLabel = "BYTES",
+      description = "Size at which a log segment is rolled. Default for a new topic: 128 MiB.")
+  private @Nullable Long segmentBytes;
+
+  @Option(
+      names = "--compression",
+      paramLabel = "CODEC",
+      completionCandidates = Completions.Codecs.class,
+      description =
+          "Compression codec for new events: none, gzip, snappy, lz4 or zstd. Default for a new"
+              + " topic: gzip.")
+  private @Nullable String compression;
+
+  @Option(
+      names = "--cleanup-policy",
+      paramLabel = "POLICY",
+      completionCandidates = Completions.CleanupPolicies.class,
+      description =
+          "Cleanup policy: delete, compact (keep the latest value of each key), compact,delete or"
+              + " none. Default for a new topic: delete.")
+  private @Nullable String cleanupPolicy;
+
+  @Option(
+      names = "--max-record-bytes",
+      paramLabel = "BYTES",
+      description = "Maximum size of new events, up to 3 MiB. Default for a new topic: 1 MiB.")
+  private @Nullable Integer maxRecordBytes;
+
+  @Option(
+      names = "--timestamp-type",
+      paramLabel = "TYPE",
+      completionCandidates = Completions.TimestampTypes.class,
+      description =
+          "Timestamp type for new events: create_time (set by the producer) or log_append_time (set"
+              + " by the server). Default for a new topic: create_time.")
+  private @Nullable String timestampType;
+
+  @Option(
+      names = "--schema-validation",
+      paramLabel = "MODE",
+      description = "Validation against the subject TOPIC-value: off, framed or plain.")
+  private @Nullable String schemaValidation;
+
+  @Option(
+      names = "--replication-factor",
+      paramLabel = "N",
+      description =
+          "Replication factor to report to Kafka clients. It does not reduce the number of stored"
+              + " replicas.")
+  private @Nullable Integer replicationFactor;
+
+  @Option(
+      names = "--config",
+      paramLabel = "NAME=VALUE",
+      description = "A Kafka topic setting, such as segment.ms=60000. Repeatable.")
+  private Map<String, String> configs = new LinkedHashMap<>();
+
+  /** Adds these options to a request, together with the names of the settings to reset. */
+  Settings addTo(Settings settings, List<String> deletedConfigs) {
+    Map<String, Object> changes = new LinkedHashMap<>(configs);
+    for (String name : deletedConfigs) {
+      if (configs.containsKey(name)) {
+        throw CommandFailure.usage(name + " is given to both --config and --delete-config");
+      }
+      changes.put(name, Optional.empty());
+    }
+    return settings
+        .with("retention_policies", retentionHours)
+        .with("retention_bytes", retentionBytes)
+        .with("segment_bytes", segmentBytes)
+        .with("compression", compression)
+        .with("cleanup_policy", cleanupPolicy)
+        .with("max_record_bytes", maxRecordBytes)
+        .with("timestamp_type", timestampType)
+        .with("schema_validation", schemaValidation)
+        .with("replication_factor", replicationFactor)
+        .with("configs", changes.isEmpty() ? null : changes);
+  }
+}
