@@ -1,4 +1,4 @@
-/** {@code ./ottla cluster} and {@code ./ottla broker}. Commands run on the main thread. */
+/** {@code ./ottla cluster}, {@code broker} and {@code limits}. Commands run on the main thread. */
 @NullMarked
 package io.ottla.cli.cluster;
 

@@ -3,7 +3,6 @@ package io.ottla.cli.consume;
 import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
-import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.Escapes;
 import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.ServerCommand;
@@ -285,9 +284,9 @@ public final class ConsumeCommand extends ServerCommand {
             .toList();
     loop.printExisting(sources);
     if (follow) {
-      Thread reporter = lag ? LagReporter.start(console(), topicLag(context, sources)) : null;
-      loop.follow(sources);
-      stopReporter(reporter);
+      try (var _ = lag ? new LagReporter(console(), topicLag(context, sources)) : null) {
+        loop.follow(sources);
+      }
     } else if (!printer.isDone() && !allHaveLeaders(partitions)) {
       printer.flush();
       Map<Integer, Long> leaderEndOffsets = resolveEndOffsets(context, awaitLeaders(context));
@@ -412,14 +411,14 @@ public final class ConsumeCommand extends ServerCommand {
             ? null
             : resolveEndOffsets(
                 context, allHaveLeaders(partitions) ? partitions : awaitLeaders(context));
-    Thread reporter = lag ? LagReporter.start(console(), groupLag(groupName, context)) : null;
+
     CountDownLatch finished = new CountDownLatch(1);
     Thread shutdownHook = Thread.ofPlatform().unstarted(() -> stop(loop, finished));
     Runtime.getRuntime().addShutdownHook(shutdownHook);
-    try {
+    try (var _ = lag ? new LagReporter(console(), groupLag(groupName, context)) : null) {
       return loop.run(groupName, from, endOffsets) ? ExitCode.OK : ExitCode.NOT_COMMITTED;
     } finally {
-      stopReporter(reporter);
+
       finished.countDown();
       removeHook(shutdownHook);
     }
@@ -430,12 +429,6 @@ public final class ConsumeCommand extends ServerCommand {
         context.admin().groupOffsets(clusterName(context), groupName, topic).partitions().stream()
             .mapToLong(progress -> progress.lag() == null ? 0 : progress.lag())
             .sum();
-  }
-
-  private static void stopReporter(@Nullable Thread reporter) {
-    if (reporter != null) {
-      reporter.interrupt();
-    }
   }
 
   /**
@@ -468,52 +461,5 @@ public final class ConsumeCommand extends ServerCommand {
     int maxEvents = Math.clamp(count, 1, MAX_FETCH_EVENTS);
     return new ReadRequest(
         clusterName(context), topic, maxEvents, maxBytes, POLL_TIMEOUT, filter, raw);
-  }
-
-  /**
-   * Implements {@code --lag}: polls the consumer lag every two seconds and prints it when it
-   * changes.
-   */
-  private static final class LagReporter {
-    private static final Duration INTERVAL = Duration.ofSeconds(2);
-
-    private LagReporter() {}
-
-    /**
-     * Starts and returns the reporter thread. Interrupt it to stop reporting.
-     *
-     * @param lagSupplier queries the server for the lag, in events
-     */
-    static Thread start(Console console, LongSupplier lagSupplier) {
-      return Thread.ofVirtual().name("lag").start(() -> run(console, lagSupplier));
-    }
-
-    private static void run(Console console, LongSupplier lagSupplier) {
-      long reportedLag = -1;
-      try {
-        while (true) {
-          long currentLag = fetchLag(lagSupplier, reportedLag);
-          if (currentLag != reportedLag) {
-            console.printMessage(currentLag + " events behind");
-            reportedLag = currentLag;
-          }
-          Thread.sleep(INTERVAL);
-        }
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-      }
-    }
-
-    /**
-     * Returns the current lag, or the previous value if the request fails. The consume loop reports
-     * request failures itself.
-     */
-    private static long fetchLag(LongSupplier lagSupplier, long previousLag) {
-      try {
-        return lagSupplier.getAsLong();
-      } catch (OttlaException e) {
-        return previousLag;
-      }
-    }
   }
 }

@@ -23,8 +23,8 @@ sealed interface ReadPosition {
   record Offset(long offset) implements ReadPosition {}
 
   /**
-   * Resolves this position to an offset in the partition. Returns -1 for a timestamp, which only
-   * the server can resolve.
+   * Resolves this position to an offset in the partition. Must not be called for a timestamp, which
+   * only the server can resolve.
    */
   default long offsetIn(PartitionBounds partition) {
     return switch (this) {
@@ -32,7 +32,7 @@ sealed interface ReadPosition {
       case End() -> partition.lastStableOffset();
       case Last(long count) ->
           Math.max(partition.startOffset(), partition.lastStableOffset() - count);
-      case Timestamp(_) -> -1;
+      case Timestamp(_) -> throw new IllegalStateException("a timestamp has no known offset");
       case Offset(long offset) -> offset;
     };
   }

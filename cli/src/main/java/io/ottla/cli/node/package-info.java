@@ -1,4 +1,6 @@
-/** The {@code ./ottla node} commands, which manage the nodes of a deployment. */
+/**
+ * The {@code ./ottla node} and {@code feature} commands, which manage the nodes of a deployment.
+ */
 @NullMarked
 package io.ottla.cli.node;
 

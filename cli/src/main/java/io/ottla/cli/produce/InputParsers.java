@@ -58,17 +58,14 @@ final class InputParsers {
     return line -> {
       try (JsonParser parser =
           jsonFactory.createParser(ObjectReadContext.empty(), line, 0, line.length)) {
-        return parser.nextToken() == null
-            ? failMissingKey(pointer)
-            : Event.of(findKey(parser, compiled, pointer), line);
+        if (parser.nextToken() == null) {
+          throw new InvalidLineException("has no key at " + pointer);
+        }
+        return Event.of(findKey(parser, compiled, pointer), line);
       } catch (JacksonException e) {
         throw new InvalidLineException("is not valid JSON, so no key can be read at " + pointer);
       }
     };
-  }
-
-  private static Event failMissingKey(String pointer) throws InvalidLineException {
-    throw new InvalidLineException("has no key at " + pointer);
   }
 
   /** Wraps a parser so that a value equal to the given text becomes a tombstone. */

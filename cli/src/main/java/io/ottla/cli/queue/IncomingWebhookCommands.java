@@ -1,4 +1,4 @@
-package io.ottla.cli.topic;
+package io.ottla.cli.queue;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 

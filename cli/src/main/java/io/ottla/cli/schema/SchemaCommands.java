@@ -1,4 +1,4 @@
-package io.ottla.cli.topic;
+package io.ottla.cli.schema;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
