@@ -22,7 +22,7 @@ import picocli.CommandLine.Command;
 public final class StatusCommand extends AdminCommand {
   @Override
   protected void run(OttlaAdmin admin) {
-    boolean live = admin.isLive();
+    admin.checkLive();
     Readiness readiness = admin.readiness();
     List<ClusterDescription> clusters;
     try {
@@ -37,16 +37,16 @@ public final class StatusCommand extends AdminCommand {
       }
       throw e;
     }
-    print(toJson(live, readiness, clusters), () -> printTables(live, readiness, clusters));
+    print(toJson(readiness, clusters), () -> printTables(readiness, clusters));
     if (!readiness.isReady()) {
       markFailed();
     }
   }
 
-  private String toJson(boolean live, Readiness readiness, List<ClusterDescription> clusters) {
+  private String toJson(Readiness readiness, List<ClusterDescription> clusters) {
     return new JsonObject()
         .put("url", server())
-        .put("live", live)
+        .put("live", true)
         .put("ready", readiness.isReady())
         .putArray("reasons", readiness.reasons(), JsonObject::quote)
         .putArray("warnings", readiness.warnings(), JsonObject::quote)
@@ -59,9 +59,9 @@ public final class StatusCommand extends AdminCommand {
     readiness.warnings().forEach(console()::printLine);
   }
 
-  private void printTables(boolean live, Readiness readiness, List<ClusterDescription> clusters) {
+  private void printTables(Readiness readiness, List<ClusterDescription> clusters) {
     new Table("SERVER", "LIVE", "READY", "CLUSTERS")
-        .addRow(server(), yesOrNo(live), yesOrNo(readiness.isReady()), clusters.size())
+        .addRow(server(), "yes", readiness.isReady() ? "yes" : "no", clusters.size())
         .print(console());
     printReasons(readiness);
 
@@ -92,9 +92,5 @@ public final class StatusCommand extends AdminCommand {
     return partitions.stream()
         .filter(partition -> Objects.equals(partition.leader(), leaderId))
         .count();
-  }
-
-  private static String yesOrNo(boolean value) {
-    return value ? "yes" : "no";
   }
 }

@@ -6,9 +6,9 @@ import io.ottla.client.OttlaException;
 import io.ottla.client.TopicPartition;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.client.admin.PartitionProgress;
+import io.ottla.client.consumer.GroupPage;
 import io.ottla.client.consumer.JsonEvent;
 import io.ottla.client.consumer.OttlaReader;
-import io.ottla.client.consumer.Page;
 import io.ottla.client.consumer.ReadRequest;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -31,7 +31,7 @@ final class GroupConsumeLoop {
   private boolean allCommitted = true;
   private int emptyPolls;
   private boolean printedAll = true;
-  private @Nullable Page lastPage;
+  private @Nullable GroupPage lastPage;
   private volatile boolean stopped;
 
   GroupConsumeLoop(
@@ -86,7 +86,7 @@ final class GroupConsumeLoop {
   }
 
   /** Returns the last poll response. Valid only after joining the group. */
-  private Page lastPage() {
+  private GroupPage lastPage() {
     return Objects.requireNonNull(lastPage, "not joined");
   }
 
@@ -97,7 +97,7 @@ final class GroupConsumeLoop {
   }
 
   /** Prints the events below the end offsets, and returns whether any were printed. */
-  private boolean print(Page page, @Nullable Map<Integer, Long> endOffsets) {
+  private boolean print(GroupPage page, @Nullable Map<Integer, Long> endOffsets) {
     printer.reportFilterErrors(page);
     Map<TopicPartition, Long> nextOffsets = new LinkedHashMap<>();
     for (JsonEvent event : page.events()) {

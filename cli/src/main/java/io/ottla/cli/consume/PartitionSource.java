@@ -4,7 +4,7 @@ import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.client.OttlaException;
 import io.ottla.client.consumer.JsonEvent;
 import io.ottla.client.consumer.OttlaReader;
-import io.ottla.client.consumer.Page;
+import io.ottla.client.consumer.PartitionPage;
 import io.ottla.client.consumer.ReadRequest;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -116,7 +116,7 @@ final class PartitionSource {
 
   /** Fetches and returns the next events without buffering them for {@link #advance}. */
   List<JsonEvent> fetch(ReadRequest request) throws InterruptedException {
-    Page page = retrier.call(() -> read(request));
+    PartitionPage page = retrier.call(() -> read(request));
     printer.reportFilterErrors(page);
     nextOffset = page.nextOffset();
     blockedByTransaction = page.blockedByTransaction();
@@ -132,7 +132,7 @@ final class PartitionSource {
     return List.copyOf(events);
   }
 
-  private Page read(ReadRequest request) {
+  private PartitionPage read(ReadRequest request) {
     try {
       return startTimestampMs == null
           ? reader.read(request, partition, nextOffset)

@@ -1,7 +1,7 @@
 package io.ottla.cli.consume;
 
 import io.ottla.client.consumer.OttlaReader;
-import io.ottla.client.consumer.Page;
+import io.ottla.client.consumer.PartitionPage;
 import io.ottla.client.consumer.ReadRequest;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -16,7 +16,7 @@ public record TimeLookup(OttlaReader reader, @Nullable String cluster, String to
    */
   public long offsetAt(int partition, long timestampMs) {
     ReadRequest request = new ReadRequest(cluster, topic, 1, 1, Duration.ZERO);
-    Page page = reader.read(request, partition, Long.toString(timestampMs));
+    PartitionPage page = reader.read(request, partition, Long.toString(timestampMs));
     return page.events().isEmpty() ? page.nextOffset() : page.events().getFirst().record().offset();
   }
 }

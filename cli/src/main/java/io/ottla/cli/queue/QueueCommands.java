@@ -8,12 +8,11 @@ import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
 import io.ottla.client.admin.ClearedKey;
+import io.ottla.client.admin.Listing;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.client.admin.QueueDescription;
 import io.ottla.client.admin.Settings;
 import io.ottla.client.consumer.JsonEvent;
-import io.ottla.client.consumer.OttlaReader;
-import io.ottla.client.consumer.Page;
 import java.util.Base64;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -152,16 +151,15 @@ public final class QueueCommands {
   static final class QueueDeadLetters extends QueueSubcommand {
     @Override
     protected void run(OttlaAdmin admin) {
-      try (OttlaReader reader = new OttlaReader(server())) {
-        String cursor = null;
-        do {
-          Page page = reader.readDeadLetters(cluster.name(), name, cursor);
-          for (JsonEvent event : page.events()) {
-            console().printLine(new String(event.json(), UTF_8).replaceAll("[\r\n]", " "));
-          }
-          cursor = page.cursor();
-        } while (cursor != null);
-      }
+
+      String cursor = null;
+      do {
+        Listing<JsonEvent> page = admin.jobs(cluster.name()).deadLetters(name, cursor);
+        for (JsonEvent event : page.items()) {
+          console().printLine(new String(event.json(), UTF_8).replaceAll("[\r\n]", " "));
+        }
+        cursor = page.next();
+      } while (cursor != null);
     }
   }
 

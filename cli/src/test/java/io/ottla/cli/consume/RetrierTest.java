@@ -36,14 +36,18 @@ class RetrierTest {
     try (FakeServer runningServer = FakeServer.start();
         OttlaAdmin unreachable = new OttlaAdmin(url);
         OttlaAdmin reachable = new OttlaAdmin(runningServer.url().toString())) {
-      runningServer.stub("GET /health/live", 200, "{}");
+      runningServer.stub("GET /health/ready", 200, "{}");
       AtomicInteger attempts = new AtomicInteger();
 
-      boolean live =
+      boolean ready =
           Retrier.withoutTimeout(console)
-              .call(() -> (attempts.incrementAndGet() < 3 ? unreachable : reachable).isLive());
+              .call(
+                  () ->
+                      (attempts.incrementAndGet() < 3 ? unreachable : reachable)
+                          .readiness()
+                          .isReady());
 
-      assertThat(live).isTrue();
+      assertThat(ready).isTrue();
       assertThat(err.toString(StandardCharsets.UTF_8).lines())
           .satisfiesExactly(
               first ->
@@ -81,7 +85,7 @@ class RetrierTest {
       Retrier retrier = new Retrier(console, Duration.ofHours(1), Duration.ZERO);
       retrier.cancel();
 
-      assertThatThrownBy(() -> retrier.call(admin::isLive)).isInstanceOf(OttlaException.class);
+      assertThatThrownBy(() -> retrier.call(admin::readiness)).isInstanceOf(OttlaException.class);
     }
   }
 }

@@ -109,6 +109,20 @@ public final class Jobs {
   }
 
   /**
+   * {@return a page of up to 100 dead letters} Their JSON includes the fields {@code delivery} and
+   * {@code reason}.
+   *
+   * @param queue the queue name
+   * @param cursor the cursor from the previous page; null for the first page
+   */
+  public Listing<JsonEvent> deadLetters(String queue, @Nullable String cursor) {
+    Response response =
+        client.exchange(Request.get("queue", queue, "dead").query("cursor", cursor));
+    return new Listing<>(
+        JsonEvent.parseAll(response.body()), Fields.of(response).optionalText("cursor"));
+  }
+
+  /**
    * Requeues all dead letters for delivery.
    *
    * @param queue the queue name

@@ -606,12 +606,10 @@ public final class OttlaAdmin implements AutoCloseable {
   /**
    * Checks that the server is live.
    *
-   * @return always true
    * @throws OttlaException if the server does not respond or returns an error
    */
-  public boolean isLive() {
+  public void checkLive() {
     send(Request.get("health", "live"));
-    return true;
   }
 
   /** {@return whether every Raft group of every cluster has a leader, with the reasons if not} */

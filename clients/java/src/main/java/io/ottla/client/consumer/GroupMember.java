@@ -56,7 +56,7 @@ final class GroupMember {
   }
 
   /** Polls once. Polling again after a retriable failure does not skip records. */
-  Page poll(Duration maxWait) {
+  GroupPage poll(Duration maxWait) {
     if (cursor == null && hasPolled) {
       rewind();
     }
@@ -73,7 +73,7 @@ final class GroupMember {
             .header("Accept", "application/json")
             .timeout(REQUEST_TIMEOUT.plus(maxWait));
     try {
-      Page page = PageParser.parse(requestThread.send(request));
+      GroupPage page = PageParser.groupPage(requestThread.send(request));
       cursor = page.cursor();
       return page;
     } catch (OttlaException e) {

@@ -20,6 +20,6 @@ public record JsonEvent(ConsumerRecord record, byte[] json) {
    * @throws OttlaException if the response is malformed
    */
   public static List<JsonEvent> parseAll(byte[] response) {
-    return List.copyOf(PageParser.read(response).events());
+    return PageParser.read(response).events();
   }
 }

@@ -100,7 +100,7 @@ public final class OttlaConsumer implements AutoCloseable {
     do {
       try {
         long waitNanos = Math.min(deadlineNanos - System.nanoTime(), MAX_POLL_WAIT.toNanos());
-        Page page = ensureJoined().poll(Duration.ofNanos(Math.max(0, waitNanos)));
+        GroupPage page = ensureJoined().poll(Duration.ofNanos(Math.max(0, waitNanos)));
         logFilterErrors(page);
         records = page.records();
         lastPollReturnedRecords = !records.isEmpty();
@@ -117,7 +117,7 @@ public final class OttlaConsumer implements AutoCloseable {
     return records;
   }
 
-  private void logFilterErrors(Page page) {
+  private void logFilterErrors(GroupPage page) {
     if (page.filterErrors() > 0 && !hasLoggedFilterErrors) {
       hasLoggedFilterErrors = true;
       LOG.log(

@@ -4,9 +4,9 @@ import io.ottla.client.OttlaException;
 import io.ottla.client.ServerAddress;
 import io.ottla.client.wire.Fields;
 import io.ottla.client.wire.Request;
+import io.ottla.client.wire.Response;
 import io.ottla.client.wire.Transport;
 import java.time.Duration;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,9 +42,10 @@ public final class OttlaReader implements AutoCloseable {
    * @param offset the offset of the first event to return
    * @return the events and the next offset to read
    */
-  public Page read(ReadRequest request, int partition, long offset) {
-    return fetch(
-        request, eventsRequest(request).query("partition", partition).query("offset", offset));
+  public PartitionPage read(ReadRequest request, int partition, long offset) {
+    return PageParser.partitionPage(
+        fetch(
+            request, eventsRequest(request).query("partition", partition).query("offset", offset)));
   }
 
   /**
@@ -55,8 +56,9 @@ public final class OttlaReader implements AutoCloseable {
    * @param from {@code earliest}, {@code latest}, epoch milliseconds or an ISO 8601 time
    * @return the events and the next offset to read
    */
-  public Page read(ReadRequest request, int partition, String from) {
-    return fetch(request, eventsRequest(request).query("partition", partition).query("from", from));
+  public PartitionPage read(ReadRequest request, int partition, String from) {
+    return PageParser.partitionPage(
+        fetch(request, eventsRequest(request).query("partition", partition).query("from", from)));
   }
 
   /**
@@ -68,9 +70,9 @@ public final class OttlaReader implements AutoCloseable {
    * @param cursor the cursor of the previous page, which may be stored; null for the first page
    * @return the events and the cursor for the next read
    */
-  public Page readTopic(ReadRequest request, String from, @Nullable String cursor) {
+  public TopicPage readTopic(ReadRequest request, String from, @Nullable String cursor) {
     Request read = eventsRequest(request).query("partition", "all").query("from", from);
-    return fetch(request, withCursor(read, cursor));
+    return PageParser.topicPage(fetch(request, withCursor(read, cursor)));
   }
 
   /**
@@ -104,13 +106,14 @@ public final class OttlaReader implements AutoCloseable {
    *     milliseconds or an ISO 8601 time
    * @return the events, and the new member's consumer id and cursor
    */
-  public Page join(ReadRequest request, String group, String from) {
-    return fetch(
-        request,
-        eventsRequest(request)
-            .query("group", group)
-            .query("from", from)
-            .query("auto_commit", false));
+  public GroupPage join(ReadRequest request, String group, String from) {
+    return PageParser.groupPage(
+        fetch(
+            request,
+            eventsRequest(request)
+                .query("group", group)
+                .query("from", from)
+                .query("auto_commit", false)));
   }
 
   /**
@@ -121,38 +124,15 @@ public final class OttlaReader implements AutoCloseable {
    *     events
    * @return the events and the cursor for the next poll
    */
-  public Page poll(ReadRequest request, Page lastPage) {
+  public GroupPage poll(ReadRequest request, GroupPage lastPage) {
     Request poll = eventsRequest(request).query("consumer_id", lastPage.consumerId());
-    return fetch(request, withCursor(poll, lastPage.cursor()).query("auto_commit", false));
+    return PageParser.groupPage(
+        fetch(request, withCursor(poll, lastPage.cursor()).query("auto_commit", false)));
   }
 
   private static Request withCursor(Request request, @Nullable String cursor) {
     boolean fitsInUrl = cursor == null || cursor.length() <= MAX_QUERY_CURSOR_LENGTH;
     return fitsInUrl ? request.query("cursor", cursor) : request.field("cursor", cursor);
-  }
-
-  /**
-   * Reads a page of a queue's dead letters. Their JSON includes the fields {@code delivery} and
-   * {@code reason}.
-   *
-   * @param cluster the cluster name; may be null if unambiguous
-   * @param queue the queue name
-   * @param cursor the cursor of the previous page; null for the first page
-   * @return up to 100 events; empty after the last page
-   */
-  public Page readDeadLetters(@Nullable String cluster, String queue, @Nullable String cursor) {
-    Request request =
-        Request.get("queue", queue, "dead").query("cluster", cluster).query("cursor", cursor);
-    PageParser.Parsed parsed = PageParser.read(transport.send(request).orThrow());
-    return new Page(
-        parsed.events(),
-        -1,
-        false,
-        -1,
-        parsed.otherFields().optionalText("cursor"),
-        Set.of(),
-        0,
-        false);
   }
 
   /**
@@ -178,9 +158,8 @@ public final class OttlaReader implements AutoCloseable {
         .header("Accept", "application/json");
   }
 
-  private Page fetch(ReadRequest request, Request httpRequest) {
-    return PageParser.parse(
-        transport.send(httpRequest.timeout(TIMEOUT.plus(request.maxWait()))).orThrow());
+  private Response fetch(ReadRequest request, Request httpRequest) {
+    return transport.send(httpRequest.timeout(TIMEOUT.plus(request.maxWait()))).orThrow();
   }
 
   @Override

@@ -62,28 +62,51 @@ final class PageParser {
         fields.put(name, Json.readValue(parser));
       }
     }
-    return new Parsed(events, deliveries, new Fields(fields));
+    return new Parsed(List.copyOf(events), deliveries, new Fields(fields));
   }
 
-  static Page parse(Response response) {
+  static PartitionPage partitionPage(Response response) {
+    Parsed parsed = readFromLeader(response);
+    Fields fields = parsed.otherFields();
+    return new PartitionPage(
+        parsed.events(),
+        fields.number("next_offset"),
+        isBlockedByTransaction(fields),
+        fields.count("filter_errors"),
+        fields.isTrue("scan_limit_reached"));
+  }
+
+  static TopicPage topicPage(Response response) {
+    Parsed parsed = readFromLeader(response);
+    Fields fields = parsed.otherFields();
+    return new TopicPage(
+        parsed.events(),
+        fields.text("cursor"),
+        fields.count("filter_errors"),
+        fields.isTrue("scan_limit_reached"));
+  }
+
+  static GroupPage groupPage(Response response) {
+    Parsed parsed = readFromLeader(response);
+    Fields fields = parsed.otherFields();
+    return new GroupPage(
+        parsed.events(),
+        fields.number("consumer_id"),
+        fields.text("cursor"),
+        GroupMember.ownedPartitions(fields),
+        fields.count("filter_errors"),
+        fields.isTrue("scan_limit_reached"));
+  }
+
+  /** Rejects an empty response that did not come from the leader. */
+  private static Parsed readFromLeader(Response response) {
     Parsed parsed = read(response);
-    List<JsonEvent> events = parsed.events();
-    Fields otherFields = parsed.otherFields();
-    if (events.isEmpty() && Boolean.FALSE.equals(otherFields.members().get("leader"))) {
+    if (parsed.events().isEmpty()
+        && Boolean.FALSE.equals(parsed.otherFields().members().get("leader"))) {
       throw OttlaException.noResponse(
           "no_leader", "A partition has no leader, so its newest events may be missing.", null);
     }
-    boolean isGroupPoll = otherFields.has("consumer_id");
-    boolean isPartitionRead = !isGroupPoll && !otherFields.has("cursor");
-    return new Page(
-        List.copyOf(events),
-        isPartitionRead ? otherFields.number("next_offset") : -1,
-        isPartitionRead && isBlockedByTransaction(otherFields),
-        isGroupPoll ? otherFields.number("consumer_id") : -1,
-        isPartitionRead ? null : otherFields.text("cursor"),
-        GroupMember.ownedPartitions(otherFields),
-        otherFields.count("filter_errors"),
-        otherFields.isTrue("scan_limit_reached"));
+    return parsed;
   }
 
   private static boolean isBlockedByTransaction(Fields fields) {

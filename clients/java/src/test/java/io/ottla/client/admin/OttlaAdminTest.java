@@ -342,7 +342,8 @@ class OttlaAdminTest {
     server.stub("GET /health/ready", 503, "{\"code\":\"not_ready\",\"reasons\":[\"a\",\"b\"]}");
     server.stub("GET /health/ready", 200, "{\"status\":\"ready\"}");
 
-    assertThat(admin.isLive()).isTrue();
+    admin.checkLive();
+    assertThat(server.requests()).containsExactly("GET /health/live");
     assertThat(admin.readiness().reasons()).containsExactly("a", "b");
     assertThat(admin.readiness().isReady()).isTrue();
   }

@@ -47,8 +47,8 @@ class OttlaReaderTest {
     server.stub(
         QUERY + "&partition=2&from=latest", 200, "{\"next_offset\":9,\"events\":[],\"new\":{}}");
 
-    Page fromOffset = reader.read(REQUEST, 2, 7);
-    Page fromEnd = reader.read(REQUEST, 2, "latest");
+    PartitionPage fromOffset = reader.read(REQUEST, 2, 7);
+    PartitionPage fromEnd = reader.read(REQUEST, 2, "latest");
 
     assertThat(fromOffset.events())
         .extracting(event -> new String(event.json(), StandardCharsets.UTF_8))
@@ -70,7 +70,7 @@ class OttlaReaderTest {
         QUERY + "&consumer_id=4&cursor=abc&auto_commit=false", 200, response.replace("%s", "def"));
     server.stub("DELETE /consumer/4", 204, "");
 
-    Page next = reader.poll(REQUEST, reader.join(REQUEST, "g1", "earliest"));
+    GroupPage next = reader.poll(REQUEST, reader.join(REQUEST, "g1", "earliest"));
     reader.leave(next.consumerId());
 
     assertThat(next.cursor()).isEqualTo("def");

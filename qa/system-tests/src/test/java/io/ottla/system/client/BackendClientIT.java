@@ -16,8 +16,8 @@ import io.ottla.client.consumer.ConsumerConfig;
 import io.ottla.client.consumer.ConsumerRecord;
 import io.ottla.client.consumer.OttlaConsumer;
 import io.ottla.client.consumer.OttlaReader;
-import io.ottla.client.consumer.Page;
 import io.ottla.client.consumer.ReadRequest;
+import io.ottla.client.consumer.TopicPage;
 import io.ottla.client.producer.OttlaProducer;
 import io.ottla.client.producer.ProducerConfig;
 import io.ottla.client.producer.ProducerRecord;
@@ -125,8 +125,8 @@ class BackendClientIT {
     var request =
         new ReadRequest(null, name, 1, 1000, Duration.ofMinutes(1)).withFilter("value.n > 2");
 
-    Page first = reader.readTopic(request, "earliest", null);
-    Page second = reader.readTopic(request, "earliest", first.cursor());
+    TopicPage first = reader.readTopic(request, "earliest", null);
+    TopicPage second = reader.readTopic(request, "earliest", first.cursor());
 
     assertThat(first.records()).extracting(ConsumerRecord::offset).containsExactly(1L);
     assertThat(first.filterErrors()).isEqualTo(1);

@@ -12,7 +12,7 @@ import io.ottla.client.consumer.ConsumerConfig;
 import io.ottla.client.consumer.ConsumerRecord;
 import io.ottla.client.consumer.OttlaConsumer;
 import io.ottla.client.consumer.OttlaReader;
-import io.ottla.client.consumer.Page;
+import io.ottla.client.consumer.PartitionPage;
 import io.ottla.client.consumer.ReadRequest;
 import io.ottla.client.producer.OttlaProducer;
 import io.ottla.client.producer.ProducerConfig;
@@ -331,7 +331,7 @@ class ClientIT {
 
     try (OttlaReader reader = new OttlaReader(ServerAddress.of(SERVER.url().toString()))) {
       ReadRequest request = new ReadRequest(null, "t", 500, 1 << 20, Duration.ZERO);
-      Page page = reader.read(request, last.partition(), last.offset());
+      PartitionPage page = reader.read(request, last.partition(), last.offset());
 
       assertThat(page.records())
           .extracting(ConsumerRecord::valueText)

@@ -1,0 +1,21 @@
+package io.ottla.client.consumer;
+
+import java.util.List;
+
+/**
+ * The result of reading one partition. Immutable.
+ *
+ * @param events see {@link Page#events}
+ * @param nextOffset the next offset to read
+ * @param blockedByTransaction whether an open Kafka transaction keeps existing events at {@code
+ *     nextOffset} from being read
+ * @param filterErrors see {@link Page#filterErrors}
+ * @param scanLimitReached see {@link Page#scanLimitReached}
+ */
+public record PartitionPage(
+    List<JsonEvent> events,
+    long nextOffset,
+    boolean blockedByTransaction,
+    long filterErrors,
+    boolean scanLimitReached)
+    implements Page {}

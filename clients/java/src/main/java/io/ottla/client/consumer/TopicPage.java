@@ -1,0 +1,15 @@
+package io.ottla.client.consumer;
+
+import java.util.List;
+
+/**
+ * The result of reading all partitions of a topic. Immutable.
+ *
+ * @param events see {@link Page#events}
+ * @param cursor the cursor for the next read
+ * @param filterErrors see {@link Page#filterErrors}
+ * @param scanLimitReached see {@link Page#scanLimitReached}
+ */
+public record TopicPage(
+    List<JsonEvent> events, String cursor, long filterErrors, boolean scanLimitReached)
+    implements Page {}
