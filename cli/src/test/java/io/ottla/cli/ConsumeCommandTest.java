@@ -56,9 +56,8 @@ class ConsumeCommandTest {
         200,
         "{\"topic\":\"liked\",\"events\":["
             + String.join(",", events)
-            + "],\"next_offset\":"
-            + nextOffset
-            + "}");
+            + "],\"next_offset\":%1$s,\"last_stable_offset\":%1$s,\"end_offset\":%1$s}"
+                .formatted(nextOffset));
   }
 
   private void stubBothPartitions() {
@@ -330,7 +329,10 @@ class ConsumeCommandTest {
   @Test
   void retriesTimestampLookupUntilLeaderResponds() {
     String query = QUERY.replace("wait_ms=1000", "wait_ms=0") + "&partition=1&from=25";
-    shell.server.stub(query, 200, "{\"events\":[],\"next_offset\":5,\"leader\":false}");
+    shell.server.stub(
+        query,
+        200,
+        "{\"events\":[],\"next_offset\":5,\"last_stable_offset\":5,\"end_offset\":5,\"leader\":false}");
     stubFetch(query, 7, eventJson(1, 6, 30, "6"));
 
     assertThat(shell.run("consume", "liked", "-p1", "-o", "@25").out()).isEqualTo("6\n");

@@ -87,7 +87,7 @@ class TopicCommandsTest {
   @Test
   void describeShowsOffloadedBytes() {
     shell.server.stub(
-        "GET /topic/liked", 200, Shell.TOPIC.replace(":77", ":77,\"remote_bytes\":70"));
+        "GET /topic/liked", 200, Shell.TOPIC.replace("\"remote_bytes\":0", "\"remote_bytes\":70"));
 
     Result result = shell.run("topic", "describe", "liked");
 

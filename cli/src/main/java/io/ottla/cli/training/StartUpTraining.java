@@ -23,13 +23,14 @@ public final class StartUpTraining {
       """
       {"partition":0,"leader":1,"replicas":[1],"start_offset":0,"end_offset":1,"last_stable_offset":1,\
       "replica_details":[{"broker":1,"directory":"c1/broker-1/topics/t-0","start_offset":0,\
-      "end_offset":1,"size_bytes":80}]}\
+      "end_offset":1,"size_bytes":80,"remote_bytes":0}]}\
       """;
   private static final String TOPIC =
       """
       {"topic_id":"t","name":"t","cluster":"c1","internal":false,"num_partitions":1,\
       "retention_policies":168,"retention_bytes":-1,"segment_bytes":134217728,\
       "compression":"lz4","cleanup_policy":"delete","max_record_bytes":1048576,\
+      "timestamp_type":"create_time",\
       "created_at":"2026-01-01T00:00:00Z","partitions":[\
       """
           + PARTITION
@@ -56,7 +57,7 @@ public final class StartUpTraining {
   private static final String EVENTS =
       """
       {"events":[{"topic":"t","partition":0,"offset":0,"uid":"u","timestamp":1764000000000,"key":"k",\
-      "value":{"a":1},"headers":{"h":"v"}}],"next_offset":1}\
+      "value":{"a":1},"headers":{"h":"v"}}],"next_offset":1,"last_stable_offset":1,"end_offset":1}\
       """;
   private static final String[][] COMMANDS = {
     {"topic", "list"},

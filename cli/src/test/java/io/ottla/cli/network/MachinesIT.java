@@ -134,7 +134,7 @@ class MachinesIT {
     try (OttlaAdmin admin = new OttlaAdmin(bootstrapUrl)) {
       return Awaitility.await()
           .ignoreExceptions()
-          .until(() -> findFollowerUrl(admin.listNodes()), Optional::isPresent)
+          .until(() -> findFollowerUrl(admin.describeDeployment().nodes()), Optional::isPresent)
           .orElseThrow();
     }
   }

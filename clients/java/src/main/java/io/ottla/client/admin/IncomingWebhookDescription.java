@@ -56,9 +56,9 @@ public record IncomingWebhookDescription(
         fields.text("topic"),
         fields.text("path"),
         fields.text("verification"),
-        fields.count("accepted"),
-        fields.count("repeated"),
-        fields.count("rejected"),
+        fields.number("accepted"),
+        fields.number("repeated"),
+        fields.number("rejected"),
         fields.objects("recent_rejections", Rejection::of),
         fields.json());
   }

@@ -515,11 +515,6 @@ public final class OttlaAdmin implements AutoCloseable {
     send(Request.delete("token", token));
   }
 
-  /** {@return the nodes of the deployment, sorted by id} */
-  public List<NodeDescription> listNodes() {
-    return send(Request.get("node")).objects("nodes", NodeDescription::of);
-  }
-
   /** {@return the feature level, and the versions of the nodes} */
   public Features describeFeatures() {
     return Features.of(send(Request.get("feature")));

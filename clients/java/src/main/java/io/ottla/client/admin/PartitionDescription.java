@@ -2,7 +2,6 @@ package io.ottla.client.admin;
 
 import io.ottla.client.wire.Fields;
 import java.util.List;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,10 +42,6 @@ public record PartitionDescription(
       long endOffset,
       long sizeBytes,
       long remoteBytes) {
-    /** {@return the part of {@link #sizeBytes} that is on the broker's disk} */
-    public long localBytes() {
-      return sizeBytes - remoteBytes;
-    }
 
     private static Replica of(Fields fields) {
       return new Replica(
@@ -55,7 +50,7 @@ public record PartitionDescription(
           fields.number("start_offset"),
           fields.number("end_offset"),
           fields.number("size_bytes"),
-          Objects.requireNonNullElse(fields.optionalNumber("remote_bytes"), 0L));
+          fields.number("remote_bytes"));
     }
   }
 

@@ -3,7 +3,6 @@ package io.ottla.client.admin;
 import io.ottla.client.wire.Fields;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,11 +47,6 @@ public record TopicDescription(
     List<PartitionDescription> partitions,
     String json) {
 
-  /** {@return how new values are validated: {@code off}, {@code framed} or {@code plain}} */
-  public String schemaValidation() {
-    return configs.getOrDefault("schema.validation", "off");
-  }
-
   static TopicDescription of(Fields fields) {
     return new TopicDescription(
         fields.text("topic_id"),
@@ -65,7 +59,7 @@ public record TopicDescription(
         fields.text("compression"),
         fields.text("cleanup_policy"),
         fields.integer("max_record_bytes"),
-        Objects.requireNonNullElse(fields.optionalText("timestamp_type"), "create_time"),
+        fields.text("timestamp_type"),
         fields.optionalNumber("replication_factor"),
         fields.textMap("configs"),
         fields.text("created_at"),

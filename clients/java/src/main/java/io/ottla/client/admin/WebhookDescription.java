@@ -40,8 +40,8 @@ public record WebhookDescription(
         fields.optionalText("secret"),
         fields.textMap("headers"),
         fields.texts("forward_headers"),
-        fields.isTrue("restricted"),
-        fields.count("logged_attempts"),
+        fields.flag("restricted"),
+        fields.number("logged_attempts"),
         fields.has("success_rate") ? fields.decimal("success_rate") : null,
         fields.has("last_attempt") ? DeliveryAttempt.of(fields.object("last_attempt")) : null,
         fields.json());

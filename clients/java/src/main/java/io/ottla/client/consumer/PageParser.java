@@ -110,10 +110,9 @@ final class PageParser {
   }
 
   private static boolean isBlockedByTransaction(Fields fields) {
-    Long lastStableOffset = fields.optionalNumber("last_stable_offset");
+
     long nextOffset = fields.number("next_offset");
-    return lastStableOffset != null
-        && lastStableOffset <= nextOffset
+    return fields.number("last_stable_offset") <= nextOffset
         && nextOffset < fields.number("end_offset");
   }
 

@@ -27,6 +27,7 @@ class OttlaAdminTest {
       {"topic_id":"id2","name":"liked","cluster":"c1","internal":false,"num_partitions":1,\
       "retention_policies":168,"retention_bytes":-1,"segment_bytes":134217728,\
       "compression":"lz4","cleanup_policy":"delete","max_record_bytes":1048576,\
+      "timestamp_type":"create_time",\
       "created_at":"2026-01-01T00:00:00Z","partitions":[{"partition":0,"leader":null,\
       "replicas":[2,1],"start_offset":3,"end_offset":9,"last_stable_offset":9,"replica_details":[{"broker":2,\
       "directory":"d","start_offset":3,"end_offset":8,"size_bytes":77,"remote_bytes":70}]}]}\
@@ -119,7 +120,7 @@ class OttlaAdminTest {
             + "\"brokers\":[{\"id\":2,\"in_sync\":true}]}";
     server.stub("GET /node", 200, "{\"nodes\":[" + node + "]}");
 
-    assertThat(admin.listNodes())
+    assertThat(admin.describeDeployment().nodes())
         .containsExactly(
             new NodeDescription(2, "http://h:8080", "up", true, false, true, true, 1, 1, node));
   }

@@ -43,9 +43,13 @@ class OttlaReaderTest {
                 + "2]}",
             "{\"topic\":\"liked\",\"partition\":2,\"uid\":\"u\",\"timestamp\":1,\"offset\":8,\"value\":\"]\"}");
     server.stub(
-        QUERY + "&partition=2&offset=7", 200, "{\"events\":" + events + ",\"next_offset\":9}");
+        QUERY + "&partition=2&offset=7",
+        200,
+        "{\"events\":" + events + ",\"next_offset\":9,\"last_stable_offset\":9,\"end_offset\":9}");
     server.stub(
-        QUERY + "&partition=2&from=latest", 200, "{\"next_offset\":9,\"events\":[],\"new\":{}}");
+        QUERY + "&partition=2&from=latest",
+        200,
+        "{\"next_offset\":9,\"last_stable_offset\":9,\"end_offset\":9,\"events\":[],\"new\":{}}");
 
     PartitionPage fromOffset = reader.read(REQUEST, 2, 7);
     PartitionPage fromEnd = reader.read(REQUEST, 2, "latest");
@@ -92,7 +96,9 @@ class OttlaReaderTest {
   @Test
   void readsPartitionFromTimestamp() {
     server.stub(
-        QUERY + "&partition=2&from=1700000000000", 200, "{\"next_offset\":5,\"events\":[]}");
+        QUERY + "&partition=2&from=1700000000000",
+        200,
+        "{\"next_offset\":5,\"last_stable_offset\":5,\"end_offset\":5,\"events\":[]}");
 
     assertThat(reader.read(REQUEST, 2, "1700000000000").nextOffset()).isEqualTo(5);
   }
@@ -110,7 +116,9 @@ class OttlaReaderTest {
   void emptyResponseRequiresLeaderAndNextOffset() {
     server.stub(QUERY + "&partition=1&offset=7", 200, "{\"events\":[]}");
     server.stub(
-        QUERY + "&partition=2&offset=7", 200, "{\"events\":[],\"next_offset\":7,\"leader\":false}");
+        QUERY + "&partition=2&offset=7",
+        200,
+        "{\"events\":[],\"next_offset\":7,\"last_stable_offset\":7,\"end_offset\":7,\"leader\":false}");
 
     assertThatThrownBy(() -> reader.read(REQUEST, 1, 7))
         .hasFieldOrPropertyWithValue("code", "bad_answer");
