@@ -6,8 +6,7 @@ import io.ottla.cli.terminal.Escapes;
 import io.ottla.client.Header;
 import io.ottla.client.consumer.ConsumerRecord;
 import io.ottla.client.consumer.JsonEvent;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
+import io.ottla.client.wire.Utf8;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -155,11 +154,9 @@ final class EventFormat {
     if (header.value() == null) {
       return "null";
     }
-    try {
-      return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(header.value())).toString();
-    } catch (CharacterCodingException e) {
-      return Base64.getEncoder().encodeToString(header.value());
-    }
+    return Utf8.isValid(header.value())
+        ? new String(header.value(), StandardCharsets.UTF_8)
+        : Base64.getEncoder().encodeToString(header.value());
   }
 
   private static byte[] length(byte @Nullable [] bytes) {

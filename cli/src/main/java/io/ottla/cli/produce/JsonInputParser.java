@@ -2,9 +2,9 @@ package io.ottla.cli.produce;
 
 import io.ottla.cli.produce.InputParser.InvalidLineException;
 import io.ottla.client.Header;
+import io.ottla.client.wire.Json;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -89,7 +89,7 @@ final class JsonInputParser implements InputParser {
         case "due_at_ms" -> dueAtMs = parser.getLongValue();
         case "key" -> key = readString(token);
         case "key_base64" -> key = Base64.getDecoder().decode(parser.getString());
-        case "value" -> value = readRawValue(token);
+        case "value" -> value = Json.readRawValue(parser, line);
         case "value_base64" -> value = Base64.getDecoder().decode(parser.getString());
         case "headers" -> headers = readHeaderMap(token);
         case "header_list" -> headers = readHeaderList(token);
@@ -108,22 +108,6 @@ final class JsonInputParser implements InputParser {
         case VALUE_STRING -> parser.getString().getBytes(StandardCharsets.UTF_8);
         default -> throw new IllegalArgumentException("expected a string");
       };
-    }
-
-    /** Returns the raw bytes of the current JSON value, or null for a JSON {@code null}. */
-    private byte @Nullable [] readRawValue(JsonToken token) {
-      int from = (int) parser.currentTokenLocation().getByteOffset();
-      switch (token) {
-        case VALUE_NULL -> {
-          return null;
-        }
-        case START_OBJECT, START_ARRAY -> parser.skipChildren();
-        case VALUE_STRING -> parser.finishToken();
-        default -> {
-          // The parser has already consumed the entire number or literal.
-        }
-      }
-      return Arrays.copyOfRange(line, from, (int) parser.currentLocation().getByteOffset());
     }
 
     private List<Header> readHeaderMap(JsonToken token) {

@@ -11,10 +11,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Error codes are stable, so programs can match on them. In addition to the server's codes, the
  * client uses {@code connection_failed}, {@code request_timeout}, {@code untrusted_server}, {@code
- * certificates_unusable}, {@code bad_answer} (malformed response), {@code class_missing}, {@code
+ * certificates_unusable}, {@code bad_response} (malformed response), {@code class_missing}, {@code
  * interrupted}, {@code delivery_timeout}, {@code buffer_full}, {@code record_too_large}, {@code
- * invalid_record}, {@code producer_failed}, {@code worker_failed}, {@code closed} and {@code
- * wakeup}.
+ * invalid_record}, {@code producer_failed}, {@code worker_failed}, {@code source_failed}, {@code
+ * closed} and {@code wakeup}.
  */
 public final class OttlaException extends RuntimeException {
   private static final long serialVersionUID = 1L;

@@ -22,10 +22,10 @@ public record BrokerReassignment(
     int percent,
     String json) {
   static BrokerReassignment of(Fields fields) {
-    String cluster = fields.optionalText("cluster");
+
     return new BrokerReassignment(
-        cluster,
-        cluster == null ? null : fields.integer("broker"),
+        fields.optionalText("cluster"),
+        fields.optionalInteger("broker"),
         fields.integer("from"),
         fields.integer("to"),
         fields.integer("percent"),

@@ -16,7 +16,7 @@ import java.util.Map;
 public record CommittedOffsets(String group, Map<TopicPartition, Long> offsets, String json) {
   static CommittedOffsets of(Fields fields) {
     Map<TopicPartition, Long> offsets = new LinkedHashMap<>();
-    for (Fields row : fields.objects("committed", element -> element)) {
+    for (Fields row : fields.objects("committed")) {
       offsets.put(row.partition(), row.number("offset"));
     }
     return new CommittedOffsets(

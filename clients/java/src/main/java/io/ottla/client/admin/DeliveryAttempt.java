@@ -38,7 +38,7 @@ public record DeliveryAttempt(
     String json) {
   static DeliveryAttempt of(Fields fields) {
     return new DeliveryAttempt(
-        Instant.parse(fields.text("at")),
+        fields.instant("at"),
         fields.flag("succeeded"),
         fields.integer("status"),
         fields.number("duration_ms"),

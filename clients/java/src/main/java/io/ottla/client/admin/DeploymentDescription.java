@@ -24,8 +24,8 @@ public record DeploymentDescription(
         fields.objects("nodes", NodeDescription::of),
         fields.objects("moves", BrokerReassignment::of),
         fields.objects("waiting", WaitingMove::of),
-        fields.objects("nodes", node -> node).stream()
-            .filter(node -> node.members().get("unused") != null)
+        fields.objects("nodes").stream()
+            .filter(node -> node.has("unused"))
             .map(UnusedNode::of)
             .toList(),
         fields.json());
@@ -43,11 +43,11 @@ public record DeploymentDescription(
   public record WaitingMove(
       int node, @Nullable String cluster, @Nullable Integer broker, String reason, String detail) {
     static WaitingMove of(Fields fields) {
-      String cluster = fields.optionalText("cluster");
+
       return new WaitingMove(
           fields.integer("node"),
-          cluster,
-          cluster == null ? null : fields.integer("broker"),
+          fields.optionalText("cluster"),
+          fields.optionalInteger("broker"),
           fields.text("reason"),
           fields.text("detail"));
     }

@@ -42,7 +42,7 @@ public record IncomingWebhookDescription(
   public record Rejection(Instant at, int status, String code, String detail) {
     static Rejection of(Fields fields) {
       return new Rejection(
-          Instant.parse(fields.text("at")),
+          fields.instant("at"),
           fields.integer("status"),
           fields.text("code"),
           fields.text("detail"));

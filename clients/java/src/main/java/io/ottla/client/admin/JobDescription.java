@@ -42,7 +42,7 @@ public record JobDescription(
   public record HistoryEntry(Instant at, String type, int delivery, @Nullable String reason) {
     static HistoryEntry of(Fields fields) {
       return new HistoryEntry(
-          Instant.parse(fields.text("at")),
+          fields.instant("at"),
           fields.text("type"),
           fields.integer("delivery"),
           fields.optionalText("reason"));

@@ -55,10 +55,10 @@ public record PartitionDescription(
   }
 
   static PartitionDescription of(Fields fields) {
-    Long leader = fields.optionalNumber("leader");
+
     return new PartitionDescription(
         fields.integer("partition"),
-        leader == null ? null : Math.toIntExact(leader),
+        fields.optionalInteger("leader"),
         fields.integers("replicas"),
         fields.number("start_offset"),
         fields.number("end_offset"),

@@ -76,7 +76,7 @@ public record QueueDescription(
           fields.text("topic"),
           fields.integer("partition"),
           fields.number("offset"),
-          Instant.parse(fields.text("at")),
+          fields.instant("at"),
           fields.text("reason"));
     }
   }

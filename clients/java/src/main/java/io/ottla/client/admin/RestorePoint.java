@@ -16,7 +16,7 @@ public record RestorePoint(String cluster, long number, Instant time, String jso
     return new RestorePoint(
         fields.text("cluster"),
         fields.number("restore_point"),
-        Instant.parse(fields.text("time")),
+        fields.instant("time"),
         fields.json());
   }
 }

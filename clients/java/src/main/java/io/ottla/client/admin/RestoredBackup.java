@@ -3,7 +3,6 @@ package io.ottla.client.admin;
 import io.ottla.client.wire.Fields;
 import java.time.Instant;
 import java.util.List;
-import java.util.Objects;
 
 /**
  * The result of a restore. The lists and counts apply only to a restore of topics. Immutable.
@@ -35,13 +34,13 @@ public record RestoredBackup(
   static RestoredBackup of(Fields fields) {
     return new RestoredBackup(
         fields.text("cluster"),
-        Instant.parse(fields.text("time")),
+        fields.instant("time"),
         fields.texts("topics"),
         fields.count("groups"),
         fields.texts("continued_queues"),
         fields.texts("replayed_queues"),
         fields.texts("missing_queues"),
-        Objects.requireNonNullElse(fields.optionalNumber("scheduled_events"), 0L),
+        fields.count("scheduled_events"),
         fields.json());
   }
 }

@@ -33,7 +33,7 @@ public final class Schemas {
       Instant at, String protocol, @Nullable String principal, String detail, String json) {
     static Rejection of(Fields fields) {
       return new Rejection(
-          Instant.parse(fields.text("at")),
+          fields.instant("at"),
           fields.text("protocol"),
           fields.optionalText("principal"),
           fields.text("detail"),

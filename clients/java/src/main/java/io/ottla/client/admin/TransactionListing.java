@@ -20,7 +20,7 @@ public record TransactionListing(
     return new TransactionListing(
         fields.text("transactional_id"),
         fields.text("cluster"),
-        Instant.parse(fields.text("since")),
+        fields.instant("since"),
         fields.objects(
             "partitions", blocked -> blocked.text("topic") + "-" + blocked.integer("partition")),
         fields.json());

@@ -11,7 +11,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -97,8 +96,8 @@ final class GroupMember {
   private void rewind() {
     Map<TopicPartition, Long> startOffsets = new HashMap<>();
     for (Fields row : fetchOwnedOffsets()) {
-      if (row.optionalNumber("position") != null) {
-        startOffsets.put(row.partition(), committedOffset(row));
+      if (row.has("position")) {
+        startOffsets.put(row.partition(), row.count("committed"));
       }
     }
     try {
@@ -119,7 +118,7 @@ final class GroupMember {
   Map<TopicPartition, Long> committable(Map<TopicPartition, Long> offsets) {
     Map<TopicPartition, Long> ahead = new HashMap<>();
     for (Fields row : fetchOwnedOffsets()) {
-      if (offsets.getOrDefault(row.partition(), 0L) > committedOffset(row)) {
+      if (offsets.getOrDefault(row.partition(), 0L) > row.count("committed")) {
         ahead.put(row.partition(), offsets.get(row.partition()));
       }
     }
@@ -131,13 +130,9 @@ final class GroupMember {
     Set<TopicPartition> owned = ownedPartitions(Fields.of(requestThread.send(heartbeatRequest())));
     Fields response =
         Fields.of(requestThread.send(Request.get("offset").query("consumer_id", consumerId)));
-    return response.objects("partitions", row -> row).stream()
+    return response.objects("partitions").stream()
         .filter(row -> owned.contains(row.partition()))
         .toList();
-  }
-
-  private static long committedOffset(Fields row) {
-    return Objects.requireNonNullElse(row.optionalNumber("committed"), 0L);
   }
 
   static Set<TopicPartition> ownedPartitions(Fields membership) {

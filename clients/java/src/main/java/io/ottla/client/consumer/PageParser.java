@@ -43,7 +43,7 @@ final class PageParser {
     try (JsonParser parser = Json.parser(body)) {
       return new PageParser(parser, body).read();
     } catch (JacksonException | IllegalArgumentException e) {
-      throw OttlaException.noResponse("bad_answer", "The response is malformed.", e);
+      throw Response.malformed("The response is malformed.", e);
     }
   }
 
@@ -122,9 +122,9 @@ final class PageParser {
     byte[] rawValue = null;
     while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
       String name = parser.currentName();
-      JsonToken token = parser.nextToken();
+      parser.nextToken();
       if (name.equals("value")) {
-        rawValue = readRawValue(token);
+        rawValue = Json.readRawValue(parser, body);
       } else {
         fields.put(name, Json.readValue(parser));
       }
@@ -143,25 +143,9 @@ final class PageParser {
             rawValue == null ? bytes(event, "value") : rawValue,
             headers(event),
             event.text("uid"),
-            event.has("schema_id") ? event.integer("schema_id") : null,
+            event.optionalInteger("schema_id"),
             event.optionalText("decode_error")),
         Arrays.copyOfRange(body, from, (int) parser.currentLocation().getByteOffset()));
-  }
-
-  /** Returns the raw bytes of the current JSON value, or null for a JSON {@code null}. */
-  private byte @Nullable [] readRawValue(JsonToken token) {
-    int from = (int) parser.currentTokenLocation().getByteOffset();
-    switch (token) {
-      case VALUE_NULL -> {
-        return null;
-      }
-      case START_OBJECT, START_ARRAY -> parser.skipChildren();
-      case VALUE_STRING -> parser.finishToken();
-      default -> {
-        // The parser has already consumed the entire number or literal.
-      }
-    }
-    return Arrays.copyOfRange(body, from, (int) parser.currentLocation().getByteOffset());
   }
 
   private static List<Header> headers(Fields event) {

@@ -178,7 +178,7 @@ final class TopicSender {
         Fields metadata = send(Request.get("topic", topic).query("cluster", config.cluster));
         producerId = metadata.text("cluster").equals(cluster) ? producerId : null;
         cluster = metadata.text("cluster");
-        partitionCount = metadata.objects("partitions", element -> element).size();
+        partitionCount = metadata.objects("partitions").size();
         lastRefreshNanos = System.nanoTime();
       }
       roundRobinCounter++;
@@ -222,7 +222,7 @@ final class TopicSender {
      */
     private void handleResponse(Fields document) {
       if (hasIds) {
-        List<Fields> results = document.objects("events", element -> element);
+        List<Fields> results = document.objects("events");
         checkCount(results.size(), records);
         for (int i = 0; i < results.size(); i++) {
           handleResult(List.of(records.get(i)), results.get(i));
@@ -244,10 +244,10 @@ final class TopicSender {
       }
       checkCount(hasIds ? 1 : result.number("count"), partitionRecords);
       long offset = result.number(hasIds ? "offset" : "first");
-      boolean repeated = Boolean.TRUE.equals(result.members().get("repeated"));
+      boolean repeated = result.isTrue("repeated");
       for (PendingRecord record : partitionRecords) {
         int partition =
-            hasIds ? (int) result.number("partition") : Objects.requireNonNull(record.partition);
+            hasIds ? result.integer("partition") : Objects.requireNonNull(record.partition);
         if (!repeated && isPartitionCountOutdated(record, partition)) {
           // Later records with this key and no id must go to the same partition.
           partitionCount = 0;
@@ -306,8 +306,7 @@ final class TopicSender {
 
   private static void checkCount(long resultCount, List<PendingRecord> records) {
     if (resultCount != records.size()) {
-      throw OttlaException.noResponse(
-          "bad_answer", "The response does not match the request.", null);
+      throw Response.malformed("The response does not match the request.", null);
     }
   }
 

@@ -12,7 +12,6 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import tools.jackson.core.JacksonException;
 
 /**
  * Typed access to the fields of a JSON object in a response. Accessors throw {@link OttlaException}
@@ -25,14 +24,7 @@ public record Fields(Map<String, Object> members) {
 
   /** Parses a response whose body is an array, as an object with one field of the given name. */
   public static Fields ofArray(String name, Response response) {
-    try {
-      if (Json.read(response.body()) instanceof List<?> elements) {
-        return new Fields(Map.of(name, elements));
-      }
-    } catch (JacksonException e) {
-      throw OttlaException.noResponse("bad_answer", "The response is not valid JSON.", e);
-    }
-    throw OttlaException.noResponse("bad_answer", "The response is not a JSON array.", null);
+    return new Fields(Map.of(name, response.jsonArray()));
   }
 
   public String text(String name) {
@@ -46,6 +38,11 @@ public record Fields(Map<String, Object> members) {
 
   public int integer(String name) {
     return Math.toIntExact(number(name));
+  }
+
+  /** Returns an integer field, or null if it is absent. */
+  public @Nullable Integer optionalInteger(String name) {
+    return has(name) ? integer(name) : null;
   }
 
   public long number(String name) {
@@ -62,10 +59,14 @@ public record Fields(Map<String, Object> members) {
     return Objects.requireNonNullElse(optionalNumber(name), 0L);
   }
 
+  /** Returns an ISO 8601 time. */
+  public Instant instant(String name) {
+    return Instant.parse(text(name));
+  }
+
   /** Returns an ISO 8601 time, or null if it is absent. */
   public @Nullable Instant optionalInstant(String name) {
-    String text = optionalText(name);
-    return text == null ? null : Instant.parse(text);
+    return has(name) ? instant(name) : null;
   }
 
   /** Returns whether a field is present and not null. */
@@ -91,11 +92,14 @@ public record Fields(Map<String, Object> members) {
     return new Fields(object(name, required(name, members.get(name))));
   }
 
-  /** Maps each object of an array field. Returns an empty list if the field is absent. */
+  /** Returns the objects of an array field, or an empty list if it is absent. */
+  public List<Fields> objects(String name) {
+    return array(name).stream().map(element -> new Fields(object(name, element))).toList();
+  }
+
+  /** Maps each of the {@link #objects(String)}. */
   public <T> List<T> objects(String name, Function<Fields, T> mapper) {
-    return array(name).stream()
-        .map(element -> mapper.apply(new Fields(object(name, element))))
-        .toList();
+    return objects(name).stream().map(mapper).toList();
   }
 
   /** Returns a string array field, or an empty list if it is absent. */
@@ -164,9 +168,7 @@ public record Fields(Map<String, Object> members) {
   }
 
   private static OttlaException invalidField(String name) {
-    return OttlaException.noResponse(
-        "bad_answer",
-        "The response field \"" + name + "\" is missing or has the wrong type.",
-        null);
+    return Response.malformed(
+        "The response field \"" + name + "\" is missing or has the wrong type.", null);
   }
 }

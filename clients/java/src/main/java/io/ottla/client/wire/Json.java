@@ -2,6 +2,7 @@ package io.ottla.client.wire;
 
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -81,6 +82,25 @@ public final class Json {
       case VALUE_FALSE -> false;
       default -> null;
     };
+  }
+
+  /**
+   * Returns the raw bytes of the current JSON value, or null for a JSON {@code null}. The parser's
+   * byte offsets must be indexes into the input.
+   */
+  public static byte @Nullable [] readRawValue(JsonParser parser, byte[] input) {
+    int from = (int) parser.currentTokenLocation().getByteOffset();
+    switch (parser.currentToken()) {
+      case VALUE_NULL -> {
+        return null;
+      }
+      case START_OBJECT, START_ARRAY -> parser.skipChildren();
+      case VALUE_STRING -> parser.finishToken();
+      default -> {
+        // The parser has already consumed the entire number or literal.
+      }
+    }
+    return Arrays.copyOfRange(input, from, (int) parser.currentLocation().getByteOffset());
   }
 
   private static Map<String, Object> readObject(JsonParser parser) {

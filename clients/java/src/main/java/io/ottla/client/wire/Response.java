@@ -2,7 +2,9 @@ package io.ottla.client.wire;
 
 import io.ottla.client.OttlaException;
 import java.net.http.HttpHeaders;
+import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 
 /**
@@ -35,17 +37,34 @@ public record Response(int status, HttpHeaders headers, byte[] body) {
 
   /** Parses the body as a JSON object. An empty body yields an empty map. */
   @SuppressWarnings("unchecked")
-  public Map<String, Object> json() {
+  Map<String, Object> json() {
     if (body.length == 0) {
       return Map.of();
     }
-    try {
-      if (Json.read(body) instanceof Map<?, ?> members) {
-        return (Map<String, Object>) members;
-      }
-    } catch (JacksonException e) {
-      throw OttlaException.noResponse("bad_answer", "The response is not valid JSON.", e);
+    if (parse() instanceof Map<?, ?> members) {
+      return (Map<String, Object>) members;
     }
-    throw OttlaException.noResponse("bad_answer", "The response is not a JSON object.", null);
+    throw malformed("The response is not a JSON object.", null);
+  }
+
+  /** Parses the body as a JSON array. */
+  List<?> jsonArray() {
+    if (parse() instanceof List<?> elements) {
+      return elements;
+    }
+    throw malformed("The response is not a JSON array.", null);
+  }
+
+  private @Nullable Object parse() {
+    try {
+      return Json.read(body);
+    } catch (JacksonException e) {
+      throw malformed("The response is not valid JSON.", e);
+    }
+  }
+
+  /** Returns the retriable error for a response that cannot be understood. */
+  public static OttlaException malformed(String message, @Nullable Throwable cause) {
+    return OttlaException.noResponse("bad_response", message, cause);
   }
 }

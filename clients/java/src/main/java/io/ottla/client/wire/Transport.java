@@ -20,7 +20,6 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublisher;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandler;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.channels.UnresolvedAddressException;
 import java.nio.charset.StandardCharsets;
@@ -207,7 +206,7 @@ public final class Transport implements AutoCloseable {
             ? null
             : BodyPublishers.fromPublisher(
                 oneShotPublisher(new ByteArrayInputStream(bytes)), bytes.length);
-    HttpResponse<byte[]> response = exchange(request, body, BodyHandlers.ofByteArray());
+    HttpResponse<byte[]> response = exchange(request, body);
     return new Response(response.statusCode(), response.headers(), response.body());
   }
 
@@ -234,8 +233,7 @@ public final class Transport implements AutoCloseable {
    * handshake may need longer, a second pass uses the long timeout if all nodes failed and at least
    * one timed out.
    */
-  private <T> HttpResponse<T> exchange(
-      Request request, @Nullable BodyPublisher body, BodyHandler<T> handler) {
+  private HttpResponse<byte[]> exchange(Request request, @Nullable BodyPublisher body) {
     long deadlineNanos = System.nanoTime() + NANOSECONDS.convert(request.timeout());
     HttpRequest.Builder builder = HttpRequest.newBuilder();
     builder.method(request.method(), body == null ? BodyPublishers.noBody() : body);
@@ -249,7 +247,7 @@ public final class Transport implements AutoCloseable {
       int node = currentNode.get();
       try {
         builder.uri(resolveUri(urls.get(node) + request.target()));
-        HttpResponse<T> response = attempt(client, builder.build(), handler, deadlineNanos);
+        HttpResponse<byte[]> response = attempt(client, builder.build(), deadlineNanos);
         useLongTimeout = client.equals(longTimeoutClient);
         if (response.statusCode() == 503) {
           failOverFrom(node);
@@ -298,11 +296,11 @@ public final class Transport implements AutoCloseable {
    * Runs one exchange under a deadline. The JDK's request timeout covers only the response headers,
    * but the body can stall too.
    */
-  private <T> HttpResponse<T> attempt(
-      HttpClient client, HttpRequest request, BodyHandler<T> handler, long deadlineNanos)
+  private HttpResponse<byte[]> attempt(HttpClient client, HttpRequest request, long deadlineNanos)
       throws ExecutionException, TimeoutException {
     // Avoid sendAsync: it completes on the common pool, which the application may saturate.
-    Future<HttpResponse<T>> exchange = executor.submit(() -> client.send(request, handler));
+    Future<HttpResponse<byte[]>> exchange =
+        executor.submit(() -> client.send(request, BodyHandlers.ofByteArray()));
     try {
       return exchange.get(deadlineNanos - System.nanoTime(), NANOSECONDS);
     } catch (InterruptedException e) {

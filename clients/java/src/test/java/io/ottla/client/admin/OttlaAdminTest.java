@@ -370,7 +370,7 @@ class OttlaAdminTest {
     assertThatThrownBy(() -> admin.commitOffsets(7))
         .isInstanceOf(OttlaException.class)
         .hasMessageContaining("\"group\"")
-        .hasFieldOrPropertyWithValue("code", "bad_answer");
+        .hasFieldOrPropertyWithValue("code", "bad_response");
   }
 
   private String onlyRequestBody() {

@@ -109,7 +109,7 @@ class OttlaReaderTest {
 
     assertThatThrownBy(() -> reader.read(REQUEST, 2, 7))
         .isInstanceOf(OttlaException.class)
-        .hasFieldOrPropertyWithValue("code", "bad_answer");
+        .hasFieldOrPropertyWithValue("code", "bad_response");
   }
 
   @Test
@@ -121,7 +121,7 @@ class OttlaReaderTest {
         "{\"events\":[],\"next_offset\":7,\"last_stable_offset\":7,\"end_offset\":7,\"leader\":false}");
 
     assertThatThrownBy(() -> reader.read(REQUEST, 1, 7))
-        .hasFieldOrPropertyWithValue("code", "bad_answer");
+        .hasFieldOrPropertyWithValue("code", "bad_response");
     assertThatThrownBy(() -> reader.read(REQUEST, 2, 7))
         .hasFieldOrPropertyWithValue("code", "no_leader");
   }
