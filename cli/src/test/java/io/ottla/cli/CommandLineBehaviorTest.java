@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.cli.Shell.Result;
 import io.ottla.cli.terminal.Console;
 import io.ottla.testkit.FreePorts;
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -181,6 +182,26 @@ class CommandLineBehaviorTest {
     assertThat(shell.runWithInput("12", "", "topic", "describe", "liked").out())
         .contains("\\x1b[2J");
     assertThat(shell.runWithInput("12", "", "topic", "describe", "t").err()).contains("\\x1b[2J");
+  }
+
+  @Test
+  void tokenWithLineBreakIsRejectedWithoutPrintingIt() {
+    Result result = shell.withEnv("OTTLA_TOKEN", "secret\r").run("topic", "list");
+
+    assertThat(result.exitCode()).isEqualTo(2);
+    assertThat(result.err()).contains("token").doesNotContain("secret");
+  }
+
+  @Test
+  void schemaFromStandardInputMustBeUtf8() {
+    var err = new ByteArrayOutputStream();
+    var in = new ByteArrayInputStream(new byte[] {'"', (byte) 0xe9, '"'});
+    var console = new Console(in, err, err, Map.of("OTTLA_URL", shell.server.url().toString()), "");
+
+    int exitCode = Main.run(console, "schema", "register", "s", "-", "--type=avro", "--cluster=c1");
+
+    assertThat(exitCode).isEqualTo(2);
+    assertThat(shell.server.received()).isEmpty();
   }
 
   @Test

@@ -6,6 +6,7 @@ import io.ottla.cli.Shell.Result;
 import java.io.IOException;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -15,6 +16,13 @@ class QueueCommandsTest {
   @BeforeEach
   void start() throws IOException {
     shell = new Shell();
+  }
+
+  @Test
+  void discardOfAnotherEventIsNotFound() {
+    shell.server.stub("DELETE /queue/q/dead", 200, "{\"count\":0}");
+
+    assertThat(shell.run("queue", "discard", "q", "t", "0", "7").exitCode()).isEqualTo(3);
   }
 
   @ParameterizedTest

@@ -33,6 +33,17 @@ class TransactionCommandsTest {
   }
 
   @Test
+  void publishThatFailsBeforeSendingIsNotInDoubt() {
+    Shell.Result result =
+        shell
+            .withEnv("OTTLA_URL", "https://127.0.0.1:1")
+            .withEnv("OTTLA_CACERT", "missing.pem")
+            .runWithInput("", "{\"topic\":\"t\",\"value\":1}\n", "transaction", "publish");
+
+    assertThat(result.err()).startsWith("ottla: Cannot read certificates");
+  }
+
+  @Test
   void deletesIdsByNameOrPrefix() {
     shell.server.stub("DELETE /transactional-id?name=job-1&idle_ms=0", 204, "");
     shell.server.stub("DELETE /transactional-id?prefix=job-&idle_ms=5", 204, "");

@@ -106,7 +106,7 @@ public final class TransactionPublish extends ServerCommand {
     try (var producer = new OttlaProducer(config)) {
       return producer.sendTransaction(records, idempotencyKey, TraceVariables.contextOf(console()));
     } catch (OttlaException e) {
-      if (e.appended().equals(Optional.of(OttlaException.Appended.NO))) {
+      if (!e.appended().equals(Optional.of(OttlaException.Appended.UNKNOWN))) {
         throw e;
       }
       throw CommandFailure.of(ExitCode.of(e), "the transaction may or may not be committed", e);

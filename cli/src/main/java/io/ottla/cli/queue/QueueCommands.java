@@ -183,7 +183,7 @@ public final class QueueCommands {
       String event = "offset %s of %s-%s".formatted(offset, topic, partition);
       confirm(confirmation, () -> "discard " + event + " from queue " + name + "?");
       if (!admin.jobs(cluster.name()).discard(name, topic, partition, offset)) {
-        throw CommandFailure.usage(event + " is not a dead letter and does not block the queue");
+        throw CommandFailure.notFound(event + " is not a dead letter and does not block the queue");
       }
       report("discarded " + event);
     }

@@ -20,6 +20,7 @@ import io.ottla.client.admin.Schemas;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URLEncoder;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -147,10 +148,9 @@ public final class SchemaCommands {
         throw CommandFailure.usage("specify --type as avro, json or protobuf");
       }
       try {
-        String text =
-            path.equals("-")
-                ? new String(console.in().readAllBytes(), UTF_8)
-                : Files.readString(Path.of(path));
+        byte[] bytes =
+            path.equals("-") ? console.in().readAllBytes() : Files.readAllBytes(Path.of(path));
+        String text = UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
         return new Schema(
             schemaType, text, references.stream().map(SchemaFile::parseReference).toList());
       } catch (IOException e) {

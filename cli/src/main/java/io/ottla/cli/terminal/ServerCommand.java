@@ -75,11 +75,16 @@ public abstract class ServerCommand extends ConsoleCommand {
   protected final ServerAddress server() {
     String effectiveUrl = url != null ? url : console().env("OTTLA_URL");
     String effectiveToken = token != null ? token : console().env("OTTLA_TOKEN");
-    return parseAddress(effectiveUrl == null ? DEFAULT_URL : effectiveUrl)
-        .withToken(effectiveToken)
-        .withCertificates(resolvePath(caCertificates, "OTTLA_CACERT"))
-        .withClientCertificate(
-            resolvePath(clientCertificate, "OTTLA_CERT"), resolvePath(clientKey, "OTTLA_CERT_KEY"));
+    try {
+      return ServerAddress.of(effectiveUrl == null ? DEFAULT_URL : effectiveUrl)
+          .withToken(effectiveToken)
+          .withCertificates(resolvePath(caCertificates, "OTTLA_CACERT"))
+          .withClientCertificate(
+              resolvePath(clientCertificate, "OTTLA_CERT"),
+              resolvePath(clientKey, "OTTLA_CERT_KEY"));
+    } catch (IllegalArgumentException e) {
+      throw CommandFailure.usage(e.getMessage());
+    }
   }
 
   /**
@@ -88,18 +93,6 @@ public abstract class ServerCommand extends ConsoleCommand {
   private @Nullable Path resolvePath(@Nullable Path option, String variable) {
     String envValue = console().env(variable);
     return option != null || envValue == null ? option : Path.of(envValue);
-  }
-
-  private static ServerAddress parseAddress(String url) {
-    try {
-      return ServerAddress.of(url);
-    } catch (IllegalArgumentException e) {
-      throw CommandFailure.usage(
-          "invalid server URL: "
-              + url.replaceAll("//[^/@]*@", "//")
-              + "; expected a URL such as "
-              + DEFAULT_URL);
-    }
   }
 
   /** Returns whether {@code --json} is set. */

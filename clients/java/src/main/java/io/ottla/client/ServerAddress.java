@@ -37,11 +37,23 @@ public record ServerAddress(
    */
   private static final Pattern LENIENT_AUTHORITY = Pattern.compile("([^@]*@)?[\\w.-]+(:\\d{1,5})?");
 
-  /** Validates that each URL uses HTTP or HTTPS and has a host. */
+  /** Matches the user info in any text, even if the password has characters that a URL forbids. */
+  private static final Pattern LENIENT_USER_INFO = Pattern.compile("(^|//)(?:(?!://).)*@");
+
+  private static final Pattern PRINTABLE_ASCII = Pattern.compile("[ -~]*");
+
+  /**
+   * Validates that each URL uses HTTP or HTTPS and has a host, and that the token is printable
+   * ASCII.
+   */
   public ServerAddress {
     otherUrls = List.copyOf(otherUrls);
     validate(Objects.requireNonNull(url, "url"));
     otherUrls.forEach(ServerAddress::validate);
+    if (token != null && !PRINTABLE_ASCII.matcher(token).matches()) {
+      throw new IllegalArgumentException(
+          "the token contains a line break, or another character that is not printable ASCII");
+    }
   }
 
   private static void validate(URI url) {
@@ -50,11 +62,15 @@ public record ServerAddress(
         url.getHost() != null
             || (authority != null && LENIENT_AUTHORITY.matcher(authority).matches());
     if (!hasHost || !("http".equals(url.getScheme()) || "https".equals(url.getScheme()))) {
-      throw new IllegalArgumentException(
-          "invalid server URL: "
-              + withoutCredentials(url)
-              + "; expected a URL such as http://127.0.0.1:8080");
+      throw invalidUrl(url.toString());
     }
+  }
+
+  private static IllegalArgumentException invalidUrl(String text) {
+    return new IllegalArgumentException(
+        "invalid server URL: "
+            + LENIENT_USER_INFO.matcher(text).replaceAll("$1")
+            + "; expected a URL such as http://127.0.0.1:8080");
   }
 
   private static String withoutCredentials(URI url) {
@@ -65,17 +81,24 @@ public record ServerAddress(
    * {@return an address without a token or certificates}
    *
    * @param urls one URL, or a comma-separated list of the URLs of a deployment's nodes
+   * @throws IllegalArgumentException if a URL is invalid. The message omits any password
    */
   public static ServerAddress of(String urls) {
-    List<URI> uris =
-        Arrays.stream(urls.split(",", -1)).map(String::strip).map(URI::create).toList();
-    return new ServerAddress(uris.get(0), null, null, null, null, uris.subList(1, uris.size()));
+    try {
+      List<URI> uris =
+          Arrays.stream(urls.split(",", -1)).map(String::strip).map(URI::create).toList();
+      return new ServerAddress(uris.get(0), null, null, null, null, uris.subList(1, uris.size()));
+    } catch (IllegalArgumentException e) {
+      // The cause is omitted, because it may quote a password.
+      throw invalidUrl(urls);
+    }
   }
 
   /**
    * {@return a copy of this address with the given bearer token}
    *
    * @param token the token; null for none
+   * @throws IllegalArgumentException if the token is not printable ASCII
    */
   public ServerAddress withToken(@Nullable String token) {
     return new ServerAddress(url, token, certificates, clientCertificate, clientKey, otherUrls);

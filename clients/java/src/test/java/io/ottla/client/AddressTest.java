@@ -16,6 +16,8 @@ import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class AddressTest {
   private HttpServer server;
@@ -78,6 +80,22 @@ class AddressTest {
     assertThatThrownBy(() -> new OttlaAdmin("ftp://ada:secret@host").close())
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessage("invalid server URL: ftp://host; expected a URL such as http://127.0.0.1:8080");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "http://ada:se@cret@host",
+        "http://ada:se cret@host",
+        "http://ada:se/cret@host",
+        "http://ada:se,cret@host",
+        "ada:secret@host"
+      })
+  void invalidUrlIsReportedWithoutItsPassword(String url) {
+    assertThatThrownBy(() -> ServerAddress.of(url))
+        .isInstanceOf(IllegalArgumentException.class)
+        .hasMessageMatching("invalid server URL: (http://)?host; expected .*")
+        .hasNoCause();
   }
 
   @Test

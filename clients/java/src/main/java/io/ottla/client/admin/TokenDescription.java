@@ -47,4 +47,10 @@ public record TokenDescription(
         fields.optionalText("expires_at"),
         fields.json());
   }
+
+  /** {@return the name and id} Omits the secret, so that it is safe to log. */
+  @Override
+  public String toString() {
+    return "TokenDescription[name=" + name + ", id=" + id + "]";
+  }
 }

@@ -126,6 +126,23 @@ class OttlaAdminTest {
   }
 
   @Test
+  void tokenDescriptionIsSafeToLog() {
+    var token =
+        TokenDescription.of(
+            Map.of(
+                "name",
+                "shop",
+                "id",
+                "a1",
+                "token",
+                "secret",
+                "created_at",
+                "2026-01-01T00:00:00Z"));
+
+    assertThat(token.toString()).contains("shop").doesNotContain("secret");
+  }
+
+  @Test
   void drainOfLostNodeSendsTheFlag() {
     server.stub("POST /node/2/drain", 200, "{\"nodes\":[],\"moves\":[],\"waiting\":[]}");
 
