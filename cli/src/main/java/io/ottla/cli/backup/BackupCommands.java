@@ -5,8 +5,6 @@ import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Confirmation;
-import io.ottla.cli.terminal.Console;
-import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.Table;
 import io.ottla.client.OttlaException;
 import io.ottla.client.admin.BackupListing;
@@ -27,18 +25,19 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The subcommands of {@code ./ottla backup}. */
+@Command(
+    name = "backup",
+    description = "Manages backups.",
+    mixinStandardHelpOptions = true,
+    subcommands = {
+      BackupCommands.Status.class,
+      BackupCommands.Now.class,
+      OfflineBackupCommand.Verify.class,
+      OfflineBackupCommand.Copy.class,
+      BackupCommands.Delete.class
+    })
 public final class BackupCommands {
   private BackupCommands() {}
-
-  /** Creates the subcommands, bound to the given console. */
-  public static List<Object> subcommands(Console console) {
-    return List.of(
-        new Status(console),
-        new Now(console),
-        new OfflineBackupCommand.Verify(console),
-        new OfflineBackupCommand.Copy(console),
-        new Delete(console));
-  }
 
   private static Step currentStep(OttlaAdmin admin, String name) {
     try {
@@ -60,18 +59,10 @@ public final class BackupCommands {
         description = "An s3:// URL, or a directory on the server. Default: the server's bucket.")
     private @Nullable BucketUrl from;
 
-    Status(Console console) {
-      super(console);
-    }
-
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       BackupListing listing = admin.backups().status(from == null ? null : from.toString());
-      if (json()) {
-        console().printLine(listing.json());
-      } else {
-        printTable(listing);
-      }
+      print(listing.json(), () -> printTable(listing));
       console().flush();
       List<String> errors =
           Stream.concat(
@@ -81,7 +72,9 @@ public final class BackupCommands {
                       .map(entry -> entry.name() + ": " + entry.error()))
               .toList();
       errors.forEach(console()::printMessage);
-      return errors.isEmpty() ? ExitCode.OK : ExitCode.FAILED;
+      if (!errors.isEmpty()) {
+        markFailed();
+      }
     }
 
     private void printTable(BackupListing listing) {
@@ -121,12 +114,8 @@ public final class BackupCommands {
         description = "Resume a fenced backup, and fence any other server that writes it.")
     private @Nullable Boolean takesOver;
 
-    Now(Console console) {
-      super(console);
-    }
-
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       String name = Objects.requireNonNullElseGet(cluster.name(), () -> soleClusterName(admin));
       Settings options =
           Settings.NONE.with("to", to == null ? null : to.toString()).with("take_over", takesOver);
@@ -140,7 +129,6 @@ public final class BackupCommands {
                   ? point.json()
                   : "backed up cluster %s at %s%s"
                       .formatted(name, point.time(), describeDestination()));
-      return ExitCode.OK;
     }
 
     private String describeDestination() {
@@ -177,17 +165,13 @@ public final class BackupCommands {
 
     @Mixin private Confirmation confirmation;
 
-    Delete(Console console) {
-      super(console);
-    }
-
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       confirm(confirmation, () -> "Delete all restore points of cluster " + name + "?");
       try (var _ = ProgressReporter.start(console(), () -> currentStep(admin, name))) {
         admin.backups().delete(name, force);
       }
-      return reportSuccess("deleted the backup of cluster " + name);
+      report("deleted the backup of cluster " + name);
     }
   }
 }

@@ -2,9 +2,9 @@ package io.ottla.cli.backup;
 
 import io.ottla.cli.backup.ProgressReporter.Step;
 import io.ottla.cli.terminal.CommandFailure;
-import io.ottla.cli.terminal.Console;
+import io.ottla.cli.terminal.ConsoleCommand;
 import io.ottla.cli.terminal.ExitCode;
-import io.ottla.cli.terminal.Text;
+import io.ottla.cli.terminal.JsonObject;
 import io.ottla.cli.terminal.TimestampConverter;
 import io.ottla.cluster.restore.BackupCopier;
 import io.ottla.cluster.restore.BackupVerifier;
@@ -20,7 +20,6 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -32,12 +31,7 @@ import picocli.CommandLine.Parameters;
  * Base class of the commands that read one restore point directly from a bucket, with this
  * process's credentials.
  */
-@Command(
-    sortOptions = false,
-    mixinStandardHelpOptions = true,
-    version = "ottla ${sys:ottla.version}")
-abstract class OfflineBackupCommand implements Callable<Integer> {
-  private final Console console;
+abstract class OfflineBackupCommand extends ConsoleCommand {
   private final String outcome;
 
   @Parameters(
@@ -65,8 +59,7 @@ abstract class OfflineBackupCommand implements Callable<Integer> {
   @Option(names = "--json", description = "Print JSON.")
   private boolean json;
 
-  private OfflineBackupCommand(Console console, String outcome) {
-    this.console = console;
+  private OfflineBackupCommand(String outcome) {
     this.outcome = outcome;
   }
 
@@ -79,7 +72,7 @@ abstract class OfflineBackupCommand implements Callable<Integer> {
     var step = new AtomicReference<>(new Step("reading the backup"));
     ServiceResult<RestorePointSummary> result;
     try (ObjectStore store = source.open();
-        var _ = ProgressReporter.start(console, step::get)) {
+        var _ = ProgressReporter.start(console(), step::get)) {
       result =
           run(
               store,
@@ -89,7 +82,7 @@ abstract class OfflineBackupCommand implements Callable<Integer> {
     }
     switch (result) {
       case ServiceResult.Ok<RestorePointSummary>(var point) ->
-          console.printLine(json ? toJson(point) : toText(point));
+          console().printLine(json ? toJson(point) : toText(point));
       case ServiceResult.Rejected<RestorePointSummary>(var error) ->
           throw CommandFailure.failed(error.detail());
     }
@@ -108,13 +101,13 @@ abstract class OfflineBackupCommand implements Callable<Integer> {
   }
 
   private static String toJson(RestorePointSummary point) {
-    return "{\"cluster\":%s,\"restore_point\":%s,\"time\":\"%s\",\"objects\":%s,\"size_bytes\":%s}"
-        .formatted(
-            Text.quoteJson(point.cluster()),
-            point.restorePoint(),
-            point.time(),
-            point.objects(),
-            point.sizeBytes());
+    return new JsonObject()
+        .put("cluster", point.cluster())
+        .put("restore_point", point.restorePoint())
+        .put("time", point.time())
+        .put("objects", point.objects())
+        .put("size_bytes", point.sizeBytes())
+        .toString();
   }
 
   @Command(
@@ -129,8 +122,8 @@ abstract class OfflineBackupCommand implements Callable<Integer> {
                 + " directory.")
     private Path tempDirectory = Path.of(System.getProperty("java.io.tmpdir"));
 
-    Verify(Console console) {
-      super(console, "intact");
+    Verify() {
+      super("intact");
     }
 
     @Override
@@ -142,7 +135,7 @@ abstract class OfflineBackupCommand implements Callable<Integer> {
       }
       // The directory will contain events, so it must also be deleted after a signal.
       AtomicBoolean isCancelled = new AtomicBoolean();
-      super.console.onStopSignals(() -> isCancelled.set(true));
+      console().onStopSignals(() -> isCancelled.set(true));
       Path scratch = Files.createTempDirectory(tempDirectory, "ottla-verify-");
       try {
         return BackupVerifier.verify(
@@ -173,8 +166,8 @@ abstract class OfflineBackupCommand implements Callable<Integer> {
         description = "The bucket or directory for the copy.")
     private BucketUrl destination;
 
-    Copy(Console console) {
-      super(console, "copied");
+    Copy() {
+      super("copied");
     }
 
     @Override

@@ -3,8 +3,6 @@ package io.ottla.cli.cluster;
 import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
-import io.ottla.cli.terminal.Console;
-import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.NamesOption;
 import io.ottla.client.admin.ClusterDescription;
 import io.ottla.client.admin.OttlaAdmin;
@@ -18,17 +16,27 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The subcommands of {@code ./ottla cluster}. */
+@Command(
+    name = "cluster",
+    description = "Manages clusters.",
+    mixinStandardHelpOptions = true,
+    subcommands = {
+      ClusterCommands.ClusterCreate.class,
+      ClusterCommands.ClusterList.class,
+      ClusterCommands.ClusterDescribe.class,
+      ClusterCommands.ClusterAlter.class,
+      ClusterCommands.ClusterDelete.class
+    })
 public final class ClusterCommands {
   private ClusterCommands() {}
 
-  /** Creates the subcommands, bound to the given console. */
-  public static List<Object> subcommands(Console console) {
-    return List.of(
-        new ClusterCreate(console),
-        new ClusterList(console),
-        new ClusterDescribe(console),
-        new ClusterAlter(console),
-        new ClusterDelete(console));
+  /** Base class of the subcommands that operate on an existing cluster. */
+  abstract static class ClusterSubcommand extends AdminCommand {
+    @Parameters(
+        paramLabel = "NAME",
+        completionCandidates = Completions.Clusters.class,
+        description = "Cluster name.")
+    String name;
   }
 
   @Command(name = "create", description = "Creates a cluster and waits until it is ready.")
@@ -74,12 +82,8 @@ public final class ClusterCommands {
                 + " them.")
     private @Nullable String kafkaPort;
 
-    ClusterCreate(Console console) {
-      super(console);
-    }
-
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       ClusterDescription cluster =
           admin.createCluster(
               name,
@@ -89,12 +93,7 @@ public final class ClusterCommands {
                   .with("retention_policies", retentionHours)
                   .with("log_directory", logDirectory)
                   .with("kafka_port", kafkaPort == null ? null : KafkaPort.parse(kafkaPort)));
-      if (json()) {
-        console().printLine(cluster.json());
-      } else {
-        ClusterTables.printList(console(), List.of(cluster));
-      }
-      return ExitCode.OK;
+      print(cluster.json(), () -> ClusterTables.printList(console(), List.of(cluster)));
     }
   }
 
@@ -102,58 +101,30 @@ public final class ClusterCommands {
   static final class ClusterList extends AdminCommand {
     @Mixin private NamesOption names;
 
-    ClusterList(Console console) {
-      super(console);
-    }
-
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       List<ClusterDescription> clusters = admin.listClusters();
-      if (json()) {
-        console().printLine(jsonList("clusters", clusters, ClusterDescription::json));
-      } else if (names.isSet()) {
+      if (names.isSet() && !json()) {
         clusters.forEach(cluster -> console().printLine(cluster.name()));
       } else {
-        ClusterTables.printList(console(), clusters);
+        print(
+            jsonList("clusters", clusters, ClusterDescription::json),
+            () -> ClusterTables.printList(console(), clusters));
       }
-      return ExitCode.OK;
     }
   }
 
   @Command(name = "describe", description = "Shows a cluster's brokers and topics.")
-  static final class ClusterDescribe extends AdminCommand {
-    @Parameters(
-        paramLabel = "NAME",
-        completionCandidates = Completions.Clusters.class,
-        description = "Cluster name.")
-    private String name;
-
-    ClusterDescribe(Console console) {
-      super(console);
-    }
-
+  static final class ClusterDescribe extends ClusterSubcommand {
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       ClusterDescription cluster = admin.describeCluster(name);
-      if (json()) {
-        console().printLine(cluster.json());
-      } else {
-        ClusterTables.printList(console(), List.of(cluster));
-        console().printLine("");
-        ClusterTables.printDetails(console(), cluster);
-      }
-      return ExitCode.OK;
+      print(cluster.json(), () -> ClusterTables.printDetails(console(), cluster));
     }
   }
 
   @Command(name = "alter", description = "Adds brokers to a cluster or changes its Kafka ports.")
-  static final class ClusterAlter extends AdminCommand {
-    @Parameters(
-        paramLabel = "NAME",
-        completionCandidates = Completions.Clusters.class,
-        description = "Cluster name.")
-    private String name;
-
+  static final class ClusterAlter extends ClusterSubcommand {
     @ArgGroup(multiplicity = "1")
     private ClusterChange change;
 
@@ -180,12 +151,8 @@ public final class ClusterCommands {
       private @Nullable String kafkaPort;
     }
 
-    ClusterAlter(Console console) {
-      super(console);
-    }
-
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       Settings settings =
           change.kafkaPort == null
               ? Settings.NONE.with("num_brokers", change.brokers)
@@ -194,34 +161,19 @@ public final class ClusterCommands {
           admin.alterCluster(
               name,
               allowsShorterIdWindow ? settings.with("allow_shorter_id_window", true) : settings);
-      if (json()) {
-        console().printLine(cluster.json());
-      } else {
-        ClusterTables.printList(console(), List.of(cluster));
-      }
-      return ExitCode.OK;
+      print(cluster.json(), () -> ClusterTables.printList(console(), List.of(cluster)));
     }
   }
 
   @Command(name = "delete", description = "Deletes a cluster with all its topics and files.")
-  static final class ClusterDelete extends AdminCommand {
-    @Parameters(
-        paramLabel = "NAME",
-        completionCandidates = Completions.Clusters.class,
-        description = "Cluster name.")
-    private String name;
-
+  static final class ClusterDelete extends ClusterSubcommand {
     @Mixin private Confirmation confirmation;
 
-    ClusterDelete(Console console) {
-      super(console);
-    }
-
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       confirm(confirmation, () -> "delete cluster " + name + " with all its topics and files?");
       admin.deleteCluster(name);
-      return reportSuccess("deleted cluster " + name);
+      report("deleted cluster " + name);
     }
   }
 }

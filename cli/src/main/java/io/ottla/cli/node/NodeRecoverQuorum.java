@@ -1,8 +1,6 @@
 package io.ottla.cli.node;
 
 import io.ottla.cli.terminal.AdminCommand;
-import io.ottla.cli.terminal.Console;
-import io.ottla.cli.terminal.ExitCode;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.client.admin.QuorumRecoveryReport;
 import java.util.ArrayList;
@@ -27,17 +25,13 @@ final class NodeRecoverQuorum extends AdminCommand {
   @Option(names = "--execute", description = "Carry out the plan.")
   private boolean execute;
 
-  NodeRecoverQuorum(Console console) {
-    super(console);
+  @Override
+  protected void run(OttlaAdmin admin) {
+    QuorumRecoveryReport report = admin.recoverQuorum(lost, execute);
+    print(report.json(), () -> printText(report));
   }
 
-  @Override
-  protected int run(OttlaAdmin admin) {
-    QuorumRecoveryReport report = admin.recoverQuorum(lost, execute);
-    if (json()) {
-      console().printLine(report.json());
-      return ExitCode.OK;
-    }
+  private void printText(QuorumRecoveryReport report) {
     console().printLine("surviving nodes: " + format(report.survivors()));
     console().printLine("lost nodes:      " + format(report.lost()));
     console().printLine("new voters:      " + format(report.voters()));
@@ -51,7 +45,6 @@ final class NodeRecoverQuorum extends AdminCommand {
               "nothing was changed. Make sure that all lost nodes are stopped, and run:"
                   + " ./ottla node recover-quorum%s --execute".formatted(lostOption));
     }
-    return ExitCode.OK;
   }
 
   private static String format(List<Integer> nodes) {

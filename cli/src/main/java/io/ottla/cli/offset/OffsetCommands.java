@@ -6,8 +6,6 @@ import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
-import io.ottla.cli.terminal.Console;
-import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.Table;
 import io.ottla.cli.terminal.TimestampConverter;
 import io.ottla.client.TopicPartition;
@@ -31,16 +29,38 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The subcommands of {@code ./ottla offset}. */
+@Command(
+    name = "offset",
+    description = "Shows and changes the committed offsets of consumer groups.",
+    mixinStandardHelpOptions = true,
+    subcommands = {
+      OffsetCommands.OffsetShow.class,
+      OffsetCommands.OffsetCommit.class,
+      OffsetCommands.OffsetReset.class,
+      OffsetCommands.OffsetDelete.class
+    })
 public final class OffsetCommands {
   private OffsetCommands() {}
 
-  /** Creates the subcommands, bound to the given console. */
-  public static List<Object> subcommands(Console console) {
-    return List.of(
-        new OffsetShow(console),
-        new OffsetCommit(console),
-        new OffsetReset(console),
-        new OffsetDelete(console));
+  /** Base class of the subcommands that change a group's offsets in one topic. */
+  abstract static class OffsetSubcommand extends AdminCommand {
+    @Option(
+        names = {"-g", "--group"},
+        paramLabel = "GROUP",
+        completionCandidates = Completions.Groups.class,
+        required = true,
+        description = "Group name.")
+    String group;
+
+    @Option(
+        names = {"-t", "--topic"},
+        paramLabel = "TOPIC",
+        completionCandidates = Completions.Topics.class,
+        required = true,
+        description = "Topic name.")
+    String topic;
+
+    @Mixin ClusterOption cluster;
   }
 
   @Command(name = "show", description = "Shows the offsets and lag of a group or a consumer.")
@@ -67,17 +87,9 @@ public final class OffsetCommands {
 
     @Mixin private ClusterOption cluster;
 
-    OffsetShow(Console console) {
-      super(console);
-    }
-
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       GroupOffsets offsets = fetchOffsets(admin);
-      if (json()) {
-        console().printLine(offsets.json());
-        return ExitCode.OK;
-      }
       Table table = new Table("TOPIC", "PARTITION", "POSITION", "COMMITTED", "END", "LAG");
       for (PartitionProgress progress : offsets.partitions()) {
         table.addRow(
@@ -88,8 +100,7 @@ public final class OffsetCommands {
             progress.endOffset(),
             progress.lag());
       }
-      table.print(console());
-      return ExitCode.OK;
+      print(offsets.json(), table);
     }
 
     private GroupOffsets fetchOffsets(OttlaAdmin admin) {
@@ -126,12 +137,8 @@ public final class OffsetCommands {
         description = "Offset of the next event to read in a partition; may be repeated.")
     private List<PartitionOffset> offsets = List.of();
 
-    OffsetCommit(Console console) {
-      super(console);
-    }
-
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       if ((topic == null) != offsets.isEmpty()) {
         throw CommandFailure.usage("--topic and --offset must be used together");
       }
@@ -139,18 +146,13 @@ public final class OffsetCommands {
           topic == null
               ? admin.commitOffsets(consumerId)
               : admin.commitOffsets(consumerId, explicitOffsets(topic));
-      if (json()) {
-        console().printLine(committed.json());
-        return ExitCode.OK;
-      }
       Table table = new Table("TOPIC", "PARTITION", "COMMITTED");
       committed
           .offsets()
           .forEach(
               (partition, offset) ->
                   table.addRow(partition.topic(), partition.partition(), offset));
-      table.print(console());
-      return ExitCode.OK;
+      print(committed.json(), table);
     }
 
     private Map<TopicPartition, Long> explicitOffsets(String topicName) {
@@ -170,30 +172,12 @@ public final class OffsetCommands {
         "Resets the committed offsets of an inactive group.",
         "Without --execute, only shows what would change."
       })
-  static final class OffsetReset extends AdminCommand {
-    @Option(
-        names = {"-g", "--group"},
-        paramLabel = "GROUP",
-        completionCandidates = Completions.Groups.class,
-        required = true,
-        description = "Group name.")
-    private String group;
-
-    @Option(
-        names = {"-t", "--topic"},
-        paramLabel = "TOPIC",
-        completionCandidates = Completions.Topics.class,
-        required = true,
-        description = "Topic name.")
-    private String topic;
-
+  static final class OffsetReset extends OffsetSubcommand {
     @ArgGroup(multiplicity = "1")
     private Target target;
 
     @Option(names = "--execute", description = "Apply the reset.")
     private boolean execute;
-
-    @Mixin private ClusterOption cluster;
 
     /** Converts {@code --to} to the server's format: a named position or epoch milliseconds. */
     static final class PositionConverter implements ITypeConverter<String>, Iterable<String> {
@@ -231,26 +215,18 @@ public final class OffsetCommands {
       private List<PartitionOffset> offsets = List.of();
     }
 
-    OffsetReset(Console console) {
-      super(console);
-    }
-
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       TopicDescription description = admin.describeTopic(cluster.name(), topic);
       Map<Integer, Long> oldOffsets =
           ResetPlan.committedOffsets(() -> admin.groupOffsets(cluster.name(), group, topic));
       ResetPlan plan =
           ResetPlan.of(description, group, oldOffsets, resolveTargetOffsets(description));
       if (!execute) {
-        if (json()) {
-          console().printLine(plan.json());
-        } else {
-          plan.print(console());
-        }
+        print(plan.json(), plan.table());
         console().flush(); // so that the message comes after the table
         console().printMessage("dry run: add --execute to apply the reset");
-        return ExitCode.OK;
+        return;
       }
       Map<Integer, Long> targetOffsets = new TreeMap<>();
       plan.changes().forEach(change -> targetOffsets.put(change.partition(), change.to()));
@@ -258,16 +234,11 @@ public final class OffsetCommands {
           target.position == null
               ? admin.resetOffsets(cluster.name(), group, topic, targetOffsets)
               : admin.resetOffsets(cluster.name(), group, topic, target.position);
-      if (json()) {
-        console().printLine(committed.json());
-      } else {
-        Map<Integer, Long> newOffsets = new TreeMap<>();
-        committed
-            .offsets()
-            .forEach((partition, offset) -> newOffsets.put(partition.partition(), offset));
-        ResetPlan.of(description, group, oldOffsets, newOffsets).print(console());
-      }
-      return ExitCode.OK;
+      Map<Integer, Long> newOffsets = new TreeMap<>();
+      committed
+          .offsets()
+          .forEach((partition, offset) -> newOffsets.put(partition.partition(), offset));
+      print(committed.json(), ResetPlan.of(description, group, oldOffsets, newOffsets).table());
     }
 
     private Map<Integer, Long> resolveTargetOffsets(TopicDescription description) {
@@ -304,36 +275,15 @@ public final class OffsetCommands {
   @Command(
       name = "delete",
       description = "Deletes a group's committed offsets in a topic that it no longer reads.")
-  static final class OffsetDelete extends AdminCommand {
-    @Option(
-        names = {"-g", "--group"},
-        required = true,
-        paramLabel = "GROUP",
-        completionCandidates = Completions.Groups.class,
-        description = "Group name.")
-    private String group;
-
-    @Option(
-        names = {"-t", "--topic"},
-        required = true,
-        paramLabel = "TOPIC",
-        completionCandidates = Completions.Topics.class,
-        description = "Topic name.")
-    private String topic;
-
-    @Mixin private ClusterOption cluster;
+  static final class OffsetDelete extends OffsetSubcommand {
     @Mixin private Confirmation confirmation;
 
-    OffsetDelete(Console console) {
-      super(console);
-    }
-
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       String offsets = "the offsets of group " + group + " in topic " + topic;
       confirm(confirmation, () -> "delete " + offsets + "?");
       admin.deleteOffsets(cluster.name(), group, topic);
-      return reportSuccess("deleted " + offsets);
+      report("deleted " + offsets);
     }
   }
 }

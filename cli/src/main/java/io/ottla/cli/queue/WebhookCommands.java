@@ -5,8 +5,6 @@ import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
-import io.ottla.cli.terminal.Console;
-import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.TimestampConverter;
 import io.ottla.client.admin.DeliveryAttempt;
 import io.ottla.client.admin.OttlaAdmin;
@@ -23,22 +21,23 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The subcommands of {@code ./ottla webhook}. */
+@Command(
+    name = "webhook",
+    description = "Manages outgoing webhooks.",
+    mixinStandardHelpOptions = true,
+    subcommands = {
+      WebhookCommands.WebhookCreate.class,
+      WebhookCommands.WebhookList.class,
+      WebhookCommands.WebhookDescribe.class,
+      WebhookCommands.WebhookAlter.class,
+      WebhookCommands.WebhookDelete.class,
+      WebhookCommands.WebhookSendTest.class,
+      WebhookCommands.WebhookAttempts.class,
+      WebhookCommands.WebhookResend.class,
+      WebhookListen.class
+    })
 public final class WebhookCommands {
   private WebhookCommands() {}
-
-  /** Creates the subcommands, bound to the given console. */
-  public static List<Object> subcommands(Console console) {
-    return List.of(
-        new WebhookCreate(console),
-        new WebhookList(console),
-        new WebhookDescribe(console),
-        new WebhookAlter(console),
-        new WebhookDelete(console),
-        new WebhookSendTest(console),
-        new WebhookAttempts(console),
-        new WebhookResend(console),
-        new WebhookListen(console));
-  }
 
   /** Base class of the subcommands that operate on one webhook. */
   abstract static class WebhookSubcommand extends AdminCommand {
@@ -47,17 +46,8 @@ public final class WebhookCommands {
 
     @Mixin ClusterOption cluster;
 
-    WebhookSubcommand(Console console) {
-      super(console);
-    }
-
-    int print(WebhookDescription webhook, boolean withSecrets) {
-      if (json()) {
-        console().printLine(webhook.json());
-      } else {
-        QueueTables.printWebhook(console(), webhook, withSecrets);
-      }
-      return ExitCode.OK;
+    void printWebhook(WebhookDescription webhook, boolean withSecrets) {
+      print(webhook.json(), () -> QueueTables.printWebhook(console(), webhook, withSecrets));
     }
   }
 
@@ -81,14 +71,10 @@ public final class WebhookCommands {
     @Mixin private DeliveryOptions.Create delivery;
     @Mixin private EndpointOptions options;
 
-    WebhookCreate(Console console) {
-      super(console);
-    }
-
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       Settings settings = options.addTo(delivery.settings());
-      return print(admin.webhooks(cluster.name()).create(name, topics, endpoint, settings), true);
+      printWebhook(admin.webhooks(cluster.name()).create(name, topics, endpoint, settings), true);
     }
   }
 
@@ -116,23 +102,15 @@ public final class WebhookCommands {
     @Mixin private LimitOption limit;
     @Mixin private ClusterOption cluster;
 
-    WebhookList(Console console) {
-      super(console);
-    }
-
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       Webhooks client = admin.webhooks(cluster.name());
       Settings conditions =
           Settings.NONE.with("search", search).with("state", state).with("topic", topic);
       List<WebhookDescription> webhooks =
           limit.read(console(), (size, cursor) -> client.list(conditions, size, cursor));
-      if (json()) {
-        console().printLine(jsonList("webhooks", webhooks, WebhookDescription::json));
-      } else {
-        QueueTables.printWebhooks(console(), webhooks);
-      }
-      return ExitCode.OK;
+      print(
+          jsonList("webhooks", webhooks, WebhookDescription::json), QueueTables.webhooks(webhooks));
     }
   }
 
@@ -143,13 +121,9 @@ public final class WebhookCommands {
         description = "Show the signing secret and the values of headers. Implied by --json.")
     private boolean withSecrets;
 
-    WebhookDescribe(Console console) {
-      super(console);
-    }
-
     @Override
-    protected int run(OttlaAdmin admin) {
-      return print(admin.webhooks(cluster.name()).describe(name), withSecrets);
+    protected void run(OttlaAdmin admin) {
+      printWebhook(admin.webhooks(cluster.name()).describe(name), withSecrets);
     }
   }
 
@@ -167,12 +141,8 @@ public final class WebhookCommands {
     @Mixin private DeliveryOptions.Alter delivery;
     @Mixin private EndpointOptions options;
 
-    WebhookAlter(Console console) {
-      super(console);
-    }
-
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       Settings changes =
           options
               .addTo(delivery.settings())
@@ -181,7 +151,7 @@ public final class WebhookCommands {
       if (changes.isEmpty()) {
         throw CommandFailure.usage("specify at least one setting to change for webhook " + name);
       }
-      return print(admin.webhooks(cluster.name()).alter(name, changes), newSecret);
+      printWebhook(admin.webhooks(cluster.name()).alter(name, changes), newSecret);
     }
   }
 
@@ -189,15 +159,11 @@ public final class WebhookCommands {
   static final class WebhookDelete extends WebhookSubcommand {
     @Mixin private Confirmation confirmation;
 
-    WebhookDelete(Console console) {
-      super(console);
-    }
-
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       confirm(confirmation, () -> "delete webhook " + name + " and its pending deliveries?");
       admin.webhooks(cluster.name()).delete(name);
-      return reportSuccess("deleted webhook " + name);
+      report("deleted webhook " + name);
     }
   }
 
@@ -205,20 +171,13 @@ public final class WebhookCommands {
       name = "test",
       description = "Sends a test message. Fails unless the endpoint accepts it.")
   static final class WebhookSendTest extends WebhookSubcommand {
-
-    WebhookSendTest(Console console) {
-      super(console);
-    }
-
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       DeliveryAttempt attempt = admin.webhooks(cluster.name()).test(name);
-      if (json()) {
-        console().printLine(attempt.json());
-      } else {
-        QueueTables.printAttempts(console(), List.of(attempt));
+      print(attempt.json(), QueueTables.attempts(List.of(attempt)));
+      if (!attempt.succeeded()) {
+        markFailed();
       }
-      return attempt.succeeded() ? ExitCode.OK : ExitCode.FAILED;
     }
   }
 
@@ -236,60 +195,29 @@ public final class WebhookCommands {
         description = "The id with which the event was published.")
     private @Nullable String id;
 
-    @Option(
-        names = "--topic",
-        paramLabel = "TOPIC",
-        completionCandidates = Completions.Topics.class,
-        description = "The event's topic.")
-    private @Nullable String topic;
-
-    @Option(names = "--partition", paramLabel = "N", description = "The event's partition.")
-    private @Nullable Integer partition;
-
-    @Option(names = "--offset", paramLabel = "N", description = "The event's offset.")
-    private @Nullable Long offset;
+    @Mixin private PositionOptions position;
 
     @Mixin private LimitOption limit;
 
-    WebhookAttempts(Console console) {
-      super(console);
-    }
-
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       Webhooks client = admin.webhooks(cluster.name());
       Settings conditions =
           Settings.NONE
               .with("outcome", outcome)
               .with("id", id)
-              .with("topic", topic)
-              .with("partition", partition)
-              .with("offset", offset);
+              .with("topic", position.topic)
+              .with("partition", position.partition)
+              .with("offset", position.offset);
       List<DeliveryAttempt> attempts =
           limit.read(console(), (size, cursor) -> client.attempts(name, conditions, size, cursor));
-      if (json()) {
-        console().printLine(jsonList("attempts", attempts, DeliveryAttempt::json));
-      } else {
-        QueueTables.printAttempts(console(), attempts);
-      }
-      return ExitCode.OK;
+      print(jsonList("attempts", attempts, DeliveryAttempt::json), QueueTables.attempts(attempts));
     }
   }
 
   @Command(name = "resend", description = "Sends one event, or the events of a time range, again.")
   static final class WebhookResend extends WebhookSubcommand {
-    @Option(
-        names = "--topic",
-        paramLabel = "TOPIC",
-        completionCandidates = Completions.Topics.class,
-        description = "The event's topic.")
-    private @Nullable String topic;
-
-    @Option(names = "--partition", paramLabel = "N", description = "The event's partition.")
-    private @Nullable Integer partition;
-
-    @Option(names = "--offset", paramLabel = "N", description = "The event's offset.")
-    private @Nullable Long offset;
+    @Mixin private PositionOptions position;
 
     @Option(
         names = "--since",
@@ -305,30 +233,25 @@ public final class WebhookCommands {
         description = "End of the time range, exclusive. Default: none.")
     private @Nullable Long untilMs;
 
-    WebhookResend(Console console) {
-      super(console);
-    }
-
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       ResentEvents result = resend(admin.webhooks(cluster.name()));
-      console()
-          .printMessage(
-              "events queued again: %s, already pending: %s"
-                  .formatted(result.count(), result.pending()));
-      if (json()) {
-        console().printLine(result.json());
-      }
-      return ExitCode.OK;
+      report(
+          "events queued again: %s, already pending: %s"
+              .formatted(result.count(), result.pending()),
+          result.json());
     }
 
     private ResentEvents resend(Webhooks webhooks) {
-      if (partition != null && offset != null && sinceMs == null && untilMs == null) {
-        return webhooks.resend(name, topic, partition, offset);
+      if (position.partition != null
+          && position.offset != null
+          && sinceMs == null
+          && untilMs == null) {
+        return webhooks.resend(name, position.topic, position.partition, position.offset);
       }
-      if (sinceMs != null && partition == null && offset == null) {
+      if (sinceMs != null && position.partition == null && position.offset == null) {
         Instant until = untilMs == null ? null : Instant.ofEpochMilli(untilMs);
-        return webhooks.resend(name, topic, Instant.ofEpochMilli(sinceMs), until);
+        return webhooks.resend(name, position.topic, Instant.ofEpochMilli(sinceMs), until);
       }
       throw CommandFailure.usage(
           "specify either --partition and --offset, or --since and optionally --until");

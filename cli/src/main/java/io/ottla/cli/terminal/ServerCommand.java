@@ -2,28 +2,20 @@ package io.ottla.cli.terminal;
 
 import io.ottla.client.ServerAddress;
 import java.nio.file.Path;
-import java.util.concurrent.Callable;
+import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
  * Base class of commands that connect to a server. Provides the connection options and {@code
  * --json}.
  */
-@Command(
-    sortOptions = false,
-    mixinStandardHelpOptions = true,
-    version = "ottla ${sys:ottla.version}",
-    optionListHeading = "%n",
-    usageHelpAutoWidth = true)
-public abstract class ServerCommand implements Callable<Integer> {
+public abstract class ServerCommand extends ConsoleCommand {
   private static final String DEFAULT_URL = "http://127.0.0.1:8080";
 
   /** Lists the connection options last in the help. The default order of an option is -1. */
   private static final int CONNECTION_ORDER = 1;
-
-  private final Console console;
 
   @Option(
       names = "--url",
@@ -79,49 +71,64 @@ public abstract class ServerCommand implements Callable<Integer> {
   @Option(names = "--json", description = "Print JSON, with the fields of the HTTP API.")
   private boolean json;
 
-  /** Creates the command, bound to the given console. */
-  protected ServerCommand(Console console) {
-    this.console = console;
-  }
-
-  /** Returns the console for data and messages. */
-  protected final Console console() {
-    return console;
-  }
-
   /** Returns the server address and credentials. Options override environment variables. */
   protected final ServerAddress server() {
-    String effectiveUrl = url != null ? url : console.env("OTTLA_URL");
-    String effectiveToken = token != null ? token : console.env("OTTLA_TOKEN");
-    return parseAddress(effectiveUrl == null ? DEFAULT_URL : effectiveUrl)
-        .withToken(effectiveToken)
-        .withCertificates(resolvePath(caCertificates, "OTTLA_CACERT"))
-        .withClientCertificate(
-            resolvePath(clientCertificate, "OTTLA_CERT"), resolvePath(clientKey, "OTTLA_CERT_KEY"));
+    String effectiveUrl = url != null ? url : console().env("OTTLA_URL");
+    String effectiveToken = token != null ? token : console().env("OTTLA_TOKEN");
+    try {
+      return ServerAddress.of(effectiveUrl == null ? DEFAULT_URL : effectiveUrl)
+          .withToken(effectiveToken)
+          .withCertificates(resolvePath(caCertificates, "OTTLA_CACERT"))
+          .withClientCertificate(
+              resolvePath(clientCertificate, "OTTLA_CERT"),
+              resolvePath(clientKey, "OTTLA_CERT_KEY"));
+    } catch (IllegalArgumentException e) {
+      throw CommandFailure.usage(e.getMessage());
+    }
   }
 
   /**
    * Returns the option's path, falling back to the environment variable; null if neither is set.
    */
   private @Nullable Path resolvePath(@Nullable Path option, String variable) {
-    String envValue = console.env(variable);
+    String envValue = console().env(variable);
     return option != null || envValue == null ? option : Path.of(envValue);
-  }
-
-  private static ServerAddress parseAddress(String url) {
-    try {
-      return ServerAddress.of(url);
-    } catch (IllegalArgumentException e) {
-      throw CommandFailure.usage(
-          "invalid server URL: "
-              + url.replaceAll("//[^/@]*@", "//")
-              + "; expected a URL such as "
-              + DEFAULT_URL);
-    }
   }
 
   /** Returns whether {@code --json} is set. */
   protected final boolean json() {
     return json;
+  }
+
+  /** Prints the JSON document with {@code --json}, and otherwise runs the action. */
+  protected final void print(String document, Runnable printText) {
+    if (json) {
+      console().printLine(document);
+    } else {
+      printText.run();
+    }
+  }
+
+  /** Prints the JSON document with {@code --json}, and otherwise the table. */
+  protected final void print(String document, Table table) {
+    print(document, () -> table.print(console()));
+  }
+
+  /** Prints a message to standard error, and with {@code --json} also the JSON document. */
+  protected final void report(String message, String document) {
+    console().printMessage(message);
+    if (json) {
+      console().printLine(document);
+    }
+  }
+
+  /** Prints a message to standard error, and with {@code --json} also an empty object. */
+  protected final void report(String message) {
+    report(message, "{}");
+  }
+
+  /** Returns a JSON object with a single field, whose value is the array of the given items. */
+  protected static <T> String jsonList(String name, List<T> items, Function<T, String> toJson) {
+    return new JsonObject().putArray(name, items, toJson).toString();
   }
 }

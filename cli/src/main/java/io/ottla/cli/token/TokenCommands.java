@@ -1,9 +1,6 @@
 package io.ottla.cli.token;
 
-import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.CommandFailure;
-import io.ottla.cli.terminal.Console;
-import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.Table;
 import io.ottla.client.admin.NewToken;
 import io.ottla.client.admin.TokenDescription;
@@ -19,13 +16,17 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The subcommands of {@code ./ottla token}. */
+@Command(
+    name = "token",
+    description = "Creates, lists and revokes tokens.",
+    mixinStandardHelpOptions = true,
+    subcommands = {
+      TokenCommands.TokenCreate.class,
+      TokenCommands.TokenList.class,
+      TokenCommands.TokenRevoke.class
+    })
 public final class TokenCommands {
   private TokenCommands() {}
-
-  /** Creates the subcommands, bound to the given console. */
-  public static List<Object> subcommands(Console console) {
-    return List.of(new TokenCreate(console), new TokenList(console), new TokenRevoke(console));
-  }
 
   @Command(
       name = "create",
@@ -91,12 +92,8 @@ public final class TokenCommands {
         description = "Time until the token expires, such as 12h or 90d. Default: no expiry.")
     private @Nullable String lifetime;
 
-    TokenCreate(Console console) {
-      super(console);
-    }
-
     @Override
-    int run(TokenAdmin tokenAdmin) throws IOException {
+    void run(TokenAdmin tokenAdmin) throws IOException {
       if (role == null && grants.isEmpty()) {
         throw CommandFailure.usage("a token requires --role or --grant");
       }
@@ -109,7 +106,6 @@ public final class TokenCommands {
                   new TokenLimits(requests, receivedBytes, sentBytes, concurrentRequests),
                   parseLifetime()));
       console().printLine(json() ? created.json() : String.valueOf(created.token()));
-      return ExitCode.OK;
     }
 
     private @Nullable Duration parseLifetime() {
@@ -133,25 +129,16 @@ public final class TokenCommands {
 
   @Command(name = "list", description = "Lists the tokens and their permissions, without secrets.")
   static final class TokenList extends TokenSubcommand {
-    TokenList(Console console) {
-      super(console);
-    }
-
     @Override
-    int run(TokenAdmin tokenAdmin) throws IOException {
+    void run(TokenAdmin tokenAdmin) throws IOException {
       List<TokenDescription> descriptions = tokenAdmin.list();
-      if (json()) {
-        console().printLine(AdminCommand.jsonList("tokens", descriptions, TokenDescription::json));
-        return ExitCode.OK;
-      }
       Table table = new Table("NAME", "ID", "ROLE", "GRANTS", "CREATED", "EXPIRES");
       for (TokenDescription token : descriptions) {
         String grants = token.grants().isEmpty() ? null : String.join(" ", token.grants());
         table.addRow(
             token.name(), token.id(), token.role(), grants, token.createdAt(), token.expiresAt());
       }
-      table.print(console());
-      return ExitCode.OK;
+      print(jsonList("tokens", descriptions, TokenDescription::json), table);
     }
   }
 
@@ -162,18 +149,10 @@ public final class TokenCommands {
     @Parameters(paramLabel = "NAME", description = "Token name or id.")
     private String name;
 
-    TokenRevoke(Console console) {
-      super(console);
-    }
-
     @Override
-    int run(TokenAdmin tokenAdmin) throws IOException {
+    void run(TokenAdmin tokenAdmin) throws IOException {
       tokenAdmin.revoke(name);
-      console().printMessage("revoked token " + name);
-      if (json()) {
-        console().printLine("{}");
-      }
-      return ExitCode.OK;
+      report("revoked token " + name);
     }
   }
 }

@@ -515,11 +515,6 @@ public final class OttlaAdmin implements AutoCloseable {
     send(Request.delete("token", token));
   }
 
-  /** {@return the nodes of the deployment, sorted by id} */
-  public List<NodeDescription> listNodes() {
-    return send(Request.get("node")).objects("nodes", NodeDescription::of);
-  }
-
   /** {@return the feature level, and the versions of the nodes} */
   public Features describeFeatures() {
     return Features.of(send(Request.get("feature")));
@@ -606,12 +601,10 @@ public final class OttlaAdmin implements AutoCloseable {
   /**
    * Checks that the server is live.
    *
-   * @return always true
    * @throws OttlaException if the server does not respond or returns an error
    */
-  public boolean isLive() {
+  public void checkLive() {
     send(Request.get("health", "live"));
-    return true;
   }
 
   /** {@return whether every Raft group of every cluster has a leader, with the reasons if not} */

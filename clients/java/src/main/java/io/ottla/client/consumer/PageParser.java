@@ -43,7 +43,7 @@ final class PageParser {
     try (JsonParser parser = Json.parser(body)) {
       return new PageParser(parser, body).read();
     } catch (JacksonException | IllegalArgumentException e) {
-      throw OttlaException.noResponse("bad_answer", "The response is malformed.", e);
+      throw Response.malformed("The response is malformed.", e);
     }
   }
 
@@ -62,35 +62,57 @@ final class PageParser {
         fields.put(name, Json.readValue(parser));
       }
     }
-    return new Parsed(events, deliveries, new Fields(fields));
+    return new Parsed(List.copyOf(events), deliveries, new Fields(fields));
   }
 
-  static Page parse(Response response) {
+  static PartitionPage partitionPage(Response response) {
+    Parsed parsed = readFromLeader(response);
+    Fields fields = parsed.otherFields();
+    return new PartitionPage(
+        parsed.events(),
+        fields.number("next_offset"),
+        isBlockedByTransaction(fields),
+        fields.count("filter_errors"),
+        fields.isTrue("scan_limit_reached"));
+  }
+
+  static TopicPage topicPage(Response response) {
+    Parsed parsed = readFromLeader(response);
+    Fields fields = parsed.otherFields();
+    return new TopicPage(
+        parsed.events(),
+        fields.text("cursor"),
+        fields.count("filter_errors"),
+        fields.isTrue("scan_limit_reached"));
+  }
+
+  static GroupPage groupPage(Response response) {
+    Parsed parsed = readFromLeader(response);
+    Fields fields = parsed.otherFields();
+    return new GroupPage(
+        parsed.events(),
+        fields.number("consumer_id"),
+        fields.text("cursor"),
+        GroupMember.ownedPartitions(fields),
+        fields.count("filter_errors"),
+        fields.isTrue("scan_limit_reached"));
+  }
+
+  /** Rejects an empty response that did not come from the leader. */
+  private static Parsed readFromLeader(Response response) {
     Parsed parsed = read(response);
-    List<JsonEvent> events = parsed.events();
-    Fields otherFields = parsed.otherFields();
-    if (events.isEmpty() && Boolean.FALSE.equals(otherFields.members().get("leader"))) {
+    if (parsed.events().isEmpty()
+        && Boolean.FALSE.equals(parsed.otherFields().members().get("leader"))) {
       throw OttlaException.noResponse(
           "no_leader", "A partition has no leader, so its newest events may be missing.", null);
     }
-    boolean isGroupPoll = otherFields.has("consumer_id");
-    boolean isPartitionRead = !isGroupPoll && !otherFields.has("cursor");
-    return new Page(
-        List.copyOf(events),
-        isPartitionRead ? otherFields.number("next_offset") : -1,
-        isPartitionRead && isBlockedByTransaction(otherFields),
-        isGroupPoll ? otherFields.number("consumer_id") : -1,
-        isPartitionRead ? null : otherFields.text("cursor"),
-        GroupMember.ownedPartitions(otherFields),
-        otherFields.count("filter_errors"),
-        otherFields.isTrue("scan_limit_reached"));
+    return parsed;
   }
 
   private static boolean isBlockedByTransaction(Fields fields) {
-    Long lastStableOffset = fields.optionalNumber("last_stable_offset");
+
     long nextOffset = fields.number("next_offset");
-    return lastStableOffset != null
-        && lastStableOffset <= nextOffset
+    return fields.number("last_stable_offset") <= nextOffset
         && nextOffset < fields.number("end_offset");
   }
 
@@ -100,9 +122,9 @@ final class PageParser {
     byte[] rawValue = null;
     while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
       String name = parser.currentName();
-      JsonToken token = parser.nextToken();
+      parser.nextToken();
       if (name.equals("value")) {
-        rawValue = readRawValue(token);
+        rawValue = Json.readRawValue(parser, body);
       } else {
         fields.put(name, Json.readValue(parser));
       }
@@ -121,25 +143,9 @@ final class PageParser {
             rawValue == null ? bytes(event, "value") : rawValue,
             headers(event),
             event.text("uid"),
-            event.has("schema_id") ? event.integer("schema_id") : null,
+            event.optionalInteger("schema_id"),
             event.optionalText("decode_error")),
         Arrays.copyOfRange(body, from, (int) parser.currentLocation().getByteOffset()));
-  }
-
-  /** Returns the raw bytes of the current JSON value, or null for a JSON {@code null}. */
-  private byte @Nullable [] readRawValue(JsonToken token) {
-    int from = (int) parser.currentTokenLocation().getByteOffset();
-    switch (token) {
-      case VALUE_NULL -> {
-        return null;
-      }
-      case START_OBJECT, START_ARRAY -> parser.skipChildren();
-      case VALUE_STRING -> parser.finishToken();
-      default -> {
-        // The parser has already consumed the entire number or literal.
-      }
-    }
-    return Arrays.copyOfRange(body, from, (int) parser.currentLocation().getByteOffset());
   }
 
   private static List<Header> headers(Fields event) {

@@ -27,6 +27,7 @@ class OttlaAdminTest {
       {"topic_id":"id2","name":"liked","cluster":"c1","internal":false,"num_partitions":1,\
       "retention_policies":168,"retention_bytes":-1,"segment_bytes":134217728,\
       "compression":"lz4","cleanup_policy":"delete","max_record_bytes":1048576,\
+      "timestamp_type":"create_time",\
       "created_at":"2026-01-01T00:00:00Z","partitions":[{"partition":0,"leader":null,\
       "replicas":[2,1],"start_offset":3,"end_offset":9,"last_stable_offset":9,"replica_details":[{"broker":2,\
       "directory":"d","start_offset":3,"end_offset":8,"size_bytes":77,"remote_bytes":70}]}]}\
@@ -119,9 +120,26 @@ class OttlaAdminTest {
             + "\"brokers\":[{\"id\":2,\"in_sync\":true}]}";
     server.stub("GET /node", 200, "{\"nodes\":[" + node + "]}");
 
-    assertThat(admin.listNodes())
+    assertThat(admin.describeDeployment().nodes())
         .containsExactly(
             new NodeDescription(2, "http://h:8080", "up", true, false, true, true, 1, 1, node));
+  }
+
+  @Test
+  void tokenDescriptionIsSafeToLog() {
+    var token =
+        TokenDescription.of(
+            Map.of(
+                "name",
+                "shop",
+                "id",
+                "a1",
+                "token",
+                "secret",
+                "created_at",
+                "2026-01-01T00:00:00Z"));
+
+    assertThat(token.toString()).contains("shop").doesNotContain("secret");
   }
 
   @Test
@@ -342,7 +360,8 @@ class OttlaAdminTest {
     server.stub("GET /health/ready", 503, "{\"code\":\"not_ready\",\"reasons\":[\"a\",\"b\"]}");
     server.stub("GET /health/ready", 200, "{\"status\":\"ready\"}");
 
-    assertThat(admin.isLive()).isTrue();
+    admin.checkLive();
+    assertThat(server.requests()).containsExactly("GET /health/live");
     assertThat(admin.readiness().reasons()).containsExactly("a", "b");
     assertThat(admin.readiness().isReady()).isTrue();
   }
@@ -368,7 +387,7 @@ class OttlaAdminTest {
     assertThatThrownBy(() -> admin.commitOffsets(7))
         .isInstanceOf(OttlaException.class)
         .hasMessageContaining("\"group\"")
-        .hasFieldOrPropertyWithValue("code", "bad_answer");
+        .hasFieldOrPropertyWithValue("code", "bad_response");
   }
 
   private String onlyRequestBody() {

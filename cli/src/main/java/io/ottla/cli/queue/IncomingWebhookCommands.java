@@ -1,4 +1,4 @@
-package io.ottla.cli.topic;
+package io.ottla.cli.queue;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -7,8 +7,6 @@ import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
-import io.ottla.cli.terminal.Console;
-import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.Table;
 import io.ottla.client.admin.IncomingWebhookDescription;
 import io.ottla.client.admin.IncomingWebhooks;
@@ -26,22 +24,23 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The subcommands of {@code ./ottla incoming-webhook}. */
+@Command(
+    name = "incoming-webhook",
+    description = "Manages incoming webhooks.",
+    mixinStandardHelpOptions = true,
+    subcommands = {
+      IncomingWebhookCommands.IncomingCreate.class,
+      IncomingWebhookCommands.IncomingList.class,
+      IncomingWebhookCommands.IncomingDescribe.class,
+      IncomingWebhookCommands.IncomingAlter.class,
+      IncomingWebhookCommands.IncomingDelete.class
+    })
 public final class IncomingWebhookCommands {
   private static final String SECRET_FILE_HELP =
       "File with the provider's secret, or - for standard input.";
   private static final int MAX_SECRET_FILE_BYTES = 4096;
 
   private IncomingWebhookCommands() {}
-
-  /** Creates the subcommands, bound to the given console. */
-  public static List<Object> subcommands(Console console) {
-    return List.of(
-        new IncomingCreate(console),
-        new IncomingList(console),
-        new IncomingDescribe(console),
-        new IncomingAlter(console),
-        new IncomingDelete(console));
-  }
 
   private static Table table(List<IncomingWebhookDescription> webhooks) {
     Table table =
@@ -66,10 +65,6 @@ public final class IncomingWebhookCommands {
 
     @Mixin private ClusterOption cluster;
 
-    IncomingSubcommand(Console console) {
-      super(console);
-    }
-
     IncomingWebhooks webhooks(OttlaAdmin admin) {
       return admin.incomingWebhooks(cluster.name());
     }
@@ -84,21 +79,18 @@ public final class IncomingWebhookCommands {
       }
     }
 
-    int print(IncomingWebhookDescription webhook) {
-      if (json()) {
-        console().printLine(webhook.json());
-        return ExitCode.OK;
-      }
+    void printWebhook(IncomingWebhookDescription webhook) {
+      print(webhook.json(), () -> printTables(webhook));
+    }
+
+    private void printTables(IncomingWebhookDescription webhook) {
       table(List.of(webhook)).print(console());
-      if (!webhook.recentRejections().isEmpty()) {
-        Table table = new Table("REJECTED AT", "STATUS", "CODE", "REASON");
-        for (IncomingWebhookDescription.Rejection rejection : webhook.recentRejections()) {
-          table.addRow(rejection.at(), rejection.status(), rejection.code(), rejection.detail());
-        }
-        console().printLine("");
-        table.print(console());
+
+      Table table = new Table("REJECTED AT", "STATUS", "CODE", "REASON");
+      for (IncomingWebhookDescription.Rejection rejection : webhook.recentRejections()) {
+        table.addRow(rejection.at(), rejection.status(), rejection.code(), rejection.detail());
       }
-      return ExitCode.OK;
+      table.printSection(console());
     }
   }
 
@@ -163,13 +155,9 @@ public final class IncomingWebhookCommands {
 
     @Mixin private IncomingOptions options;
 
-    IncomingCreate(Console console) {
-      super(console);
-    }
-
     @Override
-    protected int run(OttlaAdmin admin) {
-      return print(
+    protected void run(OttlaAdmin admin) {
+      printWebhook(
           webhooks(admin)
               .create(name, topic, verification, readSecret(secretFile), options.settings()));
     }
@@ -179,32 +167,20 @@ public final class IncomingWebhookCommands {
   static final class IncomingList extends AdminCommand {
     @Mixin private ClusterOption cluster;
 
-    IncomingList(Console console) {
-      super(console);
-    }
-
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       List<IncomingWebhookDescription> webhooks = admin.incomingWebhooks(cluster.name()).list(null);
-      if (json()) {
-        console()
-            .printLine(jsonList("incoming_webhooks", webhooks, IncomingWebhookDescription::json));
-      } else {
-        table(webhooks).print(console());
-      }
-      return ExitCode.OK;
+      print(
+          jsonList("incoming_webhooks", webhooks, IncomingWebhookDescription::json),
+          table(webhooks));
     }
   }
 
   @Command(name = "describe", description = "Shows request counts and recent rejections.")
   static final class IncomingDescribe extends IncomingSubcommand {
-    IncomingDescribe(Console console) {
-      super(console);
-    }
-
     @Override
-    protected int run(OttlaAdmin admin) {
-      return print(webhooks(admin).describe(name));
+    protected void run(OttlaAdmin admin) {
+      printWebhook(webhooks(admin).describe(name));
     }
   }
 
@@ -229,12 +205,8 @@ public final class IncomingWebhookCommands {
 
     @Mixin private IncomingOptions options;
 
-    IncomingAlter(Console console) {
-      super(console);
-    }
-
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       Settings changes =
           options
               .settings()
@@ -244,7 +216,7 @@ public final class IncomingWebhookCommands {
       if (changes.isEmpty()) {
         throw CommandFailure.usage("specify at least one setting to change for " + name);
       }
-      return print(webhooks(admin).alter(name, changes));
+      printWebhook(webhooks(admin).alter(name, changes));
     }
   }
 
@@ -252,15 +224,11 @@ public final class IncomingWebhookCommands {
   static final class IncomingDelete extends IncomingSubcommand {
     @Mixin private Confirmation confirmation;
 
-    IncomingDelete(Console console) {
-      super(console);
-    }
-
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       confirm(confirmation, () -> "delete incoming webhook " + name + " and its secret?");
       webhooks(admin).delete(name);
-      return reportSuccess("deleted incoming webhook " + name);
+      report("deleted incoming webhook " + name);
     }
   }
 }

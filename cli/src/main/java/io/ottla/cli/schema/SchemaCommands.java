@@ -1,4 +1,4 @@
-package io.ottla.cli.topic;
+package io.ottla.cli.schema;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -8,9 +8,8 @@ import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
 import io.ottla.cli.terminal.Console;
-import io.ottla.cli.terminal.ExitCode;
+import io.ottla.cli.terminal.JsonObject;
 import io.ottla.cli.terminal.Table;
-import io.ottla.cli.terminal.Text;
 import io.ottla.client.OttlaException;
 import io.ottla.client.ServerAddress;
 import io.ottla.client.admin.ClusterDescription;
@@ -21,6 +20,7 @@ import io.ottla.client.admin.Schemas;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URLEncoder;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -37,24 +37,25 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The subcommands of {@code ./ottla schema}. */
+@Command(
+    name = "schema",
+    description = "Manages schemas.",
+    mixinStandardHelpOptions = true,
+    subcommands = {
+      SchemaCommands.SchemaRegister.class,
+      SchemaCommands.SchemaCheck.class,
+      SchemaCommands.SchemaList.class,
+      SchemaCommands.SchemaGet.class,
+      SchemaCommands.SchemaCompatibility.class,
+      SchemaCommands.SchemaDelete.class,
+      SchemaCommands.SchemaImport.class,
+      SchemaCommands.SchemaRejections.class
+    })
 public final class SchemaCommands {
   private static final String SUBJECT_HELP =
       "Subject name. For the values of a topic, it is TOPIC-value.";
 
   private SchemaCommands() {}
-
-  /** Creates the subcommands, bound to the given console. */
-  public static List<Object> subcommands(Console console) {
-    return List.of(
-        new SchemaRegister(console),
-        new SchemaCheck(console),
-        new SchemaList(console),
-        new SchemaGet(console),
-        new SchemaCompatibility(console),
-        new SchemaDelete(console),
-        new SchemaImport(console),
-        new SchemaRejections(console));
-  }
 
   private static Table table(List<SchemaVersion> versions) {
     Table table = new Table("SUBJECT", "VERSION", "ID", "TYPE");
@@ -71,14 +72,9 @@ public final class SchemaCommands {
 
     @Mixin private ClusterOption cluster;
 
-    SchemaSubcommand(Console console) {
-      super(console);
-    }
-
     @Override
-    protected final int run(OttlaAdmin admin) {
-      return runOn(
-          admin.schemas(Objects.requireNonNullElseGet(cluster.name(), () -> onlyCluster(admin))));
+    protected final void run(OttlaAdmin admin) {
+      runOn(admin.schemas(Objects.requireNonNullElseGet(cluster.name(), () -> onlyCluster(admin))));
     }
 
     private static String onlyCluster(OttlaAdmin admin) {
@@ -101,7 +97,7 @@ public final class SchemaCommands {
       }
     }
 
-    abstract int runOn(Schemas schemas);
+    abstract void runOn(Schemas schemas);
 
     /** A new subject is no error, but its name may be mistyped. */
     void warnIfUnknown(Schemas schemas, String subject) {
@@ -113,12 +109,6 @@ public final class SchemaCommands {
         }
         console().printMessage("warning: subject " + subject + " has no versions");
       }
-    }
-
-    /** Prints a line that another user may have written. */
-    void printEscaped(String line) {
-      console().writeEscaped(line.getBytes(UTF_8));
-      console().printLine("");
     }
   }
 
@@ -158,10 +148,9 @@ public final class SchemaCommands {
         throw CommandFailure.usage("specify --type as avro, json or protobuf");
       }
       try {
-        String text =
-            path.equals("-")
-                ? new String(console.in().readAllBytes(), UTF_8)
-                : Files.readString(Path.of(path));
+        byte[] bytes =
+            path.equals("-") ? console.in().readAllBytes() : Files.readAllBytes(Path.of(path));
+        String text = UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
         return new Schema(
             schemaType, text, references.stream().map(SchemaFile::parseReference).toList());
       } catch (IOException e) {
@@ -184,19 +173,10 @@ public final class SchemaCommands {
   static final class SchemaRegister extends SchemaSubcommand {
     @Mixin private SchemaFile file;
 
-    SchemaRegister(Console console) {
-      super(console);
-    }
-
     @Override
-    int runOn(Schemas schemas) {
+    void runOn(Schemas schemas) {
       SchemaVersion version = schemas.register(file.subject, file.read(console()));
-      if (json()) {
-        console().printLine(version.json());
-      } else {
-        table(List.of(version)).print(console());
-      }
-      return ExitCode.OK;
+      print(version.json(), table(List.of(version)));
     }
   }
 
@@ -204,23 +184,19 @@ public final class SchemaCommands {
   static final class SchemaCheck extends SchemaSubcommand {
     @Mixin private SchemaFile file;
 
-    SchemaCheck(Console console) {
-      super(console);
-    }
-
     @Override
-    int runOn(Schemas schemas) {
+    void runOn(Schemas schemas) {
       List<String> reasons = schemas.findIncompatibilities(file.subject, file.read(console()));
       warnIfUnknown(schemas, file.subject);
-      if (json()) {
-        console().printLine(jsonList("messages", reasons, Text::quoteJson));
-      } else {
-        reasons.forEach(this::printEscaped);
-      }
+      print(
+          jsonList("messages", reasons, JsonObject::quote),
+          () -> reasons.forEach(console()::printLine));
       console()
           .printMessage(
               (reasons.isEmpty() ? "compatible with " : "incompatible with ") + file.subject);
-      return reasons.isEmpty() ? ExitCode.OK : ExitCode.FAILED;
+      if (!reasons.isEmpty()) {
+        markFailed();
+      }
     }
   }
 
@@ -229,12 +205,8 @@ public final class SchemaCommands {
     @Parameters(arity = "0..1", paramLabel = "SUBJECT", description = SUBJECT_HELP)
     private @Nullable String subject;
 
-    SchemaList(Console console) {
-      super(console);
-    }
-
     @Override
-    int runOn(Schemas schemas) {
+    void runOn(Schemas schemas) {
       String name = subject;
       List<SchemaVersion> versions =
           name == null
@@ -242,12 +214,7 @@ public final class SchemaCommands {
               : schemas.versions(name).stream()
                   .map(number -> schemas.describe(name, number))
                   .toList();
-      if (json()) {
-        console().printLine(jsonList("schemas", versions, SchemaVersion::json));
-      } else {
-        table(versions).print(console());
-      }
-      return ExitCode.OK;
+      print(jsonList("schemas", versions, SchemaVersion::json), table(versions));
     }
   }
 
@@ -263,19 +230,10 @@ public final class SchemaCommands {
         description = "Version number. Default: the latest.")
     private @Nullable Integer version;
 
-    SchemaGet(Console console) {
-      super(console);
-    }
-
     @Override
-    int runOn(Schemas schemas) {
+    void runOn(Schemas schemas) {
       SchemaVersion found = schemas.describe(subject, version);
-      if (json()) {
-        console().printLine(found.json());
-      } else {
-        found.schema().text().lines().forEach(this::printEscaped);
-      }
-      return ExitCode.OK;
+      print(found.json(), () -> found.schema().text().lines().forEach(console()::printLine));
     }
   }
 
@@ -293,12 +251,8 @@ public final class SchemaCommands {
         description = "none, backward, forward or full. Append _transitive to check all versions.")
     private @Nullable String newLevel;
 
-    SchemaCompatibility(Console console) {
-      super(console);
-    }
-
     @Override
-    int runOn(Schemas schemas) {
+    void runOn(Schemas schemas) {
       if (subject != null) {
         warnIfUnknown(schemas, subject);
       }
@@ -307,8 +261,7 @@ public final class SchemaCommands {
       }
       String level = schemas.compatibility(subject);
       console()
-          .printLine(json() ? "{\"compatibilityLevel\":" + Text.quoteJson(level) + "}" : level);
-      return ExitCode.OK;
+          .printLine(json() ? new JsonObject().put("compatibilityLevel", level).toString() : level);
     }
   }
 
@@ -331,18 +284,14 @@ public final class SchemaCommands {
 
     @Mixin private Confirmation confirmation;
 
-    SchemaDelete(Console console) {
-      super(console);
-    }
-
     @Override
-    int runOn(Schemas schemas) {
+    void runOn(Schemas schemas) {
       String target = (version == null ? "" : "version " + version + " of ") + "subject " + subject;
       confirm(
           confirmation,
           () -> "delete " + target + (permanent ? ", so that its events cannot be decoded?" : "?"));
       schemas.delete(subject, version, permanent);
-      return reportSuccess("deleted " + target);
+      report("deleted " + target);
     }
   }
 
@@ -361,14 +310,10 @@ public final class SchemaCommands {
         description = "CA certificates (PEM) to trust for the other registry.")
     private @Nullable Path sourceCertificates;
 
-    SchemaImport(Console console) {
-      super(console);
-    }
-
     @Override
-    int runOn(Schemas schemas) {
+    void runOn(Schemas schemas) {
       int count = schemas.importFrom(sourceAddress().withCertificates(sourceCertificates));
-      return reportSuccess("imported %s %s".formatted(count, count == 1 ? "version" : "versions"));
+      report("imported %s %s".formatted(count, count == 1 ? "version" : "versions"));
     }
 
     private ServerAddress sourceAddress() {
@@ -391,24 +336,15 @@ public final class SchemaCommands {
         description = "Topic name.")
     private String topic;
 
-    SchemaRejections(Console console) {
-      super(console);
-    }
-
     @Override
-    int runOn(Schemas schemas) {
+    void runOn(Schemas schemas) {
       List<Schemas.Rejection> rejections = schemas.rejections(topic);
-      if (json()) {
-        console().printLine(jsonList("rejections", rejections, Schemas.Rejection::json));
-        return ExitCode.OK;
-      }
       Table table = new Table("REJECTED AT", "PROTOCOL", "PRINCIPAL", "REASON");
       for (Schemas.Rejection rejection : rejections) {
         table.addRow(
             rejection.at(), rejection.protocol(), rejection.principal(), rejection.detail());
       }
-      table.print(console());
-      return ExitCode.OK;
+      print(jsonList("rejections", rejections, Schemas.Rejection::json), table);
     }
   }
 }
