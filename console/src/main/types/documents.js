@@ -144,7 +144,7 @@ var ProducerDocument;
  */
 var ConsumerSummary;
 
-/** @typedef {{time: string, caller: string, method: string, path: string, fields: string, status: number}} */
+/** @typedef {{time: string, caller: string, method: string, path: string, fields: string, status: string}} */
 var AuditEntry;
 
 /**

@@ -85,7 +85,7 @@ function Audit() {
     { name: 'caller', title: 'principal', value: (entry) => entry.caller },
     { name: 'request', value: (entry) => `${entry.method} ${entry.path}` },
     { name: 'fields', isMinor: true, value: (entry) => entry.fields },
-    { name: 'status', isNumber: true, value: (entry) => entry.status },
+    { name: 'status', value: (entry) => entry.status },
   ];
   return h(AdminOnly, { live }, ({ entries }) =>
     h(Table, { label: 'Audit log', columns, rows: entries, keyOf: (entry) => `${entry.time} ${entry.path} ${entry.status}`, defaultSort: '-time', empty: 'No changes since the server started.' }),

@@ -1,6 +1,7 @@
 /**
  * Authentication and authorization, independent of the wire protocol: tokens, SCRAM, OpenID
- * Connect, certificates and permissions. Used by the listeners, the services and the CLI.
+ * Connect, certificates, permissions and the audit log. Used by the listeners, the services and the
+ * CLI.
  */
 @NullMarked
 package io.ottla.security;

@@ -67,18 +67,11 @@ final class KafkaServerSetup implements AutoCloseable {
   static KafkaServerSetup start(
       KafkaServer.Config config,
       KafkaAddress address,
-      HttpServer http,
       Deployment deployment,
       Services services,
       boolean autoCreateTopics) {
     return new KafkaServerSetup(
-        deployment,
-        address,
-        () -> {
-          KafkaServer server = KafkaServer.start(config, services, autoCreateTopics);
-          http.registerKafkaStats(() -> KafkaAuditBridge.stats(server));
-          return server;
-        });
+        deployment, address, () -> KafkaServer.start(config, services, autoCreateTopics));
   }
 
   /**
@@ -95,7 +88,7 @@ final class KafkaServerSetup implements AutoCloseable {
         maxConnections,
         http.requestPool(),
         KafkaServer.Timeouts.DEFAULT,
-        event -> http.audit(KafkaAuditBridge.toAuditEntry(event)));
+        securitySetup.security().auditLog());
   }
 
   /**

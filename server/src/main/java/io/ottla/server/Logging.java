@@ -14,7 +14,7 @@ import ch.qos.logback.core.rolling.RollingFileAppender;
 import ch.qos.logback.core.rolling.SizeAndTimeBasedRollingPolicy;
 import ch.qos.logback.core.util.FileSize;
 import io.ottla.http.server.AccessLog;
-import io.ottla.http.server.AuditLog;
+import io.ottla.security.audit.AuditLog;
 import io.ottla.server.config.Configuration;
 import io.ottla.server.config.InvalidConfigurationException;
 import io.ottla.server.config.Setting;

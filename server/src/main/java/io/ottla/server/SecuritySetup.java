@@ -5,6 +5,7 @@ import io.ottla.content.Filter;
 import io.ottla.http.server.HttpServer;
 import io.ottla.http.wire.head.AllowedOrigins;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.Authenticator;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.authentication.ClientCertificates;
@@ -105,7 +106,8 @@ final class SecuritySetup implements AutoCloseable {
                 configuration.get(Settings.HOST),
                 tls.isPresent(),
                 Set.copyOf(configuration.find(Settings.ALLOWED_HOSTS).orElse(List.of())),
-                Set.copyOf(configuration.find(Settings.ALLOWED_ORIGINS).orElse(List.of()))));
+                Set.copyOf(configuration.find(Settings.ALLOWED_ORIGINS).orElse(List.of()))),
+            new AuditLog());
     for (String warning : security.warnings()) {
       LOG.warn("{}", warning);
     }

@@ -301,7 +301,6 @@ final class Wiring {
         KafkaServerSetup.start(
             kafkaConfig,
             kafkaAddress,
-            http,
             deployment,
             services,
             configuration.get(Settings.KAFKA_AUTO_CREATE_TOPICS));

@@ -1,12 +1,15 @@
 package io.ottla.http.server;
 
+import static io.ottla.security.audit.LogValues.UNKNOWN;
+import static io.ottla.security.audit.LogValues.sanitize;
+
 import io.helidon.http.HeaderName;
 import io.helidon.http.HeaderNames;
 import io.ottla.http.wire.head.RequestHead;
 import io.ottla.http.wire.head.RequestHeaders;
 import io.ottla.http.wire.response.SlowClientMonitor.MonitoredClient;
+import io.ottla.security.audit.LogValues;
 import java.net.InetSocketAddress;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,9 +24,6 @@ public final class AccessLog {
 
   private static final Logger LOG = LoggerFactory.getLogger(LOGGER);
   private static final HeaderName REQUEST_ID = HeaderNames.create(RequestHeaders.REQUEST_ID);
-  private static final Pattern NOT_PRINTABLE = Pattern.compile("[^\\x21-\\x7e]");
-  private static final int MAX_CHARACTERS = 200;
-  static final String UNKNOWN = "-";
   private static final double MICROS_PER_MILLI = 1_000;
 
   private AccessLog() {}
@@ -52,19 +52,10 @@ public final class AccessLog {
     }
   }
 
-  /** Returns the client's IP address, or {@link #UNKNOWN}. */
+  /** Returns the client's IP address, or {@link LogValues#UNKNOWN}. */
   static String remoteAddress(MonitoredClient client) {
     return client.connection().remotePeer().address() instanceof InetSocketAddress address
         ? address.getAddress().getHostAddress()
         : UNKNOWN;
-  }
-
-  /**
-   * Truncates client-supplied text and replaces every character other than visible ASCII with
-   * {@code ?}.
-   */
-  static String sanitize(String text) {
-    String truncated = text.length() > MAX_CHARACTERS ? text.substring(0, MAX_CHARACTERS) : text;
-    return NOT_PRINTABLE.matcher(truncated).replaceAll("?");
   }
 }

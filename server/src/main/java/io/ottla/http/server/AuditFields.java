@@ -110,6 +110,6 @@ final class AuditFields {
     } catch (JacksonException | NumberFormatException e) {
       return "";
     }
-    return AccessLog.sanitize(text.toString().replace(" ", "\\u0020"));
+    return text.toString().replace(" ", "\\u0020");
   }
 }

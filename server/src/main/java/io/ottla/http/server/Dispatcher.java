@@ -3,7 +3,6 @@ package io.ottla.http.server;
 import io.helidon.common.buffers.DataReader;
 import io.helidon.http.Headers;
 import io.helidon.webserver.CloseConnectionException;
-import io.ottla.http.handler.audit.AuditEntries;
 import io.ottla.http.handler.metrics.ServerCounts;
 import io.ottla.http.handler.registry.RegistryErrors;
 import io.ottla.http.json.InvalidJsonException;
@@ -42,6 +41,7 @@ import io.ottla.http.wire.response.StreamBody;
 import io.ottla.platform.memory.MemoryPool;
 import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ErrorDetail;
+import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.Principal;
 import io.ottla.security.authorization.Action;
 import io.ottla.service.coordinator.ConsumerRegistration;
@@ -84,7 +84,7 @@ final class Dispatcher {
   private final StreamingRequestBody.BodyContext bodyContext;
   private final AtomicInteger inFlight = new AtomicInteger();
   private final ServerCounts counts = new ServerCounts();
-  private final AuditLog audit = new AuditLog();
+  private final HttpAudit audit;
 
   private volatile String startupStatus = "loading local data";
   private final RouteTable startupRoutes = Routes.whileStarting(() -> startupStatus);
@@ -111,7 +111,9 @@ final class Dispatcher {
       SlowClientMonitor slowClients,
       MemoryPool requestPool,
       int maxBodyBytes,
-      OpenStreams streams) {
+      OpenStreams streams,
+      AuditLog auditLog) {
+    this.audit = new HttpAudit(auditLog);
     this.hostCheck = hostCheck;
     this.authFilter = authFilter;
     this.slowClients = slowClients;
@@ -165,15 +167,6 @@ final class Dispatcher {
   /** Returns the response and connection counters. */
   ServerCounts counts() {
     return counts;
-  }
-
-  AuditLog audit() {
-    return audit;
-  }
-
-  /** Returns the recent audit log entries. */
-  AuditEntries auditEntries() {
-    return audit.entries();
   }
 
   MemoryPool requestPool() {

@@ -8,8 +8,6 @@ import io.helidon.webserver.WebServerConfig;
 import io.helidon.webserver.spi.ServerConnection;
 import io.helidon.webserver.spi.ServerConnectionSelector;
 import io.ottla.cluster.membership.Nodes;
-import io.ottla.http.handler.audit.AuditEntry;
-import io.ottla.http.handler.metrics.KafkaStats;
 import io.ottla.http.proxy.ForwardedConnection;
 import io.ottla.http.proxy.RequestForwarder;
 import io.ottla.http.security.AddressLimit;
@@ -23,6 +21,7 @@ import io.ottla.http.wire.head.HostCheck;
 import io.ottla.http.wire.response.SlowClientMonitor;
 import io.ottla.platform.memory.MemoryBudget;
 import io.ottla.platform.memory.MemoryPool;
+import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.tls.TlsIdentity;
 import io.ottla.security.token.Tokens;
@@ -139,16 +138,22 @@ public final class HttpServer {
    *     routes
    * @param tls the server's certificate and key; empty for plain HTTP
    * @param origins the allowed host names and browser origins
+   * @param auditLog receives administrative changes and denied requests
    */
   public record Security(
       AuthenticatorChain authenticators,
       Optional<Tokens> tokens,
       Optional<TlsIdentity> tls,
-      AllowedOrigins origins) {
+      AllowedOrigins origins,
+      AuditLog auditLog) {
     /** Returns settings without authentication or TLS. Cross-origin requests are still rejected. */
     public static Security none(String host) {
       return new Security(
-          AuthenticatorChain.OPEN, Optional.empty(), Optional.empty(), AllowedOrigins.of(host));
+          AuthenticatorChain.OPEN,
+          Optional.empty(),
+          Optional.empty(),
+          AllowedOrigins.of(host),
+          new AuditLog());
     }
 
     /**
@@ -250,7 +255,7 @@ public final class HttpServer {
         Routes.of(
             services,
             dispatcher.counts(),
-            dispatcher.auditEntries(),
+            security.auditLog(),
             security.tokens(),
             security.warnings(),
             url()));
@@ -325,7 +330,8 @@ public final class HttpServer {
             slowClients,
             requestPool,
             limits.maxBodyBytes(),
-            new OpenStreams(limits.maxStreams(), limits.streamsPerAddress()));
+            new OpenStreams(limits.maxStreams(), limits.streamsPerAddress()),
+            config.security().auditLog());
     config
         .security()
         .tls()
@@ -404,19 +410,9 @@ public final class HttpServer {
     return dispatcher.requestPool();
   }
 
-  /** Includes the Kafka statistics in {@code /metrics}. */
-  public void registerKafkaStats(Supplier<KafkaStats> stats) {
-    dispatcher.counts().registerKafkaStats(stats);
-  }
-
   /** Includes the expiry time of the inter-node certificate in {@code /metrics}. */
   public void registerPeerCertificate(Supplier<Instant> expiry) {
     dispatcher.counts().registerCertificate("peers", expiry);
-  }
-
-  /** Adds an entry from another protocol to the audit log. */
-  public void audit(AuditEntry entry) {
-    dispatcher.audit().write(entry);
   }
 
   /** Returns the number of requests being processed, including streams. */

@@ -17,7 +17,6 @@ import io.ottla.http.handler.SearchRoutes;
 import io.ottla.http.handler.TokenRoutes;
 import io.ottla.http.handler.TopicRoutes;
 import io.ottla.http.handler.TransactionRoutes;
-import io.ottla.http.handler.audit.AuditEntries;
 import io.ottla.http.handler.audit.CallerRoutes;
 import io.ottla.http.handler.backup.BackupRoutes;
 import io.ottla.http.handler.console.ConsoleFiles;
@@ -35,6 +34,7 @@ import io.ottla.http.handler.queue.WebhookRoutes;
 import io.ottla.http.handler.registry.RegistryRoutes;
 import io.ottla.http.routing.Route;
 import io.ottla.http.routing.Route.Permission;
+import io.ottla.security.audit.AuditLog;
 import io.ottla.security.token.Tokens;
 import io.ottla.service.Services;
 import io.ottla.service.admin.Readiness;
@@ -67,14 +67,14 @@ final class Routes {
    * Returns the complete route table, which is the same for all principals.
    *
    * @param counts the server's counters
-   * @param auditEntries the server's recent audit log entries
+   * @param auditLog the server's audit log
    * @param warnings security warnings for the readiness probe
    * @param url the server's URL for clients
    */
   static RouteTable of(
       Services services,
       ServerCounts counts,
-      AuditEntries auditEntries,
+      AuditLog auditLog,
       Optional<Tokens> tokens,
       List<String> warnings,
       String url) {
@@ -103,8 +103,7 @@ final class Routes {
     routes.addAll(new PageRoutes(services).routes());
     routes.addAll(new NodeRoutes(services, url).routes());
     routes.addAll(
-        new CallerRoutes(
-                auditEntries, services.nodes().map(nodes -> nodes.members().id()).orElse(1))
+        new CallerRoutes(auditLog, services.nodes().map(nodes -> nodes.members().id()).orElse(1))
             .routes());
     routes.addAll(health(services.readiness(), warnings).routes());
     tokens.ifPresent(

@@ -4,6 +4,7 @@ import io.ottla.kafka.wire.ConnectionTimers;
 import io.ottla.platform.concurrent.RecurringTask;
 import io.ottla.security.authentication.ClientSubnet;
 import io.ottla.security.authentication.PerOwnerLimiter;
+import io.ottla.service.monitoring.KafkaRequestMetrics;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -32,6 +33,7 @@ final class ConnectionQuotas implements AutoCloseable {
   private static final Duration AUTHENTICATION_TIMEOUT = Duration.ofSeconds(10);
 
   private final ConnectionLimits limits;
+  private final KafkaRequestMetrics metrics;
   private final Set<KafkaConnection> connections = ConcurrentHashMap.newKeySet();
   private final AtomicInteger openCount = new AtomicInteger();
   private final PerOwnerLimiter<ClientSubnet> countsBySubnet = new PerOwnerLimiter<>();
@@ -66,12 +68,13 @@ final class ConnectionQuotas implements AutoCloseable {
       Duration readTimeout,
       Duration writeTimeout) {}
 
-  private ConnectionQuotas(ConnectionLimits limits) {
+  private ConnectionQuotas(ConnectionLimits limits, KafkaRequestMetrics metrics) {
     this.limits = limits;
+    this.metrics = metrics;
   }
 
-  static ConnectionQuotas start(ConnectionLimits limits) {
-    ConnectionQuotas quotas = new ConnectionQuotas(limits);
+  static ConnectionQuotas start(ConnectionLimits limits, KafkaRequestMetrics metrics) {
+    ConnectionQuotas quotas = new ConnectionQuotas(limits, metrics);
     quotas.checkTask.start(Thread.ofPlatform().daemon());
     return quotas;
   }
@@ -91,6 +94,7 @@ final class ConnectionQuotas implements AutoCloseable {
       return false;
     }
     connections.add(connection);
+    metrics.addConnections(1);
     checkTask.wakeUp();
     return true;
   }
@@ -103,11 +107,7 @@ final class ConnectionQuotas implements AutoCloseable {
       countsBySubnet.release(ClientSubnet.of(address));
     }
     openCount.decrementAndGet();
-  }
-
-  /** The number of open connections. */
-  int openCount() {
-    return openCount.get();
+    metrics.addConnections(-1);
   }
 
   /** Logs why a connection is being closed, at most once per minute for each client subnet. */

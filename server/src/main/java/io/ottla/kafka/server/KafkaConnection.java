@@ -15,6 +15,7 @@ import io.ottla.kafka.wire.RequestInput;
 import io.ottla.kafka.wire.ResponseBuffer;
 import io.ottla.kafka.wire.TransportLayer;
 import io.ottla.kafka.wire.WrongPortResponse;
+import io.ottla.service.monitoring.KafkaRequestMetrics;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -109,7 +110,7 @@ final class KafkaConnection {
       authenticator.authenticateByCertificate();
       serve();
     } catch (InvalidFrameException e) {
-      context.counts().recordRejectedConnection();
+      context.metrics().recordRejectedConnection();
       reject(e);
     } catch (IOException e) {
       LOG.debug("connection closed: client={} reason={}", transport.remoteAddress(), e.toString());
@@ -239,7 +240,7 @@ final class KafkaConnection {
         request.deferred = new Response.Pending(() -> response);
       }
     } catch (IOException | RuntimeException e) {
-      context.counts().of(api.key()).failures().increment();
+      context.metrics().of(api.key().name).failures().increment();
       throw e;
     } finally {
       if (request.deferred == null) {
@@ -293,7 +294,7 @@ final class KafkaConnection {
           .<Response>map(Response.Ready::new)
           .orElseGet(() -> new Response.Close("principal is not authorized for " + api.key().name));
     }
-    if (Audit.MUTATING_APIS.contains(api.key())) {
+    if (KafkaAudit.MUTATING_APIS.contains(api.key())) {
       request.auditFields = body.toString();
     }
     Response saslResponse = authenticator.handleSasl(body);
@@ -404,14 +405,17 @@ final class KafkaConnection {
         body.maybeSetThrottleTimeMs(
             Math.clamp(throttleTime.plusMillis(1).toMillis(), 1, Integer.MAX_VALUE));
       }
-      Errors error = Audit.primaryError(body);
+      Errors error = KafkaAudit.primaryError(body);
       audit(error);
       // An ApiVersions request with an unsupported version gets a version 0 response (KIP-511).
       short version = header.version() <= api.maxVersion() ? header.version() : 0;
       ResponseBuffer response =
           ResponseBuffer.of(header.correlationId(), api.key(), version, body.data());
       response.writeTo(transport, timers);
-      counts().recordResponse(error, response.sizeBytes());
+      metrics().sentBytes().add(response.sizeBytes());
+      if (error != Errors.NONE) {
+        metrics().recordError(error.name());
+      }
       var _ =
           authenticator
               .quotaTracker()
@@ -420,20 +424,14 @@ final class KafkaConnection {
 
     /** Records an audit entry if the request was denied or is an administrative change. */
     private void audit(Errors error) {
-      boolean isDenied = Audit.ACCESS_ERRORS.contains(error);
-      if (isDenied || !auditFields.isEmpty()) {
-        context
-            .config()
-            .audit()
-            .add(
-                new Audit.Entry(
-                    authenticator.principal(),
-                    transport.remoteAddress().getAddress(),
-                    api.key().name,
-                    auditFields,
-                    isDenied
-                        ? Audit.Outcome.DENIED
-                        : error == Errors.NONE ? Audit.Outcome.DONE : Audit.Outcome.FAILED));
+      if (KafkaAudit.ACCESS_ERRORS.contains(error) || !auditFields.isEmpty()) {
+        KafkaAudit.write(
+            context.config().auditLog(),
+            authenticator.principal(),
+            transport.remoteAddress().getAddress(),
+            api.key(),
+            auditFields,
+            error);
       }
     }
 
@@ -443,18 +441,18 @@ final class KafkaConnection {
           "failed to send response: client={} reason={}",
           transport.remoteAddress(),
           cause.toString());
-      counts().failures().increment();
+      metrics().failures().increment();
       KafkaConnection.this.close();
     }
 
-    private KafkaCounts.ApiCounts counts() {
-      return context.counts().of(api.key());
+    private KafkaRequestMetrics.ApiMetrics metrics() {
+      return context.metrics().of(api.key().name);
     }
 
     @Override
     public void close() {
-      counts().latencyNanos().addSince(startNanos);
-      counts().receivedBytes().add(frame.sizeBytes());
+      metrics().latencyNanos().addSince(startNanos);
+      metrics().receivedBytes().add(frame.sizeBytes());
       frame.close();
       inFlight.updateAndGet(count -> count == SHUT_DOWN ? SHUT_DOWN : count - 1);
     }

@@ -5,9 +5,11 @@ import io.ottla.kafka.request.Client;
 import io.ottla.kafka.request.ListenerBroker;
 import io.ottla.platform.memory.MemoryBudget;
 import io.ottla.platform.memory.MemoryPool;
+import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.tls.TlsIdentity;
 import io.ottla.service.Services;
+import io.ottla.service.monitoring.KafkaRequestMetrics;
 import java.io.IOException;
 import java.nio.channels.ServerSocketChannel;
 import java.time.Duration;
@@ -15,6 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
 
 /**
  * The Kafka protocol server. Each running broker of each cluster has its own listener, which the
@@ -34,7 +37,7 @@ public final class KafkaServer implements AutoCloseable {
    * @param maxConnections maximum number of concurrent connections; additional ones are closed
    * @param requestMemory the memory pool for requests
    * @param timeouts the connection timeouts
-   * @param audit receives administrative changes and denied requests
+   * @param auditLog receives administrative changes and denied requests
    */
   public record Config(
       String host,
@@ -44,7 +47,7 @@ public final class KafkaServer implements AutoCloseable {
       int maxConnections,
       MemoryPool requestMemory,
       Timeouts timeouts,
-      Audit audit) {
+      AuditLog auditLog) {
     /**
      * Creates a configuration without authentication or TLS, with limits derived from the heap
      * size.
@@ -58,7 +61,7 @@ public final class KafkaServer implements AutoCloseable {
           MemoryBudget.ofThisProcess().connections(),
           new MemoryPool(MemoryBudget.ofThisProcess().requestBytes()),
           Timeouts.DEFAULT,
-          Audit.NONE);
+          new AuditLog());
     }
   }
 
@@ -98,10 +101,11 @@ public final class KafkaServer implements AutoCloseable {
         ApiTable.standard(
             autoCreation,
             (client, change) -> audit(config, client, ApiKeys.SHARE_GROUP_HEARTBEAT, change));
-    return start(config, services, apis);
+    return start(config, services, apis, services.kafkaMetrics());
   }
 
-  static KafkaServer start(Config config, Services services, ApiTable apis) {
+  static KafkaServer start(
+      Config config, Services services, ApiTable apis, KafkaRequestMetrics metrics) {
     ConnectionQuotas quotas =
         ConnectionQuotas.start(
             new ConnectionQuotas.ConnectionLimits(
@@ -109,21 +113,20 @@ public final class KafkaServer implements AutoCloseable {
                 Math.max(1, config.maxConnections() / 2),
                 config.timeouts().idle(),
                 config.timeouts().read(),
-                config.timeouts().write()));
-    return new KafkaServer(
-        new KafkaServerContext(config, apis, services, quotas, new KafkaCounts()));
+                config.timeouts().write()),
+            metrics);
+    return new KafkaServer(new KafkaServerContext(config, apis, services, quotas, metrics));
   }
 
   /** Audits a change made by a request that usually changes nothing. */
   private static void audit(Config config, Client client, ApiKeys api, String change) {
-    var entry =
-        new Audit.Entry(
-            Optional.of(client.principal()),
-            client.address(),
-            api.name,
-            change,
-            Audit.Outcome.DONE);
-    config.audit().add(entry);
+    KafkaAudit.write(
+        config.auditLog(),
+        Optional.of(client.principal()),
+        client.address(),
+        api,
+        change,
+        Errors.NONE);
   }
 
   /**
@@ -149,16 +152,6 @@ public final class KafkaServer implements AutoCloseable {
   /** Returns the components shared by all connections. */
   KafkaServerContext context() {
     return context;
-  }
-
-  /** Returns the request and connection metrics. */
-  public KafkaCounts counts() {
-    return context.counts();
-  }
-
-  /** The number of open connections. */
-  public int openConnections() {
-    return context.connectionQuotas().openCount();
   }
 
   /** Closes all listeners, waiting up to one second for in-flight requests. */

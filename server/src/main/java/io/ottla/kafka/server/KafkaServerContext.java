@@ -1,6 +1,7 @@
 package io.ottla.kafka.server;
 
 import io.ottla.service.Services;
+import io.ottla.service.monitoring.KafkaRequestMetrics;
 
 /** The components shared by all connections of a {@link KafkaServer}. Thread-safe. */
 record KafkaServerContext(
@@ -8,4 +9,4 @@ record KafkaServerContext(
     ApiTable apis,
     Services services,
     ConnectionQuotas connectionQuotas,
-    KafkaCounts counts) {}
+    KafkaRequestMetrics metrics) {}

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.http.server.HttpServer;
 import io.ottla.http.wire.head.AllowedOrigins;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.authentication.ClientCertificates;
 import io.ottla.security.authorization.Permissions;
@@ -86,7 +87,8 @@ class ClientCertificateAuthenticationTest {
                 AuthenticatorChain.of(List.of(tokenRegistry), Optional.of(certificates)),
                 Optional.empty(),
                 Optional.of(identity),
-                new AllowedOrigins("127.0.0.1", true, Set.of(), Set.of())));
+                new AllowedOrigins("127.0.0.1", true, Set.of(), Set.of()),
+                new AuditLog()));
     assertThat(requestAs(OPERATOR, "/cluster", "-d", "{\"name\":\"c1\",\"num_brokers\":1}"))
         .endsWith(" 201");
     assertThat(requestAs(OPERATOR, "/topic", "-d", "{\"name\":\"o\"}")).endsWith(" 201");

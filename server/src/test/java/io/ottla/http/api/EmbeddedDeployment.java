@@ -7,12 +7,12 @@ import io.ottla.cluster.listener.ServerAddress;
 import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.content.Filter;
-import io.ottla.http.handler.metrics.KafkaStats;
 import io.ottla.http.server.HttpServer;
 import io.ottla.http.wire.head.AllowedOrigins;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.token.TokenFile;
 import io.ottla.security.token.Tokens;
@@ -75,7 +75,8 @@ final class EmbeddedDeployment implements AutoCloseable {
                     AuthenticatorChain.OPEN,
                     Optional.of(new Tokens(tokens, InstantSource.system())),
                     Optional.empty(),
-                    AllowedOrigins.of("127.0.0.1"))));
+                    AllowedOrigins.of("127.0.0.1"),
+                    new AuditLog())));
   }
 
   /** Opens a deployment on the given disk, without token routes. */
@@ -185,11 +186,6 @@ final class EmbeddedDeployment implements AutoCloseable {
     deployment
         .onlineClusters()
         .forEach(cluster -> cluster.locator().ports().reconfigure(KafkaPorts.NONE));
-  }
-
-  /** Sets the Kafka protocol statistics that the server exports as metrics. */
-  void setKafkaStats(KafkaStats stats) {
-    server.registerKafkaStats(() -> stats);
   }
 
   void setPeerCertificateExpiry(Instant expiry) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.http.server.HttpServer;
 import io.ottla.http.wire.head.AllowedOrigins;
+import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.testkit.Api;
 import java.io.IOException;
@@ -25,7 +26,8 @@ class InsecureServerTest {
             AuthenticatorChain.OPEN,
             Optional.empty(),
             Optional.empty(),
-            AllowedOrigins.of("0.0.0.0"));
+            AllowedOrigins.of("0.0.0.0"),
+            new AuditLog());
     try (EmbeddedDeployment server = EmbeddedDeployment.open(directory, noSecurity);
         Api api = new Api(URI.create("http://127.0.0.1:" + server.port()))) {
       JsonNode ready = api.get("/health/ready").expect(200);

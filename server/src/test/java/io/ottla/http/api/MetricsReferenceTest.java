@@ -3,8 +3,6 @@ package io.ottla.http.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.http.handler.metrics.KafkaStats;
-import io.ottla.platform.metrics.Histogram;
 import io.ottla.storage.bucket.MemoryStore;
 import io.ottla.testkit.Golden;
 import java.io.IOException;
@@ -95,13 +93,7 @@ class MetricsReferenceTest {
             "{\"schemaType\":\"JSON\",\"schema\":\"{}\"}")
         .ok(200);
     api.send("PATCH", "/topic/liked", "{\"schema_validation\":\"plain\"}").ok(200);
-    SERVER.setKafkaStats(
-        new KafkaStats(
-            1,
-            0,
-            List.of(
-                new KafkaStats.ApiStats(
-                    "Fetch", Histogram.ofNanos(), Map.of("OFFSET_OUT_OF_RANGE", 1L), 0, 1, 1))));
+    SERVER.services().kafkaMetrics().of("Fetch").recordError("OFFSET_OUT_OF_RANGE");
     SERVER.setPeerCertificateExpiry(Instant.EPOCH);
     api.get("/nothing").problem(404, "route_not_found");
     Map<String, MetricsPage.Family> families = new LinkedHashMap<>();

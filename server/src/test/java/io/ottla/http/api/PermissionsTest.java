@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.http.server.HttpServer;
 import io.ottla.http.wire.head.AllowedOrigins;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.authentication.RateLimits;
 import io.ottla.security.authorization.Grant;
@@ -207,7 +208,8 @@ class PermissionsTest {
                 AuthenticatorChain.of(List.of(tokenRegistry)),
                 Optional.of(tokens),
                 Optional.empty(),
-                AllowedOrigins.of("127.0.0.1")));
+                AllowedOrigins.of("127.0.0.1"),
+                new AuditLog()));
     assertThat(status("a", "POST /cluster {\"name\":\"c1\",\"num_brokers\":1}")).isEqualTo(201);
     assertThat(status("a", "POST /topic {\"name\":\"orders\",\"partitions\":1}")).isEqualTo(201);
     assertThat(status("a", "POST /topic {\"name\":\"other\",\"partitions\":1}")).isEqualTo(201);
@@ -395,16 +397,16 @@ class PermissionsTest {
     assertThat(allEntries)
         .contains(
             "\"method\":\"POST\",\"path\":\"/token\","
-                + "\"fields\":\"{\\\"name\\\":\\\"audited\\\",\\\"role\\\":\\\"admin\\\"}\",\"status\":201")
-        .contains("\"path\":\"/token/audited\",\"fields\":\"\",\"status\":204")
-        .contains("\"path\":\"/token/audited\",\"fields\":\"\",\"status\":403")
+                + "\"fields\":\"{\\\"name\\\":\\\"audited\\\",\\\"role\\\":\\\"admin\\\"}\",\"status\":\"201\"")
+        .contains("\"path\":\"/token/audited\",\"fields\":\"\",\"status\":\"204\"")
+        .contains("\"path\":\"/token/audited\",\"fields\":\"\",\"status\":\"403\"")
         .contains("\"outcome\":\"denied\",\"caller\":\"w\"")
         .doesNotContain(
-            "private", "\"method\":\"GET\",\"path\":\"/token\",\"fields\":\"\",\"status\":200");
+            "private", "\"method\":\"GET\",\"path\":\"/token\",\"fields\":\"\",\"status\":\"200\"");
     String secret = created.substring(created.indexOf("ottla_"), created.indexOf("\",\"role\""));
     assertThat(secret).hasSizeGreaterThan(20);
     assertThat(allEntries).doesNotContain(secret, "ottla_");
-    assertThat(changeEntries).contains("\"status\":204").doesNotContain("denied");
+    assertThat(changeEntries).contains("\"status\":\"204\"").doesNotContain("denied");
     assertThat(send("a", "GET /audit?outcome=all").body()).contains("\"field\":\"outcome\"");
     assertThat(send("a", "GET /audit?max_entries=1001").body())
         .contains("\"field\":\"max_entries\"");

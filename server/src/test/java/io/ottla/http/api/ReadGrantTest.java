@@ -19,6 +19,7 @@ import io.ottla.content.ReadFilter;
 import io.ottla.http.server.HttpServer;
 import io.ottla.http.wire.head.AllowedOrigins;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.authentication.QuotaTracker;
 import io.ottla.security.authentication.RateLimits;
@@ -117,7 +118,8 @@ class ReadGrantTest {
                 AuthenticatorChain.of(List.of(registry, provider)),
                 Optional.of(tokens),
                 Optional.empty(),
-                AllowedOrigins.of("127.0.0.1")));
+                AllowedOrigins.of("127.0.0.1"),
+                new AuditLog()));
     api = server.api();
 
     post("/cluster", "{'name':'c1','num_brokers':1}").ok(201);

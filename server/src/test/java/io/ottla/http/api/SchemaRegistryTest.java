@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.http.server.HttpServer;
 import io.ottla.http.wire.head.AllowedOrigins;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.security.token.TokenFile;
@@ -78,7 +79,8 @@ class SchemaRegistryTest {
             AuthenticatorChain.of(List.of(tokenRegistry)),
             Optional.of(tokens),
             Optional.empty(),
-            AllowedOrigins.of("127.0.0.1"));
+            AllowedOrigins.of("127.0.0.1"),
+            new AuditLog());
     server = EmbeddedDeployment.open(directory.resolve("data"), security);
 
     run(
@@ -228,7 +230,7 @@ class SchemaRegistryTest {
         """);
 
     assertThat(call("GET", "/audit", "").findParents("caller"))
-        .filteredOn(entry -> entry.required("status").asInt() == 200)
+        .filteredOn(entry -> entry.required("status").asString().equals("200"))
         .map(entry -> entry.required("caller").asString())
         .filteredOn(caller -> !caller.equals("root"))
         .containsExactlyInAnyOrder("producer", "ci");

@@ -1,7 +1,6 @@
 package io.ottla.http.api;
 
 import io.ottla.cluster.runtime.Deployment;
-import io.ottla.http.handler.metrics.KafkaStats;
 import io.ottla.platform.disk.MemoryTempDirs;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.service.Services;
@@ -67,11 +66,6 @@ final class SharedDeployment implements BeforeAllCallback, AfterAllCallback {
 
   void disableKafkaPorts() {
     deployment.disableKafkaPorts();
-  }
-
-  /** Sets the Kafka protocol statistics that the server exports as metrics. */
-  void setKafkaStats(KafkaStats stats) {
-    deployment.setKafkaStats(stats);
   }
 
   void setPeerCertificateExpiry(Instant expiry) {

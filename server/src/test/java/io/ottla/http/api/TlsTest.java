@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.http.server.HttpServer;
 import io.ottla.http.wire.head.AllowedOrigins;
+import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.tls.CertificateAuthority;
 import io.ottla.security.tls.HostNames;
@@ -60,8 +61,8 @@ class TlsTest {
                 AuthenticatorChain.OPEN,
                 Optional.empty(),
                 Optional.of(identity),
-                new AllowedOrigins(
-                    "127.0.0.1", true, Set.of(), Set.of("https://app.example.org"))));
+                new AllowedOrigins("127.0.0.1", true, Set.of(), Set.of("https://app.example.org")),
+                new AuditLog()));
   }
 
   private TlsFiles tlsFiles() {

@@ -13,6 +13,7 @@ import io.ottla.http.wire.response.Reply;
 import io.ottla.http.wire.response.SlowClientMonitor;
 import io.ottla.http.wire.response.StreamBody;
 import io.ottla.http.wire.response.StreamOutput;
+import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.tls.CertificateAuthority;
 import io.ottla.security.tls.Pem;
@@ -116,7 +117,8 @@ class AddressLimitsTest {
                 AuthenticatorChain.OPEN,
                 Optional.empty(),
                 tls,
-                new AllowedOrigins("127.0.0.1", tls.isPresent(), Set.of(), Set.of()))),
+                new AllowedOrigins("127.0.0.1", tls.isPresent(), Set.of(), Set.of()),
+                new AuditLog())),
         new RouteTable(
             List.of(
                 Route.of("GET", "/one", _ -> Reply.json(200, new JsonBuffer(8).raw("1"))),

@@ -2,11 +2,11 @@ package io.ottla.http.server;
 
 import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Deployment;
-import io.ottla.http.handler.audit.AuditEntries;
 import io.ottla.http.handler.metrics.ServerCounts;
 import io.ottla.http.routing.Route;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.security.audit.AuditLog;
 import io.ottla.security.token.TokenFile;
 import io.ottla.security.token.Tokens;
 import io.ottla.service.Services;
@@ -48,7 +48,7 @@ public final class EmptyDeployment implements AutoCloseable {
 
   public List<Route> routes() {
     return Routes.of(
-            services, new ServerCounts(), new AuditEntries(), Optional.of(tokens), List.of(), "")
+            services, new ServerCounts(), new AuditLog(), Optional.of(tokens), List.of(), "")
         .routes();
   }
 

@@ -6,6 +6,7 @@ import io.ottla.kafka.handler.cluster.AutoTopicCreation;
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.server.SampleRequests.ApiCase;
 import io.ottla.platform.memory.MemoryPool;
+import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.Authentication;
 import io.ottla.security.authentication.Authenticator;
 import io.ottla.security.authentication.AuthenticatorChain;
@@ -91,9 +92,9 @@ class ApiAuthorizationTest {
                 100,
                 new MemoryPool(64 << 20),
                 KafkaServer.Timeouts.DEFAULT,
-                Audit.NONE),
+                new AuditLog()),
             cluster.services(),
-            ApiTable.standard(AutoTopicCreation.disabled()));
+            /* autoCreateTopics= */ false);
   }
 
   @AfterAll
@@ -106,7 +107,7 @@ class ApiAuthorizationTest {
    * Authenticates with the given permissions, sends the request and returns the response's error.
    */
   private static Errors error(ApiCase apiCase, String permissions) {
-    return Audit.primaryError(send(apiCase, permissions));
+    return KafkaAudit.primaryError(send(apiCase, permissions));
   }
 
   private static AbstractResponse send(ApiCase apiCase, String permissions) {
@@ -139,7 +140,7 @@ class ApiAuthorizationTest {
       Permissions permissions = Permissions.parse(grant);
       for (ApiCase apiCase : SAMPLES.allCases()) {
         Errors error = error(apiCase, grant);
-        if (Audit.ACCESS_ERRORS.contains(error) == isAllowed(apiCase, permissions)) {
+        if (KafkaAudit.ACCESS_ERRORS.contains(error) == isAllowed(apiCase, permissions)) {
           mismatches.add(apiCase.key() + " with " + grant + ": " + error);
         }
       }

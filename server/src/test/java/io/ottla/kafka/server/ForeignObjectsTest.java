@@ -311,7 +311,7 @@ class ForeignObjectsTest {
         boolean mustFail =
             sample.topic().equals(Optional.of("victim-topic"))
                 || (sample.group().isPresent() && !attacker.equals("any-group"));
-        if ((mustFail && Audit.primaryError(response) == Errors.NONE)
+        if ((mustFail && KafkaAudit.primaryError(response) == Errors.NONE)
             || reveals(attacker, sample.body().toString(), response.data().toString())) {
           violations.add(sample.body() + ": " + response.data());
         }

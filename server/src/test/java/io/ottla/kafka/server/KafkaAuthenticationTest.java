@@ -112,7 +112,7 @@ class KafkaAuthenticationTest {
   /** Connections of the previous test may still be closing. */
   @BeforeEach
   void awaitNoConnections() {
-    Awaitility.await().until(() -> fixture.server().openConnections() == 0);
+    Awaitility.await().until(() -> fixture.metrics.connections() == 0);
   }
 
   private static String createToken(String name) {
@@ -326,7 +326,7 @@ class KafkaAuthenticationTest {
   void revokingTokenClosesItsConnections() throws Exception {
     try (Admin admin = Admin.create(saslConfig("PLAIN", "", createToken("revoked")))) {
       admin.describeCluster().clusterId().get();
-      assertThat(fixture.server().openConnections()).isPositive();
+      assertThat(fixture.metrics.connections()).isPositive();
 
       tokens.revoke("revoked");
 

@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Response;
+import io.ottla.security.audit.AuditEntry.AuditOutcome;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Queue;
 import java.util.Random;
@@ -197,12 +199,13 @@ class KafkaConnectionTest {
           messages.request(ApiKeys.METADATA, VERSION, 1),
           messages.request(ApiKeys.CREATE_TOPICS, VERSION, 2));
 
-      assertThat(fixture.auditEntries)
+      assertThat(fixture.auditLog.newest(EnumSet.allOf(AuditOutcome.class), 10))
           .singleElement()
           .satisfies(
               entry -> {
-                assertThat(entry.api()).isEqualTo("CreateTopics");
-                assertThat(entry.outcome()).isEqualTo(Audit.Outcome.DONE);
+                assertThat(entry.method()).isEqualTo("CreateTopics");
+                assertThat(entry.outcome()).isEqualTo(AuditOutcome.CHANGED);
+                assertThat(entry.status()).isEqualTo("NONE");
                 assertThat(entry.fields()).contains("topics=");
               });
     }

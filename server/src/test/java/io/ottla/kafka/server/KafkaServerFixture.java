@@ -7,15 +7,15 @@ import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.ListenerBroker;
 import io.ottla.kafka.request.Response;
 import io.ottla.platform.memory.MemoryPool;
+import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.tls.TlsIdentity;
+import io.ottla.service.monitoring.KafkaRequestMetrics;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.Optional;
-import java.util.Queue;
 import java.util.Set;
-import java.util.concurrent.ArrayBlockingQueue;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.MessageUtil;
@@ -30,9 +30,8 @@ final class KafkaServerFixture implements AutoCloseable {
       Set.of(ApiKeys.API_VERSIONS, ApiKeys.SASL_HANDSHAKE, ApiKeys.SASL_AUTHENTICATE);
 
   final MemoryPool memory = new MemoryPool(64 << 20);
-
-  /** The first 100 audit log entries. */
-  final Queue<Audit.Entry> auditEntries = new ArrayBlockingQueue<>(100);
+  final AuditLog auditLog = new AuditLog();
+  final KafkaRequestMetrics metrics = new KafkaRequestMetrics();
 
   private final KafkaServer server;
 
@@ -52,16 +51,10 @@ final class KafkaServerFixture implements AutoCloseable {
     server =
         KafkaServer.start(
             new KafkaServer.Config(
-                "127.0.0.1",
-                HTTP_URL,
-                authenticators,
-                tls,
-                20_000,
-                memory,
-                timeouts,
-                auditEntries::offer),
+                "127.0.0.1", HTTP_URL, authenticators, tls, 20_000, memory, timeouts, auditLog),
             null,
-            ApiTable.of(apis));
+            ApiTable.of(apis),
+            metrics);
   }
 
   /**

@@ -120,7 +120,7 @@ class KafkaServerTest {
         Socket client = connect(fixture.listen())) {
       client.getOutputStream().write(messages.request(ApiKeys.FETCH, (short) 12, 1));
 
-      Awaitility.await().until(() -> fixture.server().openConnections() == 0);
+      Awaitility.await().until(() -> fixture.metrics.connections() == 0);
       assertThat(written.getCount()).isZero();
     }
   }
@@ -182,7 +182,7 @@ class KafkaServerTest {
       KafkaListener listener = fixture.listen();
       try (Socket client = connect(listener);
           Socket other = connect(fixture.listen())) {
-        Awaitility.await().until(() -> fixture.server().openConnections() == 2);
+        Awaitility.await().until(() -> fixture.metrics.connections() == 2);
 
         listener.close();
 

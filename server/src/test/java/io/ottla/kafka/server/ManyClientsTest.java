@@ -50,8 +50,7 @@ class ManyClientsTest {
               .redirectErrorStream(true)
               .start();
       try {
-        Awaitility.await()
-            .until(() -> fixture.server().openConnections() == CLIENTS + partialCount);
+        Awaitility.await().until(() -> fixture.metrics.connections() == CLIENTS + partialCount);
 
         clients.getOutputStream().write(0);
         clients.getOutputStream().flush();
@@ -65,7 +64,7 @@ class ManyClientsTest {
         assertThat(HostileFramesTest.usedHeapBytes() - heapBefore)
             .isLessThan(MAX_HEAP_GROWTH_BYTES);
 
-        Awaitility.await().until(() -> fixture.server().openConnections() == CLIENTS);
+        Awaitility.await().until(() -> fixture.metrics.connections() == CLIENTS);
       } finally {
         clients.destroy();
       }

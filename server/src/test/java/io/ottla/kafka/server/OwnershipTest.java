@@ -150,18 +150,20 @@ class OwnershipTest {
   }
 
   @Test
-  void heartbeatIsAuditedOnlyIfItCreatesOrChangesQueue() {
+  void heartbeatIsAuditedOnlyIfItCreatesOrChangesQueue() throws Exception {
     for (String topic : List.of("orders", "orders", "extra")) {
       assertThat(server.kafkaError("ada", 1, queue("team-audit", topic).joinShareGroup()))
           .isEqualTo(Errors.NONE);
     }
 
-    assertThat(server.auditEntries)
-        .map(Audit.Entry::toString)
+    assertThat(server.ok("root", "GET /audit").findParents("caller"))
+        .map(JsonNode::toString)
         .filteredOn(entry -> entry.contains("team-audit"))
+        .allMatch(
+            entry -> entry.contains("\"protocol\":\"kafka\",\"method\":\"ShareGroupHeartbeat\""))
         .satisfiesExactly(
-            entry -> assertThat(entry).contains("ada", "created=team-audit topics=[orders]"),
-            entry -> assertThat(entry).contains("altered=team-audit topics=[orders, extra]"));
+            entry -> assertThat(entry).contains("altered=team-audit?topics=[orders,?extra]"),
+            entry -> assertThat(entry).contains("ada", "created=team-audit?topics=[orders]"));
   }
 
   @Test

@@ -7,6 +7,7 @@ import io.ottla.http.server.HttpServer;
 import io.ottla.http.wire.head.AllowedOrigins;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.memory.MemoryPool;
+import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.Authentication;
 import io.ottla.security.authentication.Authenticator;
 import io.ottla.security.authentication.AuthenticatorChain;
@@ -27,7 +28,6 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CopyOnWriteArrayList;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -43,8 +43,7 @@ import tools.jackson.databind.json.JsonMapper;
 final class SecuredServerFixture implements AutoCloseable {
   private static final JsonMapper JSON = new JsonMapper();
 
-  final List<Audit.Entry> auditEntries = new CopyOnWriteArrayList<>();
-
+  private final AuditLog auditLog = new AuditLog();
   private final HttpClient client = HttpClient.newHttpClient();
   private final KafkaClusterFixture cluster;
   private final KafkaServer kafka;
@@ -83,12 +82,16 @@ final class SecuredServerFixture implements AutoCloseable {
                 100,
                 new MemoryPool(64 << 20),
                 KafkaServer.Timeouts.DEFAULT,
-                auditEntries::add),
+                auditLog),
             cluster.services(),
             /* autoCreateTopics= */ false);
     var security =
         new HttpServer.Security(
-            authenticators, Optional.of(tokens), Optional.empty(), AllowedOrigins.of("127.0.0.1"));
+            authenticators,
+            Optional.of(tokens),
+            Optional.empty(),
+            AllowedOrigins.of("127.0.0.1"),
+            auditLog);
     http = HttpServer.start(new HttpServer.Config("127.0.0.1", 0).withSecurity(security));
     http.serve(cluster.services());
   }
@@ -125,7 +128,7 @@ final class SecuredServerFixture implements AutoCloseable {
   }
 
   Errors kafkaError(String caller, int version, ApiMessage body) {
-    return Audit.primaryError(kafka(caller, version, body));
+    return KafkaAudit.primaryError(kafka(caller, version, body));
   }
 
   long initProducerId(String caller, InitProducerIdRequestData request) {

@@ -3,12 +3,14 @@ package io.ottla.http.handler.audit;
 import static io.ottla.security.authorization.Action.ADMINISTER;
 
 import io.ottla.http.codec.Fields;
-import io.ottla.http.handler.audit.AuditEntry.AuditOutcome;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.routing.Route.Permission;
 import io.ottla.http.wire.response.Reply;
+import io.ottla.security.audit.AuditEntry;
+import io.ottla.security.audit.AuditEntry.AuditOutcome;
+import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.Principal;
 import io.ottla.security.authorization.Grant;
 import io.ottla.security.authorization.Permissions;
@@ -25,11 +27,11 @@ import java.util.stream.Stream;
 public final class CallerRoutes {
   private static final int DEFAULT_MAX_ENTRIES = 100;
 
-  private final AuditEntries entries;
+  private final AuditLog auditLog;
   private final int node;
 
-  public CallerRoutes(AuditEntries entries, int node) {
-    this.entries = entries;
+  public CallerRoutes(AuditLog auditLog, int node) {
+    this.auditLog = auditLog;
     this.node = node;
   }
 
@@ -84,10 +86,10 @@ public final class CallerRoutes {
     Fields fields = request.fields(Set.of("max_entries", "outcome"));
     int maxEntries =
         fields
-            .integer("max_entries", 1, AuditEntries.MAX_ENTRIES_PER_OUTCOME)
+            .integer("max_entries", 1, AuditLog.MAX_ENTRIES_PER_OUTCOME)
             .orElse(DEFAULT_MAX_ENTRIES);
-    List<AuditEntry> newest = entries.newest(parseOutcomes(fields), maxEntries);
-    return Reply.json(200, new AuditJson(node, entries.since(), newest));
+    List<AuditEntry> newest = auditLog.newest(parseOutcomes(fields), maxEntries);
+    return Reply.json(200, new AuditJson(node, auditLog.since(), newest));
   }
 
   private static Set<AuditOutcome> parseOutcomes(Fields fields) throws InvalidJsonException {

@@ -1,7 +1,4 @@
-/**
- * Routes that return the current principal and the audit log, and the in-memory buffer of recent
- * audit entries. The package {@code http.server} adds the entries.
- */
+/** Routes that return the current principal and the recent entries of the audit log. */
 @NullMarked
 package io.ottla.http.handler.audit;
 

@@ -19,6 +19,7 @@ import io.ottla.service.Services;
 import io.ottla.service.admin.AdministerFeatures;
 import io.ottla.service.incoming.RequestSummary;
 import io.ottla.service.monitoring.ClusterStats;
+import io.ottla.service.monitoring.KafkaRequestMetrics;
 import io.ottla.service.queue.ServedQueue;
 import io.ottla.service.webhook.Webhooks;
 import io.ottla.state.metadata.IncomingWebhook;
@@ -138,7 +139,7 @@ public final class GetMetrics implements RequestHandler {
             (labels, count) ->
                 scrape.add(Metric.TRANSACTIONS, count.sum(), labels.toArray(String[]::new)));
     scrape.set(Metric.TRANSACTION_TIME, services.transactionCounts().httpLatencyNanos());
-    counts.kafka().ifPresent(stats -> addKafka(scrape, stats));
+    addKafka(scrape, services.kafkaMetrics());
     services.statsCollector().nodes().ifPresent(nodes -> addNodes(scrape, nodes));
     scrape.set(
         Metric.PRODUCE_TIME, services.produceEvents(Permissions.ALL).metrics().latencyNanos());
@@ -298,16 +299,18 @@ public final class GetMetrics implements RequestHandler {
     scrape.add(Metric.OUTBOX_OLDEST, (nowMs - pendingSinceMs) / 1e3, cluster.name());
   }
 
-  private static void addKafka(Scrape scrape, KafkaStats stats) {
-    scrape.add(Metric.KAFKA_CONNECTIONS, stats.connections());
-    scrape.add(Metric.KAFKA_REJECTED, stats.rejectedConnections());
-    for (KafkaStats.ApiStats api : stats.apis()) {
-      scrape.set(Metric.KAFKA_TIME, api.latencyNanos(), api.name());
-      scrape.add(Metric.KAFKA_FAILURES, api.failures(), api.name());
-      scrape.add(Metric.KAFKA_RECEIVED, api.receivedBytes(), api.name());
-      scrape.add(Metric.KAFKA_SENT, api.sentBytes(), api.name());
+  private static void addKafka(Scrape scrape, KafkaRequestMetrics metrics) {
+    scrape.add(Metric.KAFKA_CONNECTIONS, metrics.connections());
+    scrape.add(Metric.KAFKA_REJECTED, metrics.rejectedConnections());
+    for (var entry : metrics.apis().entrySet()) {
+      String name = entry.getKey();
+      KafkaRequestMetrics.ApiMetrics api = entry.getValue();
+      scrape.set(Metric.KAFKA_TIME, api.latencyNanos(), name);
+      scrape.add(Metric.KAFKA_FAILURES, api.failures().sum(), name);
+      scrape.add(Metric.KAFKA_RECEIVED, api.receivedBytes().sum(), name);
+      scrape.add(Metric.KAFKA_SENT, api.sentBytes().sum(), name);
       api.errors()
-          .forEach((error, count) -> scrape.add(Metric.KAFKA_ERRORS, count, api.name(), error));
+          .forEach((error, count) -> scrape.add(Metric.KAFKA_ERRORS, count.sum(), name, error));
     }
   }
 

@@ -6,7 +6,6 @@ import io.ottla.http.wire.response.Reply;
 import java.time.Instant;
 import java.util.IdentityHashMap;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
@@ -26,9 +25,6 @@ public final class ServerCounts {
   private final KeyedCounts<String> problems = new KeyedCounts<>();
   private final ForwardedRequestCounter forwarded = new ForwardedRequestCounter();
   private final Map<String, Supplier<Instant>> certificates = new ConcurrentHashMap<>();
-
-  /** Supplies the Kafka statistics; null until a Kafka server is registered. */
-  private volatile @Nullable Supplier<KafkaStats> kafka;
 
   /** Responses to requests that matched no route, by status. */
   private final KeyedCounts<Integer> unrouted = new KeyedCounts<>();
@@ -106,11 +102,6 @@ public final class ServerCounts {
     return forwarded;
   }
 
-  /** Includes the Kafka statistics in subsequent scrapes. */
-  public void registerKafkaStats(Supplier<KafkaStats> stats) {
-    kafka = stats;
-  }
-
   /**
    * Includes a certificate's expiry time in subsequent scrapes.
    *
@@ -122,10 +113,6 @@ public final class ServerCounts {
 
   Map<String, Supplier<Instant>> certificates() {
     return certificates;
-  }
-
-  Optional<KafkaStats> kafka() {
-    return Optional.ofNullable(kafka).map(Supplier::get);
   }
 
   public int connections() {

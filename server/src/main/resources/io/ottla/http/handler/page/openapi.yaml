@@ -4744,17 +4744,18 @@ paths:
                     type: array
                     items:
                       type: object
-                      required: [time, outcome, caller, credential, remote, method, path, fields, status]
+                      required: [time, outcome, caller, credential, remote, protocol, method, path, fields, status]
                       properties:
                         time: {type: string, format: date-time}
                         outcome: {$ref: '#/components/schemas/AuditOutcome'}
                         caller: {description: The name of the principal; `-` if unknown, type: string}
                         credential: {description: The non-secret part of the credential; `-` if the principal is unknown, type: string}
                         remote: {description: The address of the client, type: string}
-                        method: {type: string}
-                        path: {type: string}
-                        fields: {description: 'The first 200 characters of the JSON of a change, with spaces replaced by `?`', type: string}
-                        status: {description: The HTTP status of the response, type: integer}
+                        protocol: {type: string, enum: [http, kafka]}
+                        method: {description: The HTTP method or the name of the Kafka API, type: string}
+                        path: {description: The HTTP path; empty for Kafka, type: string}
+                        fields: {description: 'The first 200 characters of the request of a change, without spaces; JSON for HTTP', type: string}
+                        status: {description: 'The HTTP status code, or the name of the Kafka error, which is `NONE` on success', type: string}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}

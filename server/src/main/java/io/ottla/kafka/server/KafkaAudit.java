@@ -1,5 +1,7 @@
 package io.ottla.kafka.server;
 
+import io.ottla.security.audit.AuditEntry.AuditOutcome;
+import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.Principal;
 import java.net.InetAddress;
 import java.util.Optional;
@@ -8,14 +10,10 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractResponse;
 
-/** Receives audit entries for administrative changes and denied requests. Thread-safe. */
-@FunctionalInterface
-public interface Audit {
-  /** Discards all entries. */
-  Audit NONE = _ -> {};
-
+/** Selects the Kafka requests that are audited, and writes their entries. Stateless. */
+final class KafkaAudit {
   /** The administrative APIs that modify state, and are therefore always audited. */
-  Set<ApiKeys> MUTATING_APIS =
+  static final Set<ApiKeys> MUTATING_APIS =
       Set.of(
           ApiKeys.CREATE_TOPICS,
           ApiKeys.DELETE_TOPICS,
@@ -30,7 +28,7 @@ public interface Audit {
           ApiKeys.OFFSET_DELETE);
 
   /** The errors that indicate an authentication or authorization failure. */
-  Set<Errors> ACCESS_ERRORS =
+  static final Set<Errors> ACCESS_ERRORS =
       Set.of(
           Errors.TOPIC_AUTHORIZATION_FAILED,
           Errors.GROUP_AUTHORIZATION_FAILED,
@@ -38,32 +36,28 @@ public interface Audit {
           Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
           Errors.SASL_AUTHENTICATION_FAILED);
 
+  private KafkaAudit() {}
+
   /**
-   * An administrative change or a denied request. Immutable.
+   * Writes an entry for a change or a denied request.
    *
-   * @param principal the principal; empty if the client is not authenticated
-   * @param api the API name, such as {@code CreateTopics}
-   * @param fields the request fields of a change, as text; empty for other requests
+   * @param principal empty if the client is not authenticated
+   * @param fields the details of a change; empty for other requests
+   * @param error see {@link #primaryError}
    */
-  record Entry(
+  static void write(
+      AuditLog log,
       Optional<Principal> principal,
-      InetAddress clientAddress,
-      String api,
+      InetAddress client,
+      ApiKeys api,
       String fields,
-      Outcome outcome) {}
-
-  /** The outcome of a request. */
-  enum Outcome {
-    /** The change was applied. */
-    DONE,
-    /** The change failed, at least in part. */
-    FAILED,
-    /** The client is not authenticated or not authorized. */
-    DENIED
+      Errors error) {
+    log.write(
+        ACCESS_ERRORS.contains(error) ? AuditOutcome.DENIED : AuditOutcome.CHANGED,
+        principal,
+        client.getHostAddress(),
+        new AuditLog.Operation("kafka", api.name, "", fields, error.name()));
   }
-
-  /** Records an entry. Must not block. */
-  void add(Entry entry);
 
   /**
    * Returns one representative error of a response, or {@link Errors#NONE} if it has none. Access

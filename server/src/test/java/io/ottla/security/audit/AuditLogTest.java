@@ -1,25 +1,26 @@
-package io.ottla.http.handler.audit;
+package io.ottla.security.audit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.http.handler.audit.AuditEntry.AuditOutcome;
-import java.time.Instant;
+import io.ottla.security.audit.AuditEntry.AuditOutcome;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-class AuditEntriesTest {
+class AuditLogTest {
   private static final Set<AuditOutcome> ALL_KINDS = EnumSet.allOf(AuditOutcome.class);
 
-  private final AuditEntries entries = new AuditEntries();
+  private final AuditLog log = new AuditLog();
 
   private void add(AuditOutcome kind, String path) {
-    entries.add(new AuditEntry(Instant.EPOCH, kind, "me", "id", "::1", "POST", path, "", 200));
+    log.write(
+        kind, Optional.empty(), "::1", new AuditLog.Operation("http", "POST", path, "", "200"));
   }
 
   private List<String> paths(Set<AuditOutcome> kinds, int limit) {
-    return entries.newest(kinds, limit).stream().map(AuditEntry::path).toList();
+    return log.newest(kinds, limit).stream().map(AuditEntry::path).toList();
   }
 
   @Test
@@ -36,13 +37,20 @@ class AuditEntriesTest {
   @Test
   void deniedRequestsEvictOlderDenialsButNotChanges() {
     add(AuditOutcome.CHANGED, "/change");
-    for (int i = 0; i <= AuditEntries.MAX_ENTRIES_PER_OUTCOME; i++) {
+    for (int i = 0; i <= AuditLog.MAX_ENTRIES_PER_OUTCOME; i++) {
       add(AuditOutcome.DENIED, "/" + i);
     }
 
     assertThat(paths(Set.of(AuditOutcome.DENIED), Integer.MAX_VALUE))
-        .hasSize(AuditEntries.MAX_ENTRIES_PER_OUTCOME)
+        .hasSize(AuditLog.MAX_ENTRIES_PER_OUTCOME)
         .endsWith("/2", "/1");
     assertThat(paths(ALL_KINDS, Integer.MAX_VALUE)).endsWith("/change");
+  }
+
+  @Test
+  void clientCannotForgeValuesOrLines() {
+    add(AuditOutcome.DENIED, "/a status=200\n" + "x".repeat(1_000));
+
+    assertThat(paths(ALL_KINDS, 1).getFirst()).startsWith("/a?status=200?x").hasSize(200);
   }
 }

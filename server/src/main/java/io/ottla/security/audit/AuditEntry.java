@@ -1,4 +1,4 @@
-package io.ottla.http.handler.audit;
+package io.ottla.security.audit;
 
 import com.fasterxml.jackson.annotation.JsonValue;
 import java.time.Instant;
@@ -11,8 +11,12 @@ import java.time.Instant;
  * @param caller the principal's name, or {@code -} if unknown
  * @param credential the non-secret identifier of the credentials
  * @param remote the client's address
- * @param fields the JSON body of a change, possibly truncated; empty if there is none
- * @param status the response status
+ * @param protocol {@code http} or {@code kafka}
+ * @param method the HTTP method, or the name of the Kafka API
+ * @param path the HTTP path; empty for Kafka
+ * @param fields the details of a change, possibly truncated; empty if there are none
+ * @param status the HTTP status code, or the name of the Kafka error, which is {@code NONE} on
+ *     success
  */
 public record AuditEntry(
     Instant time,
@@ -20,10 +24,11 @@ public record AuditEntry(
     String caller,
     String credential,
     String remote,
+    String protocol,
     String method,
     String path,
     String fields,
-    int status) {
+    String status) {
   /** The outcome of an audited request. */
   public enum AuditOutcome {
     /** An operator or administrator made or attempted a change. */

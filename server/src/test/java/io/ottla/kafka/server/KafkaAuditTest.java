@@ -9,7 +9,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.DeleteTopicsResponse;
 import org.junit.jupiter.api.Test;
 
-class AuditTest {
+class KafkaAuditTest {
   @Test
   void authorizationFailureTakesPrecedenceOverOtherErrors() {
     var response = new DeleteTopicsResponseData();
@@ -24,7 +24,7 @@ class AuditTest {
           .add(new DeletableTopicResult().setName(error.name()).setErrorCode(error.code()));
     }
 
-    assertThat(Audit.primaryError(new DeleteTopicsResponse(response)))
+    assertThat(KafkaAudit.primaryError(new DeleteTopicsResponse(response)))
         .isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED);
   }
 }
