@@ -12,14 +12,12 @@ import { exportEvents, searchPage } from './search.js';
 import { Tail } from './tail.js';
 import { Checkbox, ErrorNotice, Field, Notice } from './ui.js';
 
-const FILTERS = ['key', 'text', 'filter', 'header', 'pointer', 'equals', 'partition', 'offset', 'since', 'until'];
+const FILTERS = ['key', 'text', 'filter', 'header', 'partition', 'offset', 'since', 'until'];
 const LABELS = {
   key: 'Key',
   text: 'Text in the value',
   filter: 'Filter expression',
   header: 'Header',
-  pointer: 'Field in the value',
-  equals: 'Field equals',
   partition: 'Partition',
   offset: 'From offset',
   since: 'Since',
@@ -35,20 +33,15 @@ const RANGES = [
   { value: '10080', label: 'Last 7 days' },
 ];
 
-/** Converts a field path such as `user.id` to a JSON pointer. A JSON pointer is returned unchanged. */
-function pointerOf(field) {
-  return field === '' || field.startsWith('/') ? field : `/${field.replaceAll('~', '~0').replaceAll('/', '~1').replaceAll('.', '/')}`;
-}
-
 /** The event browser. The URL parameter `tail` enables live tail, `expand` expands values, `event` opens an event, and the others are filters. */
 export function Events({ cluster, topic }) {
   const { query } = useRoute();
   const urlFilters = Object.fromEntries(FILTERS.map((name) => [name, query[name] ?? '']));
   const last = RANGES.find((range) => range.value === query.last)?.value ?? '';
   const recent = useMemo(() => last && new Date(Date.now() - Number(last) * 60_000).toISOString(), [last]);
-  const filters = { ...urlFilters, pointer: pointerOf(urlFilters.pointer), since: urlFilters.since || recent };
+  const filters = { ...urlFilters, since: urlFilters.since || recent };
   const isTail = query.tail === 'true';
-  const hasSearchFilters = ['key', 'text', 'header', 'pointer'].some((name) => filters[name]);
+  const hasSearchFilters = ['key', 'text', 'header'].some((name) => filters[name]);
   return [
     h(Volume, { cluster, topic, filters }),
     h(Filters, { key: JSON.stringify([urlFilters, query.utc]), filters: urlFilters, last, isTail, isExpanded: query.expand === 'true' }),
@@ -135,8 +128,6 @@ function Filters({ filters, last, isTail, isExpanded }) {
         { class: 'fields card' },
         h('div', { class: 'full' }, field('filter', { class: 'text', placeholder: 'value.total > 100 && key.startsWith("eu-")', hint: 'A CEL expression over topic, key, headers, timestamp and value.' })),
         field('header', { placeholder: 'name or name:value' }),
-        field('pointer', { placeholder: 'customer.id' }),
-        typed.pointer && field('equals'),
         field('partition', { inputMode: 'numeric' }),
         typed.partition && field('offset', { inputMode: 'numeric' }),
         field('since', { placeholder: '2026-01-31 12:00' }),

@@ -28,7 +28,7 @@ async function pageFrom({ cluster, topic, filters: { partition, offset, filter }
 
 async function page({ cluster, topic, filters, cursor, limit }, signal = undefined) {
   const response = await send('GET', '/search', {
-    query: { cluster, topic, ...filters, offset: '', equals: filters.pointer && filters.equals, cursor, max_events: Math.min(limit, 1000) },
+    query: { cluster, topic, ...filters, offset: '', cursor, max_events: Math.min(limit, 1000) },
     signal,
   });
   return response.text();

@@ -71,9 +71,9 @@ class EventsIT {
     assertThat(searchKeys("text=apple")).isEqualTo(List.of("b"));
     assertThat(searchKeys("header=from")).isEqualTo(List.of("a"));
     assertThat(searchKeys("header=from:app")).isEmpty();
-    assertThat(searchKeys("pointer=/n/deep/0&equals=3")).isEqualTo(List.of("c"));
-    assertThat(searchKeys("pointer=n&equals=2")).isEqualTo(List.of("b"));
-    assertThat(searchKeys("pointer=n.deep")).isEqualTo(List.of("c"));
+    assertThat(searchKeys("filter=value.n.deep%5B0%5D%3D%3D3")).isEqualTo(List.of("c"));
+    assertThat(searchKeys("filter=value.n%3D%3D2")).isEqualTo(List.of("b"));
+    assertThat(searchKeys("filter=has(value.word)")).isEqualTo(List.of("b"));
     assertThat(searchKeys("until=2001-01-01T00:00:00Z")).isEmpty();
   }
 

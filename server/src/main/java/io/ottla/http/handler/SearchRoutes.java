@@ -7,8 +7,6 @@ import io.ottla.http.codec.EventJson;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.JsonBuffer;
-import io.ottla.http.json.JsonPointerFilter;
-import io.ottla.http.json.KeyPointer;
 import io.ottla.http.json.Utf8;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
@@ -20,7 +18,6 @@ import io.ottla.service.search.EventFilter;
 import io.ottla.service.search.FoundEvent;
 import io.ottla.service.search.SearchRequest;
 import io.ottla.service.search.SearchResult;
-import io.ottla.service.search.ValuePredicate;
 import io.ottla.state.group.model.StartFrom;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -101,8 +98,6 @@ public final class SearchRoutes {
             "key",
             "text",
             "header",
-            "pointer",
-            "equals",
             "filter",
             "since",
             "until",
@@ -126,7 +121,6 @@ public final class SearchRoutes {
               parseBytes(fields, "key"),
               parseBytes(fields, "text"),
               fields.text("header"),
-              parseValueFilter(fields),
               since,
               until);
       return new SearchRequest(
@@ -147,20 +141,6 @@ public final class SearchRoutes {
       return text.isPresent()
           ? Optional.of(ByteBuffer.wrap(Utf8.encode(text.get(), name)))
           : Optional.empty();
-    }
-
-    private static Optional<ValuePredicate> parseValueFilter(Fields fields)
-        throws InvalidJsonException {
-      Optional<String> pointer = fields.text("pointer");
-      Optional<String> expected = fields.text("equals");
-      if (pointer.isEmpty()) {
-        if (expected.isPresent()) {
-          throw fields.invalid("equals", "requires a \"pointer\" to the value to compare");
-        }
-        return Optional.empty();
-      }
-      return Optional.of(
-          new JsonPointerFilter(KeyPointer.parse("pointer", pointer.get()), expected));
     }
 
     private static OptionalLong parseTimestamp(Fields fields, String name)
@@ -187,8 +167,6 @@ public final class SearchRoutes {
                   fields.text("key"),
                   fields.text("text"),
                   fields.text("header"),
-                  fields.text("pointer"),
-                  fields.text("equals"),
                   since,
                   until)
               .hashCode()

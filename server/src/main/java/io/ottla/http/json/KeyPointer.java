@@ -118,7 +118,7 @@ public final class KeyPointer {
    * Resolves the pointer in the valid JSON value that starts at {@code from}. Returns the position
    * of the referenced value, or -1 if it does not exist.
    */
-  int find(byte[] bytes, int from) {
+  private int find(byte[] bytes, int from) {
     int position = from;
     for (int i = 0; i < steps.size() && position != NOT_FOUND; i++) {
       position =
@@ -184,19 +184,12 @@ public final class KeyPointer {
     return false;
   }
 
+  /** Returns the position after the value that starts at {@code from}, within valid JSON. */
   private static int skipValue(byte[] bytes, int from) {
-    return skipValue(bytes, from, bytes.length);
-  }
-
-  /**
-   * Returns the position after the value that starts at {@code from}, within valid JSON that ends
-   * at {@code to}.
-   */
-  static int skipValue(byte[] bytes, int from, int to) {
     return switch (bytes[from]) {
       case '"' -> skipString(bytes, from);
       case '{', '[' -> skipContainer(bytes, from);
-      default -> skipScalar(bytes, from, to);
+      default -> skipScalar(bytes, from, bytes.length);
     };
   }
 

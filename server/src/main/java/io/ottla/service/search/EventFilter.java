@@ -11,7 +11,6 @@ import java.util.OptionalLong;
  * @param key the exact key; a zero-length key does not match a null key
  * @param text bytes that the value must contain; a null value never matches
  * @param header a header that the event must have, as {@code name} or {@code name:value}
- * @param value a predicate on the value; a null value never matches
  * @param sinceMs the minimum timestamp, inclusive, in milliseconds since the epoch
  * @param untilMs the maximum timestamp, inclusive, in milliseconds since the epoch
  */
@@ -19,13 +18,11 @@ public record EventFilter(
     Optional<ByteBuffer> key,
     Optional<ByteBuffer> text,
     Optional<String> header,
-    Optional<ValuePredicate> value,
     OptionalLong sinceMs,
     OptionalLong untilMs) {
   /** The filter that matches every event. */
   public static final EventFilter NONE =
       new EventFilter(
-          Optional.empty(),
           Optional.empty(),
           Optional.empty(),
           Optional.empty(),

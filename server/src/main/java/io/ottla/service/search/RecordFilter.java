@@ -82,7 +82,7 @@ final class RecordFilter {
   boolean matchesValue(RecordScanner record) {
     return record.hasValue()
         ? matchesValue(record.array(), record.valueStart(), record.valueEnd())
-        : text.isEmpty() && filter.value().isEmpty();
+        : text.isEmpty();
   }
 
   /** Returns whether a decoded value matches. */
@@ -93,8 +93,7 @@ final class RecordFilter {
   }
 
   private boolean matchesValue(byte[] bytes, int from, int to) {
-    return (text.isEmpty() || containsText(text.get(), bytes, from, to))
-        && (filter.value().isEmpty() || filter.value().get().matches(bytes, from, to));
+    return text.isEmpty() || containsText(text.get(), bytes, from, to);
   }
 
   /** Returns whether a value contains the text, either literally or with JSON escape sequences. */

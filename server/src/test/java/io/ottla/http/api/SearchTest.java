@@ -74,8 +74,12 @@ class SearchTest {
         "header  | a:b              | 2",
         "header  | a:b:c            | 2",
         "header  | a                | -",
-        "pointer | /user            | 2 1",
-        "pointer | /tags/1/a        | 2",
+        "filter  | has(value.user)  | 2 1",
+        "filter  | value.user == \"Jörg\" | 2",
+        "filter  | value.city == \"Köln\" | 2",
+        "filter  | value.age == 41  | 1",
+        "filter  | value.age == 42  | -",
+        "filter  | value.tags[1].a == \"b c\" | 2",
         "since   | 4000             | 6 5 4",
         "until   | 2000             | 2 1",
         "until   | 1970-01-01T00:00:03Z | 3 2 1",
@@ -95,25 +99,6 @@ class SearchTest {
             seconds == null
                 ? List.of()
                 : List.of(seconds.split(" ")).stream().map(Integer::valueOf).toList());
-  }
-
-  @ParameterizedTest
-  @CsvSource(
-      delimiter = '|',
-      quoteCharacter = '`',
-      value = {
-        "/user    | Jörg                | 2",
-        "/city    | Köln                | 2",
-        "/age     | 41                  | 1",
-        "``       | 41                  | 5",
-        "/tags    | [1,{\"a\":\"b c\"}] | 2",
-        "/tags/0  | 1                   | 2",
-      })
-  void filtersByValueAtJsonPointer(String pointer, String expected, int second) {
-    assertThat(search("&pointer=" + urlEncode(pointer) + "&equals=" + urlEncode(expected)))
-        .containsExactly(second);
-    assertThat(search("&pointer=" + urlEncode(pointer) + "&equals=" + urlEncode(expected + "x")))
-        .isEmpty();
   }
 
   @Test
@@ -145,7 +130,7 @@ class SearchTest {
     "until=yesterday, until",
     "since=2000&until=1000, since",
     "equals=1, equals",
-    "pointer=user, pointer",
+    "pointer=/user, pointer",
     "max_events=0, max_events",
     "max_events=1001, max_events",
     "cursor=abc, cursor",

@@ -248,7 +248,6 @@ class TopicSchemasTest {
             "/events?topic=$&wait_ms=50000" + FILTER,
             "/search?topic=$" + FILTER,
             "/search?topic=$&text=:21",
-            "/search?topic=$&pointer=/cents&equals=21",
             "/queue/$/dead?max_events=9",
             "/queue/$/jobs?state=dead",
             "/queue/$/job?topic=$&partition=0&offset=1")) {
@@ -274,7 +273,7 @@ class TopicSchemasTest {
     JsonNode page = null;
     do {
       String cursor = page == null ? "" : "&cursor=" + page.get("cursor").asString();
-      page = get("/search?topic=$&pointer=/cents&equals=3&max_events=1" + cursor).ok(200);
+      page = get("/search?topic=$&filter=value.cents==3&max_events=1" + cursor).ok(200);
       offsets.addAll(page.findValues("offset"));
     } while (page.has("cursor"));
 

@@ -71,7 +71,6 @@ class RandomSearchTest {
           Optional.ofNullable(key).map(RandomSearchTest::bytes),
           Optional.ofNullable(text).map(RandomSearchTest::bytes),
           Optional.ofNullable(header),
-          Optional.empty(),
           sinceMs == null ? OptionalLong.empty() : OptionalLong.of(sinceMs),
           untilMs == null ? OptionalLong.empty() : OptionalLong.of(untilMs));
     }

@@ -136,7 +136,6 @@ class TopicSearchTest {
             Optional.empty(),
             Optional.of(StandardCharsets.UTF_8.encode("21")),
             Optional.empty(),
-            Optional.empty(),
             OptionalLong.empty(),
             OptionalLong.empty());
     try (TestPartitionLogs logs = new TestPartitionLogs(directory, 1, LARGE_SEGMENTS)) {

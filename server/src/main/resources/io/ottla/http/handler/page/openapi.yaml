@@ -1623,16 +1623,6 @@ paths:
           in: query
           description: Matches events that have this header. Use `name:value` to match its value too.
           schema: {type: string}
-        - name: pointer
-          in: query
-          description: Matches JSON values in which this JSON pointer, such as `/user/id`, resolves
-          schema: {type: string, pattern: '^(/([^~]|~[01])*)?$'}
-        - name: equals
-          in: query
-          description: |
-            The value expected at `pointer`: the content of a string, or any other value as JSON. Requires `pointer`. Numbers are compared
-            as text, so `1.5` does not match `1.50`.
-          schema: {type: string}
         - name: since
           in: query
           description: Earliest event timestamp, inclusive
@@ -1652,7 +1642,7 @@ paths:
           schema: {type: string}
       x-example-queries:
         - {topic: liked, key: u42}
-        - {topic: liked, pointer: /post, equals: 99, since: '2026-01-31'}
+        - {topic: liked, filter: 'value.post == 99', since: '2026-01-31'}
       responses:
         '200':
           description: The matching events and the progress of the search
