@@ -418,7 +418,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The certificate that {{ $labels.instance }} presents to {{ $labels.shown_to }} expires in {{ $value | humanizeDuration }}.
+          summary: The certificate that {{ $labels.instance }} presents to {{ $labels.presented_to }} expires in {{ $value | humanizeDuration }}.
           description: Replace the certificate files; the server reloads them automatically. If they were already replaced, check the server log for the reason why they were not loaded.
 
       - alert: OttlaFewFileDescriptors

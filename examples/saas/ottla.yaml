@@ -5,5 +5,5 @@ oidc:
   issuer: https://app.example.org
   audience: ottla
   claim: scope
-  rights:
+  permissions:
     customer: read:activity?mine

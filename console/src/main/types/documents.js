@@ -23,7 +23,7 @@ var OfflineCluster;
 var FeaturesDocument;
 
 /**
- * @typedef {{id: number, url: string, state: string, controller: boolean, asked: boolean, voter: boolean, voter_in_sync: boolean, draining: boolean, zone: string,
+ * @typedef {{id: number, url: string, state: string, controller: boolean, self: boolean, voter: boolean, voter_in_sync: boolean, draining: boolean, zone: string,
  *   brokers: !Array<{size_bytes: number}>, unused: ?{detail: string, command: ?string}}}
  */
 var NodeDocument;
@@ -169,7 +169,7 @@ var ProblemDocument;
  *   waiting: !Array<!WaitingMove>,
  *   topics: !Array<!TopicSummary>, groups: !Array<!GroupSummary>, tokens: !Array<!TokenDocument>,
  *   consumers: !Array<!ConsumerSummary>, producers: !Array<!ProducerDocument>, entries: !Array<!AuditEntry>, name: ?string,
- *   authentication: string, owner: string, rights: !Array<string>, token: string, warnings: (!Array<string>|undefined)}}
+ *   authentication: string, owner: string, permissions: !Array<string>, token: string, warnings: (!Array<string>|undefined)}}
  */
 var Lists;
 

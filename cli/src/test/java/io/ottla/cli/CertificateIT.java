@@ -76,7 +76,7 @@ class CertificateIT {
               cert: certs/server.pem
               key: certs/server-key.pem
               client_ca: certs/ca.pem
-              client_rights:
+              client_permissions:
                 shop: ["produce:orders"]
                 "CN=ops": [operator, "describe:*"]
             """);

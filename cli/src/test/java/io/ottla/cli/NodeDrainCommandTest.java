@@ -13,7 +13,7 @@ class NodeDrainCommandTest {
       {"nodes":[{"id":4,"url":"http://h","state":"up","controller":false,"voter":false,
       "voter_in_sync":false,"version":"1","draining":false,"brokers":[],
       "unused":{"detail":"too few brokers","command":"ottla cluster alter main --brokers 6"}}],
-      "moves":[{"cluster":null,"broker":null,"from":2,"to":4,"step":"handing","percent":0}],
+      "moves":[{"cluster":null,"broker":null,"from":2,"to":4,"step":"handover","percent":0}],
       "waiting":[
       {"node":3,"cluster":null,"broker":null,"reason":"node_stale","detail":"check its disk"},
       {"node":3,"cluster":"main","broker":2,"reason":"no_disk_space","detail":"free 9 MiB"}]}

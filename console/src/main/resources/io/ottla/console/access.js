@@ -34,7 +34,7 @@ function CurrentPrincipal() {
   return h(Loaded, { live }, (principal) =>
     principal.authentication === 'none'
       ? h(Notice, { kind: 'warning' }, h('strong', null, 'Authentication is off.'), ' Anyone who can reach this server has full access. Start it with ', h('kbd', null, '--tokens'), ' to require a token.')
-      : [h('p', null, 'Signed in as ', h('strong', null, principal.name), `. Permissions: ${principal.rights.join(', ')}`), h(Tokens)],
+      : [h('p', null, 'Signed in as ', h('strong', null, principal.name), `. Permissions: ${principal.permissions.join(', ')}`), h(Tokens)],
   );
 }
 

@@ -145,7 +145,7 @@ function Nodes({ nodes, moves, waiting }) {
       'ul',
       { class: 'plain' },
       nodes.map((node) =>
-        h('li', { key: node.id }, h(Badge, { tone: node.state === 'up' ? 'good' : 'error', text: `Node ${node.id}` }), ` ${node.url} `, node.state === 'up' ? 'is up' : 'is unreachable', node.controller ? ' and is the controller' : '', node.asked ? ' (serving this page)' : '', ' · ', nodeSummary(node)),
+        h('li', { key: node.id }, h(Badge, { tone: node.state === 'up' ? 'good' : 'error', text: `Node ${node.id}` }), ` ${node.url} `, node.state === 'up' ? 'is up' : 'is unreachable', node.controller ? ' and is the controller' : '', node.self ? ' (serving this page)' : '', ' · ', nodeSummary(node)),
       ),
       moves.map(({ cluster, broker, from, to, percent }) =>
         cluster === null

@@ -16,7 +16,7 @@ export async function loadPermissions() {
   try {
     const principal = await get('/caller');
     isUnrestricted = principal.authentication === 'none';
-    permissions = principal.rights;
+    permissions = principal.permissions;
     name = principal.name ?? '';
     owner = principal.owner;
   } catch (problem) {

@@ -92,7 +92,7 @@ final class SecuritySetup implements AutoCloseable {
                 identity ->
                     new ClientCertificates(
                         identity.clientAuthorities(),
-                        configuration.find(Settings.TLS_CLIENT_RIGHTS).orElse(Map.of()),
+                        configuration.find(Settings.TLS_CLIENT_PERMISSIONS).orElse(Map.of()),
                         clock));
     boolean requiresAuthentication = !authenticators.isEmpty() || certificates.isPresent();
     security =
@@ -135,7 +135,7 @@ final class SecuritySetup implements AutoCloseable {
                     configuration.get(Settings.OIDC_AUDIENCE),
                     configuration.find(Settings.OIDC_KEYS),
                     configuration.get(Settings.OIDC_CLAIM),
-                    configuration.find(Settings.OIDC_RIGHTS).orElse(Map.of())));
+                    configuration.find(Settings.OIDC_PERMISSIONS).orElse(Map.of())));
   }
 
   private Optional<TlsIdentity> startTls(Configuration configuration) throws IOException {

@@ -371,7 +371,7 @@ class ScaleOutIT {
               launcher,
               base.classPath(),
               base.jvmOptions(),
-              Stream.concat(base.arguments().stream(), Stream.of("--disk-reserve-mib", "32"))
+              Stream.concat(base.arguments().stream(), Stream.of("--disk-reserve", "32MiB"))
                   .toList(),
               base.workingDirectory(),
               base.log()));

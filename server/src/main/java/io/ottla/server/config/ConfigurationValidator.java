@@ -138,7 +138,7 @@ final class ConfigurationValidator {
           configuration.errorMessage(configured, "requires " + missing.key() + " to be set"));
     }
     checkRequires(configuration, Settings.TLS_CLIENT_CA, Settings.TLS_CERT, errors);
-    checkRequires(configuration, Settings.TLS_CLIENT_RIGHTS, Settings.TLS_CLIENT_CA, errors);
+    checkRequires(configuration, Settings.TLS_CLIENT_PERMISSIONS, Settings.TLS_CLIENT_CA, errors);
   }
 
   /**
@@ -221,7 +221,7 @@ final class ConfigurationValidator {
                     Settings.FILTERS, "entry " + name + ": " + error.detail()));
           }
         });
-    for (var setting : List.of(Settings.OIDC_RIGHTS, Settings.TLS_CLIENT_RIGHTS)) {
+    for (var setting : List.of(Settings.OIDC_PERMISSIONS, Settings.TLS_CLIENT_PERMISSIONS)) {
       configuration.find(setting).orElse(Map.of()).values().stream()
           .flatMap(permissions -> permissions.filterNames().stream())
           .filter(name -> !filters.containsKey(name))

@@ -20,9 +20,6 @@ import picocli.CommandLine.UnmatchedArgumentException;
 public final class SettingFlags {
   private static final String CONFIG_FLAG = "--config";
 
-  /** A legacy alias of {@link Settings#DISK_RESERVE} whose value is in MiB. */
-  private static final String DISK_RESERVE_MIB = "--disk-reserve-mib";
-
   /**
    * Adds the flags to a command that declares this class as its model transformer. It is kept
    * minimal because the JVM's startup cache excludes classes that implement a picocli interface.
@@ -69,12 +66,7 @@ public final class SettingFlags {
                 "The YAML configuration file. Flags and environment variables override it.")
             .build());
     Settings.all().forEach(setting -> command.addOption(option(setting)));
-    return command.addOption(
-        OptionSpec.builder(DISK_RESERVE_MIB)
-            .type(String.class)
-            .paramLabel("N")
-            .description("Equivalent to " + Settings.DISK_RESERVE.flag() + " with a size of N MiB.")
-            .build());
+    return command;
   }
 
   /** Returns the option for a setting. */
@@ -116,11 +108,6 @@ public final class SettingFlags {
   /** Returns the raw values of the settings that are given as flags. */
   static Map<Setting<?>, RawSettingValue> read(ParseResult flags) {
     Map<Setting<?>, RawSettingValue> values = new LinkedHashMap<>();
-    valuesOf(flags, DISK_RESERVE_MIB)
-        .map(texts -> List.of(texts.getFirst() + "MiB"))
-        .ifPresent(
-            texts ->
-                values.put(Settings.DISK_RESERVE, RawSettingValue.of(DISK_RESERVE_MIB, texts)));
     for (Setting<?> setting : Settings.all()) {
       valuesOf(flags, setting.flag())
           .ifPresent(texts -> values.put(setting, RawSettingValue.of(setting.flag(), texts)));

@@ -125,9 +125,9 @@ public final class Settings {
           "The CA certificates for verifying clients (PEM). If set, clients may authenticate"
               + " with a certificate instead of a token.");
 
-  public static final Setting<Map<String, Permissions>> TLS_CLIENT_RIGHTS =
+  public static final Setting<Map<String, Permissions>> TLS_CLIENT_PERMISSIONS =
       defineOptional(
-          "tls.client_rights",
+          "tls.client_permissions",
           ValueType.mapTo(ValueType.permissions()),
           "Maps names in client certificates to permissions.");
 
@@ -229,9 +229,9 @@ public final class Settings {
           "groups",
           "The JWT claim whose values are mapped to permissions.");
 
-  public static final Setting<Map<String, Permissions>> OIDC_RIGHTS =
+  public static final Setting<Map<String, Permissions>> OIDC_PERMISSIONS =
       defineOptional(
-          "oidc.rights",
+          "oidc.permissions",
           ValueType.mapTo(ValueType.permissions()),
           "Maps values of the claim in oidc.claim to permissions.");
 

@@ -131,7 +131,7 @@ public final class AdministerNodes {
     for (VoterMove move : view.topology().voterMoves()) {
       moves.add(
           new ReassignmentDescription(
-              Optional.empty(), Optional.empty(), move.from(), move.to(), "handing", 0));
+              Optional.empty(), Optional.empty(), move.from(), move.to(), "handover", 0));
     }
     return moves;
   }
@@ -165,7 +165,7 @@ public final class AdministerNodes {
         Optional.of(reassignment.name().broker()),
         reassignment.from(),
         reassignment.to(),
-        reassignment.isHandingOver() ? "handing" : "copying",
+        reassignment.isHandingOver() ? "handover" : "copying",
         percent);
   }
 

@@ -12,7 +12,7 @@ import java.util.Optional;
  * @param version the node's version of Ottla; empty while it is unreachable
  * @param state {@code up} or {@code unreachable}
  * @param controller whether the node is the last known controller
- * @param asked whether this is the responding node
+ * @param self whether this is the responding node
  * @param voter whether the node is one of the three voters of the controller quorum, or is handing
  *     one over
  * @param voterInSync whether its voter is running and has recently been level with the controller
@@ -25,7 +25,7 @@ public record NodeDescription(
     String version,
     String state,
     boolean controller,
-    boolean asked,
+    boolean self,
     boolean voter,
     boolean voterInSync,
     boolean draining,
@@ -48,13 +48,13 @@ public record NodeDescription(
   public record HostedBroker(String cluster, int id, long sizeBytes, boolean inSync) {}
 
   /**
-   * A move of a broker or a voter in progress. A voter is always {@code handing}, at 0 percent.
+   * A move of a broker or a voter in progress. A voter is always in {@code handover}, at 0 percent.
    *
    * @param cluster the cluster name, or empty for a voter
    * @param broker the broker id, or empty for a voter
    * @param from the id of the source node
    * @param to the id of the target node
-   * @param step {@code copying} while the broker is still running, {@code handing} while it is
+   * @param step {@code copying} while the broker is still running, {@code handover} while it is
    *     stopped for the final transfer, or {@code rebuilding} if it is copied from the rest of its
    *     cell
    * @param percent the progress of the copy

@@ -150,14 +150,14 @@ class ClientCertificateAuthenticationTest {
   void callerEndpointReturnsPrincipalAndPermissions() throws Exception {
     assertThat(requestAs(OPERATOR, "/caller"))
         .contains(
-            "{\"name\":\"CN=ops\",\"authentication\":\"certificate\",\"rights\":[\"operator\"],"
+            "{\"name\":\"CN=ops\",\"authentication\":\"certificate\",\"permissions\":[\"operator\"],"
                 + "\"owner\":\"certificate:CN=ops\"}");
     assertThat(requestAs(UNLISTED, "/caller"))
-        .contains("\"CN=stranger\"", "\"rights\":[]")
+        .contains("\"CN=stranger\"", "\"permissions\":[]")
         .endsWith(" 200");
     assertThat(requestAs(UNLISTED, "/caller", "-H", "Authorization: Bearer " + token))
         .contains(
-            "{\"name\":\"reader\",\"authentication\":\"token\",\"rights\":[\"describe:*\"],"
+            "{\"name\":\"reader\",\"authentication\":\"token\",\"permissions\":[\"describe:*\"],"
                 + "\"owner\":\"token:reader\"}");
   }
 

@@ -62,7 +62,7 @@ import tools.jackson.databind.JsonNode;
 /** Tests what the browser of an end user can see with a JWT that has read grants. */
 class ReadGrantTest {
   private static final String ISSUER = "https://app.example.org";
-  private static final Map<String, String> RIGHTS =
+  private static final Map<String, String> PERMISSIONS =
       Map.of(
           "admin",
           "admin",
@@ -89,11 +89,12 @@ class ReadGrantTest {
   static void start(@TempDir Path directory) throws Exception {
     key = new ECKeyGenerator(Curve.P_256).generate();
     Path keys = Files.writeString(directory.resolve("keys.json"), new JWKSet(key).toString());
-    Map<String, Permissions> rights = new HashMap<>();
-    RIGHTS.forEach((name, text) -> rights.put(name, Permissions.parse(text)));
+    Map<String, Permissions> permissions = new HashMap<>();
+    PERMISSIONS.forEach((name, text) -> permissions.put(name, Permissions.parse(text)));
     var provider =
         new IdentityProvider(
-            new ProviderConfig(ISSUER, "ottla", Optional.of(keys.toString()), "groups", rights),
+            new ProviderConfig(
+                ISSUER, "ottla", Optional.of(keys.toString()), "groups", permissions),
             () -> now);
     var tokens =
         new Tokens(

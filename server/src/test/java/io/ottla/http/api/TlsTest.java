@@ -115,7 +115,8 @@ class TlsTest {
     try (HttpClient client = client()) {
       MetricsPage page = MetricsPage.parse(get(client, "https", "/metrics").body());
 
-      assertThat(page.value("ottla_certificate_expiry_timestamp_seconds", "shown_to", "clients"))
+      assertThat(
+              page.value("ottla_certificate_expiry_timestamp_seconds", "presented_to", "clients"))
           .isEqualTo((double) expirySeconds);
     }
   }

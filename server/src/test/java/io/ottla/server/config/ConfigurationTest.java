@@ -74,7 +74,7 @@ class ConfigurationTest {
   @Test
   void invalidOrUnknownFilterIsRejected() {
     assertRejected("--filters", "mine=key == sub").hasMessageContaining("column 8");
-    assertRejected("--oidc-rights", "customer=read:orders?mine")
+    assertRejected("--oidc-permissions", "customer=read:orders?mine")
         .hasMessageContaining("uses filter mine");
   }
 
@@ -156,13 +156,13 @@ class ConfigurationTest {
   void parsesPermissionsFromStringsAndLists() throws Exception {
     Path file =
         writeFile(
-            "oidc.rights:",
+            "oidc.permissions:",
             "  ops: [operator]",
             "  web: [\"produce:orders\", \"describe:*\"]",
             "  all: admin");
 
     Map<String, Permissions> fromFile =
-        read(Map.of(), "--config", file.toString()).get(Settings.OIDC_RIGHTS);
+        read(Map.of(), "--config", file.toString()).get(Settings.OIDC_PERMISSIONS);
 
     assertThat(fromFile)
         .isEqualTo(
@@ -171,16 +171,17 @@ class ConfigurationTest {
                 "web", Permissions.parse("produce:orders describe:*"),
                 "all", Permissions.parse("admin")));
     assertThat(
-            Configuration.of("--oidc-rights", "CN=a,O=b=produce:orders").get(Settings.OIDC_RIGHTS))
+            Configuration.of("--oidc-permissions", "CN=a,O=b=produce:orders")
+                .get(Settings.OIDC_PERMISSIONS))
         .isEqualTo(Map.of("CN=a,O=b", Permissions.parse("produce:orders")));
-    assertRejected("--oidc-rights", "web=boss")
+    assertRejected("--oidc-permissions", "web=boss")
         .hasMessageContaining("a role or space-separated grants such as produce:orders");
   }
 
   @Test
   void clientCertificatesRequireTls() {
     assertRejected("--tls-client-ca", "ca.pem").hasMessageContaining("requires tls.cert to be set");
-    assertRejected("--tls-client-rights", "shop=operator")
+    assertRejected("--tls-client-permissions", "shop=operator")
         .hasMessageContaining("requires tls.client_ca to be set");
   }
 
@@ -201,11 +202,13 @@ class ConfigurationTest {
   }
 
   @Test
-  void legacyDiskReserveFlagUsesMebibytes() throws Exception {
-    assertThat(Configuration.of("--disk-reserve-mib", "7").find(Settings.DISK_RESERVE))
-        .contains(7L << 20);
-    assertRejected("--disk-reserve-mib", Long.toString(Long.MAX_VALUE))
-        .hasMessageContaining("--disk-reserve-mib must be a size");
+  void rejectsNamesOfEarlierBuilds() throws IOException {
+    assertThatThrownBy(() -> Configuration.of("--disk-reserve-mib", "7"))
+        .hasMessageContaining("Unknown option");
+    assertRejected("--config", writeFile("oidc:", "  rights:", "    web: admin").toString())
+        .hasMessageContaining("unknown setting oidc.rights");
+    assertThatThrownBy(() -> read(Map.of("OTTLA_TLS_CLIENT_RIGHTS", "shop=admin")))
+        .hasMessageContaining("unknown environment variable OTTLA_TLS_CLIENT_RIGHTS");
   }
 
   @Test

@@ -34,6 +34,6 @@ class AdministerNodesTest {
 
     assertThat(AdministerNodes.describeMoves(view, Map.of()))
         .containsExactly(
-            new ReassignmentDescription(Optional.empty(), Optional.empty(), 2, 4, "handing", 0));
+            new ReassignmentDescription(Optional.empty(), Optional.empty(), 2, 4, "handover", 0));
   }
 }

@@ -70,7 +70,7 @@ record NodeList(JsonNode json) {
   }
 
   boolean isHandingOver() {
-    return brokerMoves().anyMatch(move -> move.required("step").asString().startsWith("hand"));
+    return brokerMoves().anyMatch(move -> move.required("step").asString().equals("handover"));
   }
 
   boolean isReassigningTo(int id) {

@@ -46,10 +46,10 @@ public final class CallerRoutes {
   /**
    * The response of {@code GET /caller}.
    *
-   * @param rights the role and grants, in configuration syntax; empty if the principal has no
+   * @param permissions the role and grants, in configuration syntax; empty if the principal has no
    *     permissions
    */
-  record CallerJson(String name, String authentication, List<String> rights, String owner) {}
+  record CallerJson(String name, String authentication, List<String> permissions, String owner) {}
 
   /** {@code GET /caller}: returns the authenticated principal and its permissions. */
   private Reply describe(Request request) throws InvalidJsonException {

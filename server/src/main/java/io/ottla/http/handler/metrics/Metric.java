@@ -22,7 +22,7 @@ enum Metric {
       GAUGE,
       "ottla_certificate_expiry_timestamp_seconds",
       "Expiry time of the certificate presented to clients or peers, in seconds since the epoch.",
-      "shown_to"),
+      "presented_to"),
 
   REQUESTS(
       COUNTER,

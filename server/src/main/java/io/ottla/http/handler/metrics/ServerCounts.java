@@ -105,7 +105,7 @@ public final class ServerCounts {
   /**
    * Includes a certificate's expiry time in subsequent scrapes.
    *
-   * @param audience the value of the {@code shown_to} label: {@code clients} or {@code peers}
+   * @param audience the value of the {@code presented_to} label: {@code clients} or {@code peers}
    */
   public void registerCertificate(String audience, Supplier<Instant> expiry) {
     certificates.put(audience, expiry);

@@ -4682,7 +4682,7 @@ paths:
             application/json:
               schema:
                 type: object
-                required: [name, authentication, rights, owner]
+                required: [name, authentication, permissions, owner]
                 properties:
                   name: {description: The name of the token or certificate; `anybody` if authentication is disabled, type: string}
                   owner: {$ref: '#/components/schemas/Owner'}
@@ -4694,11 +4694,11 @@ paths:
                       - `certificate`: a client certificate.
                     type: string
                     enum: [none, token, provider, certificate]
-                  rights:
+                  permissions:
                     description: 'The permissions: a role, grants such as `produce:orders-*`, or both. May be empty.'
                     type: array
                     items: {type: string}
-              example: {name: web, authentication: token, rights: ['produce:orders-*'], owner: 'token:web'}
+              example: {name: web, authentication: token, permissions: ['produce:orders-*'], owner: 'token:web'}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         default: {$ref: '#/components/responses/GenericError'}
@@ -5588,14 +5588,14 @@ components:
           type: array
           items:
             type: object
-            required: [id, url, version, state, controller, asked, voter, voter_in_sync, draining, zone, brokers, unused]
+            required: [id, url, version, state, controller, self, voter, voter_in_sync, draining, zone, brokers, unused]
             properties:
               id: {description: The node id, type: integer}
               url: {description: The node's client URL; empty while the node is unreachable, type: string}
               version: {description: The node's version of Ottla; empty while the node is unreachable, type: string}
               state: {type: string, enum: [up, unreachable]}
               controller: {description: Whether this node is the controller, type: boolean}
-              asked: {description: Whether this node served the request, type: boolean}
+              self: {description: Whether this node served the request, type: boolean}
               voter: {description: Whether this node is one of the three voters of the controller quorum or is handing one over, type: boolean}
               voter_in_sync: {description: Whether this node runs a voter that has been level with the controller in the last ten seconds, type: boolean}
               draining: {type: boolean}
@@ -5629,10 +5629,10 @@ components:
               to: {type: integer}
               step:
                 description: |
-                  The reassignment phase. The broker keeps running during `copying`, and is stopped during the final handover (`handing`).
-                  During `rebuilding`, a lost or failed broker is copied from the other replicas. A voter is always `handing`, at 0 percent.
+                  The reassignment phase. The broker keeps running during `copying`, and is stopped during the final `handover`.
+                  During `rebuilding`, a lost or failed broker is copied from the other replicas. A voter is always in `handover`, at 0 percent.
                 type: string
-                enum: [copying, handing, rebuilding]
+                enum: [copying, handover, rebuilding]
               percent: {type: integer}
         waiting:
           description: The brokers and voters that should leave their node but cannot be moved now; at most 1,000
