@@ -3,7 +3,6 @@ package io.ottla.cluster.api;
 import io.ottla.cluster.listener.ExtraListener;
 import java.util.List;
 import java.util.OptionalInt;
-import java.util.function.ObjIntConsumer;
 
 /**
  * The endpoint of a broker, as advertised to Kafka clients. Immutable.
@@ -47,13 +46,6 @@ public record BrokerEndpoint(
                     OptionalInt.of(binding.advertisedPort()),
                     List.of()))
         .orElseGet(() -> unreachable(id));
-  }
-
-  /** Calls the action with the host and the port if clients can connect. */
-  public void ifReachable(ObjIntConsumer<String> action) {
-    if (isReachable()) {
-      action.accept(host, port.orElseThrow());
-    }
   }
 
   /** Returns whether clients can connect to the broker. */

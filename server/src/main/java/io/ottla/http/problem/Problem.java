@@ -109,12 +109,6 @@ public record Problem(
         : new Problem(status, code, retriable, detail, Optional.of(outcome), attributes);
   }
 
-  /** Returns whether some events were or may have been committed although the request failed. */
-  public boolean mayHaveAppended() {
-    return appended.equals(Optional.of(Appended.UNKNOWN))
-        || (attributes.get("count") instanceof Number count && count.longValue() > 0);
-  }
-
   /** Returns the value of the {@code Retry-After} header in seconds, or 0 to omit the header. */
   public long retryAfterSeconds() {
     if (attributes.get(RETRY_AFTER) instanceof Number seconds) {

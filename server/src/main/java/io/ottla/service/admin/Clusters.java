@@ -43,17 +43,7 @@ public final class Clusters {
       Optional<String> logDirectory,
       OptionalInt partitions,
       OptionalDouble retentionHours,
-      OptionalInt kafkaPort) {
-    /** Creates a request that does not specify a Kafka port. */
-    public NewCluster(
-        String name,
-        OptionalInt numBrokers,
-        Optional<String> logDirectory,
-        OptionalInt partitions,
-        OptionalDouble retentionHours) {
-      this(name, numBrokers, logDirectory, partitions, retentionHours, OptionalInt.empty());
-    }
-  }
+      OptionalInt kafkaPort) {}
 
   /** Creates a cluster atomically, and waits for its Kafka ports to open. */
   public ServiceResult<ClusterDescription> create(NewCluster request) {

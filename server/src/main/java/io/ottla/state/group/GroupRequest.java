@@ -10,7 +10,6 @@ import java.util.SortedMap;
 
 /** A request from a member or an operator to the {@link HttpGroupCoordinator}. Immutable. */
 public sealed interface GroupRequest {
-  String group();
 
   /** Adds a member, or changes its subscription. */
   record Join(String group, String memberId, Subscription subscription, MemberClient client)

@@ -42,9 +42,4 @@ public record BucketSettings(
   public BucketSettings withLocalRetention(Optional<Duration> retention) {
     return new BucketSettings(bucket, backupInterval, backupRetention, retention, cacheBytes);
   }
-
-  /** Returns a copy with the given size of the read cache. */
-  public BucketSettings withCacheBytes(long sizeBytes) {
-    return new BucketSettings(bucket, backupInterval, backupRetention, localRetention, sizeBytes);
-  }
 }

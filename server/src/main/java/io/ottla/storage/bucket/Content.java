@@ -6,7 +6,6 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Iterator;
 import java.util.List;
@@ -31,11 +30,6 @@ public record Content(long sizeBytes, Source source) {
   /** Returns the contents of an array, which is not copied. */
   public static Content of(byte[] bytes) {
     return new Content(bytes.length, () -> new ByteArrayInputStream(bytes));
-  }
-
-  /** Returns the current contents of a file. */
-  public static Content of(Path file) throws IOException {
-    return new Content(Files.size(file), () -> Files.newInputStream(file));
   }
 
   /** Returns the first {@code sizeBytes} of a file. */

@@ -4,14 +4,7 @@ package io.ottla.storage.bucket;
 public final class NoSuchObjectException extends BucketException {
   private static final long serialVersionUID = 1L;
 
-  private final String key;
-
   public NoSuchObjectException(String location, String key) {
     super("object " + key + " is missing from bucket " + location);
-    this.key = key;
-  }
-
-  public String key() {
-    return key;
   }
 }

@@ -65,11 +65,6 @@ public interface FakeServingCluster extends ServingCluster {
   }
 
   @Override
-  default int localDataGroupCount() {
-    return dataGroups().size();
-  }
-
-  @Override
   default DataGroup dataGroup(Topic topic, int partition) {
     return dataGroup(topic.groupOfPartition().get(partition));
   }
