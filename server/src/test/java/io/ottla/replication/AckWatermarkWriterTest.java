@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicaFiles;
 import io.ottla.replication.api.ReplicatedState;
-import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.api.TestReplicationSettings;
 import io.ottla.replication.journal.AckWatermark;
 import io.ottla.replication.journal.AckWatermarks;
 import io.ottla.replication.journal.VoteFile;
@@ -67,7 +67,7 @@ class AckWatermarkWriterTest {
             network,
             disk,
             InstantSource.system(),
-            ReplicationSettings.forTests(),
+            TestReplicationSettings.create(),
             true);
     watermarks = AckWatermarks.open(disk, directory, 1);
     writer = new AckWatermarkWriter(config, watermarks, List.of(new HostedReplica(replica, null)));

@@ -9,7 +9,7 @@ import io.ottla.replication.api.FailureListener;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicatedState;
 import io.ottla.replication.api.ReplicationGroup;
-import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.api.TestReplicationSettings;
 import io.ottla.replication.transport.ClusterNetwork;
 import io.ottla.replication.transport.RaftBrokerConfig;
 import io.ottla.testkit.HangTimeout;
@@ -48,7 +48,7 @@ class ApplyErrorTest {
             network,
             new SystemDisk(),
             InstantSource.system(),
-            ReplicationSettings.forTests(),
+            TestReplicationSettings.create(),
             isExistingMember);
     return RaftBroker.start(config, group -> stateMachine = new CountingStateMachine(), onFailed);
   }

@@ -8,6 +8,7 @@ import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.api.CheckpointStore;
 import io.ottla.replication.api.ReplicaFiles;
 import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.api.TestReplicationSettings;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -27,7 +28,7 @@ class CheckpointRetentionTest {
 
   /** Returns settings whose byte limits are too high to trigger a checkpoint in these tests. */
   private static ReplicationSettings settings(int maxRetainedEntries, Duration checkpointInterval) {
-    ReplicationSettings defaults = ReplicationSettings.forTests();
+    ReplicationSettings defaults = TestReplicationSettings.create();
     return new ReplicationSettings(
         defaults.electionTimeoutMin(),
         defaults.electionTimeoutMax(),

@@ -3,7 +3,7 @@ package io.ottla.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.replication.api.ReplicatedState;
-import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.api.TestReplicationSettings;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -20,7 +20,7 @@ class CorruptRebuildCopyTest {
 
   @Test
   void replicaStaysOfflineUntilCorruptRebuildCopyIsReplaced() throws Exception {
-    TestCluster cluster = new TestCluster(directory, 3, 1, ReplicationSettings.forTests());
+    TestCluster cluster = new TestCluster(directory, 3, 1, TestReplicationSettings.create());
     cluster.disk =
         HookedDisk.after(
             (operation, path) -> {

@@ -4,7 +4,7 @@ import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.api.FailureListener;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicatedState;
-import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.api.TestReplicationSettings;
 import io.ottla.replication.journal.Envelope;
 import io.ottla.replication.replica.GroupReplica;
 import io.ottla.replication.transport.ClusterNetwork;
@@ -206,7 +206,8 @@ public final class FakeDivision {
     return switch (methodName) {
       case "getId" -> network.peerId(brokerId);
       case "getDivision" -> division;
-      case "getProperties" -> RaftSettings.properties(ReplicationSettings.forTests(), Path.of(""));
+      case "getProperties" ->
+          RaftSettings.properties(TestReplicationSettings.create(), Path.of(""));
       case "requestVote" -> onVote.apply((RequestVoteRequestProto) arguments[0]);
       case "startLeaderElection" ->
           onStartElection.apply((StartLeaderElectionRequestProto) arguments[0]);

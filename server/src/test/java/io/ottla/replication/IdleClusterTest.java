@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.api.TestReplicationSettings;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -17,7 +18,7 @@ class IdleClusterTest {
 
   @Test
   void idleGroupKeepsLeaderAndFailsOverWhenItCrashes() throws Exception {
-    ReplicationSettings settings = ReplicationSettings.forTests();
+    ReplicationSettings settings = TestReplicationSettings.create();
     try (var cluster = new TestCluster(directory, 3, 1, settings).startAll()) {
       cluster.submitUntilApplied(1, "before");
       await().until(cluster.network.idleTracker()::isIdle);

@@ -6,6 +6,7 @@ import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.DiskFile;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.api.TestReplicationSettings;
 import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
@@ -41,7 +42,7 @@ class InPlaceRepairTest {
 
   private TestCluster startCluster(int brokerCount) throws Exception {
     TestCluster cluster =
-        new TestCluster(directory, brokerCount, 1, ReplicationSettings.forTests()).startAll();
+        new TestCluster(directory, brokerCount, 1, TestReplicationSettings.create()).startAll();
     write(cluster, 10);
     cluster.awaitConvergence(1);
     return cluster;

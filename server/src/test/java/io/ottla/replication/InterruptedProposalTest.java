@@ -6,7 +6,7 @@ import io.ottla.platform.concurrent.Uninterruptibles;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
-import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.api.TestReplicationSettings;
 import io.ottla.testkit.LoadPause;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -66,7 +66,7 @@ class InterruptedProposalTest {
 
   private void runUnderLoad(FaultScenario scenario) throws Exception {
     try (TestCluster cluster =
-        new TestCluster(directory, 3, 1, ReplicationSettings.forTests()).startAll()) {
+        new TestCluster(directory, 3, 1, TestReplicationSettings.create()).startAll()) {
       cluster.awaitPreferredLeader(1);
       cluster.network.group(1).onLeadershipChange(this::onLeadershipChange);
       List<Thread> submitters = new ArrayList<>();

@@ -2,7 +2,7 @@ package io.ottla.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.api.TestReplicationSettings;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.awaitility.Awaitility;
@@ -15,7 +15,7 @@ class JournalErrorTest {
   @Test
   void errorOnJournalThreadFailsOnlyItsBroker() throws Exception {
     AtomicBoolean armed = new AtomicBoolean();
-    TestCluster cluster = new TestCluster(directory, 3, 1, ReplicationSettings.forTests());
+    TestCluster cluster = new TestCluster(directory, 3, 1, TestReplicationSettings.create());
     cluster.disk =
         HookedDisk.before(
             (_, path) -> {

@@ -3,7 +3,7 @@ package io.ottla.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.platform.disk.SystemDisk;
-import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.api.TestReplicationSettings;
 import java.nio.file.Path;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
@@ -16,7 +16,7 @@ class LaggingReplicaTest {
   @TempDir Path directory;
 
   private TestCluster startCluster() throws Exception {
-    return new TestCluster(directory, 3, 1, ReplicationSettings.forTests()).startAll();
+    return new TestCluster(directory, 3, 1, TestReplicationSettings.create()).startAll();
   }
 
   private static void write(TestCluster cluster, String prefix, int count) throws Exception {

@@ -2,7 +2,7 @@ package io.ottla.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.api.TestReplicationSettings;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.awaitility.Awaitility;
@@ -50,7 +50,7 @@ class RatisThreadsTest {
 
   private TestCluster startCluster() throws Exception {
     TestCluster cluster =
-        new TestCluster(directory, 1, 1, ReplicationSettings.forTests()).startAll();
+        new TestCluster(directory, 1, 1, TestReplicationSettings.create()).startAll();
     cluster.submitUntilApplied(1, "first");
     return cluster;
   }

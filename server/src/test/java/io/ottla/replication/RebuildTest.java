@@ -7,7 +7,7 @@ import io.ottla.replication.api.ReplicaFiles;
 import io.ottla.replication.api.ReplicaStatus;
 import io.ottla.replication.api.ReplicatedState;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
-import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.api.TestReplicationSettings;
 import io.ottla.replication.journal.AckWatermarks;
 import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
@@ -35,7 +35,7 @@ class RebuildTest {
   @TempDir Path directory;
 
   private TestCluster startCluster() throws Exception {
-    return new TestCluster(directory, 3, 1, ReplicationSettings.forTests()).startAll();
+    return new TestCluster(directory, 3, 1, TestReplicationSettings.create()).startAll();
   }
 
   private static void write(TestCluster cluster, String prefix, int count) throws Exception {

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.replication.api.ReplicaStatus;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
-import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.api.TestReplicationSettings;
 import io.ottla.testkit.Seeds;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -30,7 +30,7 @@ class RecoveryTest {
     List<String> acked = new ArrayList<>();
     int downBroker = 0;
     try (TestCluster cluster =
-        new TestCluster(directory, 3, 1, ReplicationSettings.forTests()).startAll()) {
+        new TestCluster(directory, 3, 1, TestReplicationSettings.create()).startAll()) {
       for (int step = 0; step < 7; step++) {
         int count = 20 + random.nextInt(60);
         for (int i = 0; i < count; i++) {

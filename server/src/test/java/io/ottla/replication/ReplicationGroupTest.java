@@ -2,7 +2,7 @@ package io.ottla.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.api.TestReplicationSettings;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -13,7 +13,7 @@ class ReplicationGroupTest {
   @Test
   void everyReplicaAppliesEachEntryExactlyOnce() throws Exception {
     try (TestCluster cluster =
-        new TestCluster(directory, 3, 1, ReplicationSettings.forTests()).startAll()) {
+        new TestCluster(directory, 3, 1, TestReplicationSettings.create()).startAll()) {
       for (int i = 0; i < 200; i++) {
         cluster.submitUntilApplied(1, "entry-" + i);
       }

@@ -6,7 +6,7 @@ import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.api.Entry;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicaFiles;
-import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.api.TestReplicationSettings;
 import io.ottla.replication.copy.CopyContext;
 import io.ottla.replication.journal.AckWatermarks;
 import io.ottla.replication.journal.Envelope;
@@ -114,7 +114,7 @@ public final class StartupSimulator {
         network,
         disk,
         InstantSource.system(),
-        ReplicationSettings.forTests(),
+        TestReplicationSettings.create(),
         true);
   }
 

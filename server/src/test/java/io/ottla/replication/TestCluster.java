@@ -9,6 +9,7 @@ import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.api.TestReplicationSettings;
 import io.ottla.replication.transport.ClusterNetwork;
 import io.ottla.replication.transport.RaftBrokerConfig;
 import io.ottla.testkit.HangTimeout;
@@ -79,7 +80,7 @@ public final class TestCluster implements AutoCloseable {
 
   /** Returns the test settings with checkpoint size and time limits that tests do not reach. */
   static ReplicationSettings withManualCheckpoints() {
-    ReplicationSettings defaults = ReplicationSettings.forTests();
+    ReplicationSettings defaults = TestReplicationSettings.create();
     return new ReplicationSettings(
         defaults.electionTimeoutMin(),
         defaults.electionTimeoutMax(),
@@ -98,19 +99,19 @@ public final class TestCluster implements AutoCloseable {
 
   /** Returns the test settings with an election timeout of one to two times the given duration. */
   public static ReplicationSettings withElectionTimeout(Duration electionTimeout) {
-    ReplicationSettings defaults = ReplicationSettings.forTests();
+    ReplicationSettings defaults = TestReplicationSettings.create();
     return withTimeouts(electionTimeout, electionTimeout.multipliedBy(2), defaults.stallTimeout());
   }
 
   /** Returns the test settings with the given timeout for detecting stalled work. */
   public static ReplicationSettings withStallTimeout(Duration stallTimeout) {
-    ReplicationSettings defaults = ReplicationSettings.forTests();
+    ReplicationSettings defaults = TestReplicationSettings.create();
     return withTimeouts(defaults.electionTimeoutMin(), defaults.electionTimeoutMax(), stallTimeout);
   }
 
   public static ReplicationSettings withTimeouts(
       Duration electionTimeoutMin, Duration electionTimeoutMax, Duration stallTimeout) {
-    ReplicationSettings defaults = ReplicationSettings.forTests();
+    ReplicationSettings defaults = TestReplicationSettings.create();
     return new ReplicationSettings(
         electionTimeoutMin,
         electionTimeoutMax,

@@ -36,10 +36,6 @@ public record ObjectRef(
     return ArchiveMemory.heapBytesOf(key) + 2 * SHA256_CHARS;
   }
 
-  static String sha256Of(byte[] bytes) {
-    return sha256Of(ByteBuffer.wrap(bytes));
-  }
-
   static String sha256Of(ByteBuffer bytes) {
     MessageDigest digest = newDigest();
     digest.update(bytes.duplicate());

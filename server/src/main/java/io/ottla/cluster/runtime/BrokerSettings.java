@@ -158,22 +158,6 @@ public record BrokerSettings(
         bucket);
   }
 
-  /** Returns a copy with the given scrub rate. */
-  public BrokerSettings withScrubRate(long bytesPerSecond) {
-    return new BrokerSettings(
-        replication,
-        maxGroupReplicas,
-        maxOpenFilesPerBroker,
-        retentionInterval,
-        catalogInterval,
-        compactionInterval,
-        tombstoneRetention,
-        bytesPerSecond,
-        memory,
-        maxTopicPartitions,
-        bucket);
-  }
-
   /** Returns a copy with the given maximum number of partitions per topic. */
   public BrokerSettings withMaxTopicPartitions(int maxPartitions) {
     return new BrokerSettings(

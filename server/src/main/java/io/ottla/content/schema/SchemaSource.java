@@ -31,11 +31,6 @@ public record SchemaSource(SchemaFormat format, String text, Map<String, String>
     references = Collections.unmodifiableMap(new LinkedHashMap<>(references));
   }
 
-  /** Creates a source without references. */
-  public SchemaSource(SchemaFormat format, String text) {
-    this(format, text, Map.of());
-  }
-
   long totalBytes() {
     return sizeBytes(text) + references.values().stream().mapToLong(SchemaSource::sizeBytes).sum();
   }

@@ -24,16 +24,6 @@ public final class ValueLine implements LineParser {
   private final @Nullable Integer partition;
 
   /**
-   * Creates a parser that rejects values in which the key pointer finds no key.
-   *
-   * @param keyPointer the location of the key within a value, or null for events without keys
-   * @param partition the target partition, or null to partition by key or round-robin
-   */
-  public ValueLine(@Nullable KeyPointer keyPointer, @Nullable Integer partition) {
-    this(keyPointer, false, partition);
-  }
-
-  /**
    * Creates a parser with configurable handling of missing keys.
    *
    * @param keyOptional if true, a value with no string or number at the pointer becomes an event

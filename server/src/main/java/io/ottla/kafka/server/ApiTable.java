@@ -61,11 +61,6 @@ public final class ApiTable {
         "SASL request must be handled by the connection: " + call.body());
   }
 
-  /** Returns the table of all APIs that the server implements. */
-  static ApiTable standard(AutoTopicCreation autoCreation) {
-    return standard(autoCreation, (_, _) -> {});
-  }
-
   /** Returns the standard table with a listener; see {@link ShareGroups#apis}. */
   static ApiTable standard(
       AutoTopicCreation autoCreation, BiConsumer<Client, String> onQueueChange) {

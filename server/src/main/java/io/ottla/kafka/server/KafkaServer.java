@@ -3,7 +3,6 @@ package io.ottla.kafka.server;
 import io.ottla.kafka.handler.cluster.AutoTopicCreation;
 import io.ottla.kafka.request.Client;
 import io.ottla.kafka.request.ListenerBroker;
-import io.ottla.platform.memory.MemoryBudget;
 import io.ottla.platform.memory.MemoryPool;
 import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.AuthenticatorChain;
@@ -47,23 +46,7 @@ public final class KafkaServer implements AutoCloseable {
       int maxConnections,
       MemoryPool requestMemory,
       Timeouts timeouts,
-      AuditLog auditLog) {
-    /**
-     * Creates a configuration without authentication or TLS, with limits derived from the heap
-     * size.
-     */
-    public Config(String host, String httpUrl) {
-      this(
-          host,
-          httpUrl,
-          AuthenticatorChain.OPEN,
-          Optional.empty(),
-          MemoryBudget.ofThisProcess().connections(),
-          new MemoryPool(MemoryBudget.ofThisProcess().requestBytes()),
-          Timeouts.DEFAULT,
-          new AuditLog());
-    }
-  }
+      AuditLog auditLog) {}
 
   /**
    * Timeouts after which a connection is closed.
@@ -80,11 +63,6 @@ public final class KafkaServer implements AutoCloseable {
 
   private KafkaServer(KafkaServerContext context) {
     this.context = context;
-  }
-
-  /** Starts a server with no listeners yet, and with automatic topic creation disabled. */
-  public static KafkaServer start(Config config, Services services) {
-    return start(config, services, false);
   }
 
   /**

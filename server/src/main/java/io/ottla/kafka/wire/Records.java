@@ -41,24 +41,4 @@ public final class Records {
   public static void put(ByteBuffer batches, ShareFetchResponseData.PartitionData partition) {
     partition.setRecords(MemoryRecords.readableRecords(batches.slice()));
   }
-
-  /** Returns the size of a partition's records in a Fetch response. */
-  public static int sizeBytes(FetchResponseData.PartitionData partition) {
-    return partition.records() == null ? 0 : partition.records().sizeInBytes();
-  }
-
-  /** Sets the records of a partition in a Produce request, for client-side use. */
-  public static void put(ByteBuffer batch, PartitionProduceData partition) {
-    partition.setRecords(MemoryRecords.readableRecords(batch.slice()));
-  }
-
-  /**
-   * Returns a partition's records in a Fetch response, for client-side use. The buffer may be
-   * empty.
-   */
-  public static ByteBuffer of(FetchResponseData.PartitionData partition) {
-    return partition.records() instanceof MemoryRecords records
-        ? records.buffer().slice()
-        : ByteBuffer.allocate(0);
-  }
 }

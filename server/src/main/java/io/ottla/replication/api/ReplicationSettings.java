@@ -74,27 +74,6 @@ public record ReplicationSettings(
   }
 
   /**
-   * Returns test settings, with limits and timeouts small enough to trigger within a second. On a
-   * single node, the short election timeouts cause no election while the leader is healthy.
-   */
-  public static ReplicationSettings forTests() {
-    return new ReplicationSettings(
-        Duration.ofMillis(300),
-        Duration.ofMillis(600),
-        Duration.ofMillis(50),
-        Duration.ofMillis(150),
-        16 * 1024,
-        4 * 1024,
-        32 * 1024,
-        Duration.ofMillis(500),
-        128 * 1024,
-        10_000,
-        Duration.ofSeconds(10),
-        Duration.ofMillis(50),
-        ErasureDeadline.DEFAULT);
-  }
-
-  /**
    * Returns a copy for groups with one replica, which need not wait for other candidates at
    * startup.
    */

@@ -39,15 +39,6 @@ public final class AuthenticatorChain {
   }
 
   /**
-   * Returns a chain that requires credentials accepted by one of the authenticators.
-   *
-   * @throws IllegalArgumentException if the list is empty
-   */
-  public static AuthenticatorChain of(List<Authenticator> authenticators) {
-    return of(authenticators, Optional.empty());
-  }
-
-  /**
    * Returns a chain that requires valid credentials or a trusted client certificate.
    *
    * @param certificates empty if client certificates are not accepted

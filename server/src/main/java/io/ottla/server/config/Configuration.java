@@ -63,11 +63,6 @@ public final class Configuration {
     return configuration;
   }
 
-  /** Returns the configuration for the given flags, ignoring environment variables. */
-  static Configuration of(String... flags) throws InvalidConfigurationException {
-    return read(SettingFlags.parse(flags), Map.of());
-  }
-
   private void applyDevDefaults(List<String> errors) {
     for (Setting<Boolean> setting : List.of(Settings.KAFKA_AUTO_CREATE_TOPICS, Settings.INSECURE)) {
       if (origin(setting).equals(Optional.of(DEFAULT_ORIGIN))) {

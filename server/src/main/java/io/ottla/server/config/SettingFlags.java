@@ -91,11 +91,6 @@ public final class SettingFlags {
     return type.isFlag() ? option.arity("0..1").fallbackValue("true").build() : option.build();
   }
 
-  /** Parses setting flags without a command. */
-  static ParseResult parse(String... flags) {
-    return new CommandLine(addOptions(CommandSpec.create())).parseArgs(flags);
-  }
-
   /** Returns the configuration file given by {@code --config}, or else by {@code OTTLA_CONFIG}. */
   static Optional<Path> configFile(ParseResult flags, Map<String, String> environment) {
     String variable = environment.getOrDefault(SettingVariables.CONFIG_VARIABLE, "");

@@ -81,12 +81,6 @@ final class SettingVariables {
     return values;
   }
 
-  /** Returns whether a variable is used by the server, the launcher or a client. */
-  static boolean isKnown(String name) {
-    return NON_SETTING_VARIABLES.contains(name)
-        || Settings.all().stream().anyMatch(setting -> setting.variable().equals(name));
-  }
-
   private static List<String> split(Setting<?> setting, String value) {
     return switch (setting.type().shape()) {
       case SCALAR -> List.of(value);

@@ -16,10 +16,6 @@ public final class DescribeClusters {
   private final Deployment deployment;
   private final AuthorizationContext authorization;
 
-  public DescribeClusters(Deployment deployment) {
-    this(deployment, AuthorizationContext.UNLIMITED);
-  }
-
   /** Creates a service that describes only the resources that the principal is authorized for. */
   public DescribeClusters(Deployment deployment, AuthorizationContext authorization) {
     this.deployment = deployment;

@@ -13,10 +13,6 @@ public final class DescribeTopics {
   private final Deployment deployment;
   private final AuthorizationContext authorization;
 
-  public DescribeTopics(Deployment deployment) {
-    this(deployment, AuthorizationContext.UNLIMITED);
-  }
-
   /** Creates a service that describes only the topics that the principal is authorized for. */
   public DescribeTopics(Deployment deployment, AuthorizationContext authorization) {
     this.deployment = deployment;

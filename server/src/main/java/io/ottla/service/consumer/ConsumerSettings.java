@@ -25,12 +25,6 @@ public record ConsumerSettings(
     topics = List.copyOf(topics);
   }
 
-  /** Creates settings without a filter. */
-  public ConsumerSettings(
-      List<String> topics, StartFrom from, long sessionTimeoutMs, boolean autoCommit) {
-    this(topics, from, sessionTimeoutMs, autoCommit, Optional.empty());
-  }
-
   Subscription toSubscription() {
     return new Subscription(topics, from, sessionTimeoutMs, autoCommit, filter);
   }

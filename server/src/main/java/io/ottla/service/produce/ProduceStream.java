@@ -41,12 +41,7 @@ public interface ProduceStream {
       long count,
       SortedMap<Integer, CommittedRange> partitions,
       long repeated,
-      OptionalLong idWindowMs) {
-    /** Creates the progress of an upload without event ids. */
-    public Progress(long count, SortedMap<Integer, CommittedRange> partitions) {
-      this(count, partitions, 0, OptionalLong.empty());
-    }
-  }
+      OptionalLong idWindowMs) {}
 
   /**
    * The committed events of the body in one partition.

@@ -47,11 +47,6 @@ public record EndpointPolicy(
         new PlatformThreadResolver(InetAddress::getAllByName));
   }
 
-  /** Creates a policy without exemptions for restricted webhooks. */
-  public EndpointPolicy(boolean allowsLoopback, List<String> allowedHosts) {
-    this(allowsLoopback, allowedHosts, List.of());
-  }
-
   /**
    * Validates an endpoint URL and returns the addresses to connect to. Blocks on DNS. Callers must
    * not resolve the host again, because the result could differ (DNS rebinding).

@@ -43,17 +43,6 @@ public record ConsumerRequest(
     public static final ResolvedPattern NONE = new ResolvedPattern("", List.of());
   }
 
-  /** Creates a heartbeat that omits the pattern. */
-  ConsumerRequest(
-      String group,
-      String memberId,
-      int epoch,
-      ConsumerMetadata metadata,
-      Optional<List<String>> topics,
-      Optional<Set<TopicPartition>> owned) {
-    this(group, memberId, epoch, metadata, topics, Optional.empty(), ResolvedPattern.NONE, owned);
-  }
-
   /**
    * Returns the pattern in this heartbeat, or else the member's stored pattern, or {@code ""} if
    * there is none.

@@ -13,7 +13,6 @@ import io.ottla.state.group.decision.ExistingTopics;
 import io.ottla.state.group.decision.GroupDraft;
 import io.ottla.state.group.decision.GroupError;
 import io.ottla.state.group.decision.GroupExpiration;
-import io.ottla.state.group.decision.GroupMemoryLimit;
 import io.ottla.state.group.decision.GroupOverlay;
 import io.ottla.state.group.decision.LogBounds;
 import io.ottla.state.group.decision.Memberships;
@@ -70,15 +69,6 @@ public final class HttpGroupCoordinator {
 
   private long lastSweepMs = Long.MIN_VALUE;
   private long lastSweepTopicsVersion = Long.MIN_VALUE;
-
-  public HttpGroupCoordinator(GroupView applied) {
-    this(applied, GroupMemoryLimit.unlimited());
-  }
-
-  /** Creates a coordinator with a limit on the heap usage of groups. */
-  public HttpGroupCoordinator(GroupView applied, GroupMemoryLimit memoryLimit) {
-    this(applied, new GroupOverlay(applied, memoryLimit), _ -> false, UnstableOffsets.NONE);
-  }
 
   /**
    * Creates a coordinator that uses the same overlay as the coordinators of other protocols.

@@ -101,7 +101,10 @@ class ArchiveFormatsTest {
   private static Manifest decodeManifest(int level, String content) throws IOException {
     String body = "\"level\":" + level + ",\"content\":" + content + "}";
     String text =
-        "{\"sha256\":\"" + ObjectRef.sha256Of(body.getBytes(StandardCharsets.UTF_8)) + "\"," + body;
+        "{\"sha256\":\""
+            + ObjectRef.sha256Of(ByteBuffer.wrap(body.getBytes(StandardCharsets.UTF_8)))
+            + "\","
+            + body;
     return ArchiveJson.decode("key", text.getBytes(StandardCharsets.UTF_8), Manifest.class);
   }
 }

@@ -2,6 +2,11 @@ package io.ottla.cluster.maintenance;
 
 import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
+import static io.ottla.platform.memory.TestBudgets.withBrokers;
+import static io.ottla.platform.memory.TestBudgets.withConsumers;
+import static io.ottla.platform.memory.TestBudgets.withPartitionReplicas;
+import static io.ottla.platform.memory.TestBudgets.withProducers;
+import static io.ottla.platform.memory.TestBudgets.withStateBytes;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -21,7 +26,7 @@ import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
-import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.api.TestReplicationSettings;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.TopicDescription;
 import io.ottla.service.admin.Topics;
@@ -68,7 +73,7 @@ class StateLimitsEnforcementTest {
   /**
    * A budget for exactly one cluster's brokers, so that no unused broker memory raises the limits.
    */
-  private static final MemoryBudget MEMORY = MemoryBudget.ofHeap(AMPLE_BYTES).withBrokers(3);
+  private static final MemoryBudget MEMORY = withBrokers(MemoryBudget.ofHeap(AMPLE_BYTES), 3);
 
   @TempDir Path data;
 
@@ -77,7 +82,7 @@ class StateLimitsEnforcementTest {
 
   @Test
   void rejectsProducerOverLimitUntilUnusedProducersExpire() throws IOException {
-    try (var deployment = open(MEMORY.withProducers(5))) {
+    try (var deployment = open(withProducers(MEMORY, 5))) {
       List<Long> producers = new ArrayList<>();
       for (int i = 0; i < 4; i++) {
         producers.add(value(register(deployment)).id());
@@ -102,7 +107,7 @@ class StateLimitsEnforcementTest {
 
   @Test
   void fullMemoryRejectsNewProducerStateButServesExistingProducers() throws IOException {
-    try (var deployment = open(MEMORY.withStateBytes(370_000))) {
+    try (var deployment = open(withStateBytes(MEMORY, 370_000))) {
       List<Long> accepted = new ArrayList<>();
       ServiceResult<ProduceResult> result = null;
       long lastProducer = -1;
@@ -138,7 +143,7 @@ class StateLimitsEnforcementTest {
 
   @Test
   void memoryPressureEvictsOldSequencesWithoutCausingDuplicates() throws IOException {
-    try (var deployment = open(MEMORY.withStateBytes(1_860_000))) {
+    try (var deployment = open(withStateBytes(MEMORY, 1_860_000))) {
       Cluster cluster = cluster(deployment);
       long idleProducer = value(register(deployment)).id();
       long busyProducer = value(register(deployment)).id();
@@ -169,7 +174,7 @@ class StateLimitsEnforcementTest {
 
   @Test
   void evictionWritesNoEntryWhenNothingIsEvictable() throws IOException {
-    try (var deployment = open(MEMORY.withStateBytes(370_000))) {
+    try (var deployment = open(withStateBytes(MEMORY, 370_000))) {
       Cluster cluster = cluster(deployment);
       while (!usage(deployment).exceedsHalf()) {
         value(publish(deployment, value(register(deployment)).id(), 1, "first"));
@@ -201,7 +206,7 @@ class StateLimitsEnforcementTest {
 
   @Test
   void rejectsConsumerOverLimitUntilOneIsRemoved() throws IOException {
-    try (var deployment = open(MEMORY.withConsumers(3));
+    try (var deployment = open(withConsumers(MEMORY, 3));
         var coordinators = GroupCoordinators.start(deployment.deployment())) {
       Consumers consumerService = new Consumers(deployment.deployment(), coordinators);
       long first = value(createConsumer(consumerService)).consumerId();
@@ -222,7 +227,7 @@ class StateLimitsEnforcementTest {
 
   @Test
   void fullGroupMemoryRejectsNewConsumerButServesExistingOnes() throws IOException {
-    try (var deployment = open(MEMORY.withStateBytes(560_000));
+    try (var deployment = open(withStateBytes(MEMORY, 560_000));
         var coordinators = GroupCoordinators.start(deployment.deployment())) {
       Consumers consumerService = new Consumers(deployment.deployment(), coordinators);
       List<Long> consumerIds = new ArrayList<>();
@@ -250,7 +255,7 @@ class StateLimitsEnforcementTest {
   @Test
   void rejectsPartitionsOverLimitUntilTopicIsDeleted() throws IOException {
     // Ten partitions with three replicas each: three of __consumer_offsets, one of t, and six more.
-    try (var deployment = open(MEMORY.withPartitionReplicas(3 * 10))) {
+    try (var deployment = open(withPartitionReplicas(MEMORY, 3 * 10))) {
       Topics topics = new Topics(deployment.deployment());
       value(topics.create(TestDeployment.topicRequest("large", 5)));
 
@@ -269,7 +274,7 @@ class StateLimitsEnforcementTest {
 
   @Test
   void secondClusterLowersTheLimitsOnlyIfTheExistingStateFits() throws IOException {
-    try (var deployment = open(MEMORY.withBrokers(6).withPartitionReplicas(3 * 10))) {
+    try (var deployment = open(withPartitionReplicas(withBrokers(MEMORY, 6), 3 * 10))) {
       deployment.createTopic("large", 5);
       Clusters clusters = new Clusters(deployment.deployment());
       Cluster cluster = cluster(deployment);
@@ -304,7 +309,8 @@ class StateLimitsEnforcementTest {
         new Consumers.NewConsumer(
             Optional.empty(),
             Optional.empty(),
-            new ConsumerSettings(List.of("t"), new StartFrom.Earliest(), 45_000, true),
+            new ConsumerSettings(
+                List.of("t"), new StartFrom.Earliest(), 45_000, true, Optional.empty()),
             MemberClient.UNKNOWN));
   }
 
@@ -345,7 +351,7 @@ class StateLimitsEnforcementTest {
                 new SystemDisk(),
                 clock,
                 new BrokerSettings(
-                        ReplicationSettings.forTests(),
+                        TestReplicationSettings.create(),
                         100,
                         50,
                         Duration.ofHours(1),

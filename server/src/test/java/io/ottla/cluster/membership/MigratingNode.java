@@ -251,7 +251,7 @@ final class MigratingNode {
       BrokerDirectories directories = directories(clusterFile(cluster), OptionalInt.empty());
       directories.open();
       for (int id = 1; id <= 3; id++) {
-        directories.prepare(id);
+        directories.prepare(id, Set.of());
         Path broker = directories.directory(id);
         write(broker.resolve("raft/group/vote"), "vote " + random.nextInt());
         write(broker.resolve("topics/t-0/%d.log".formatted(random.nextInt(3))), "more");
@@ -277,7 +277,7 @@ final class MigratingNode {
         directories.quarantine(id, "moved-to-node-" + id); // Mimics AssignmentReconciler.
       }
     }
-    return directories.prepare(file.id()) ? List.of(file.id()) : List.of();
+    return directories.prepare(file.id(), Set.of()) ? List.of(file.id()) : List.of();
   }
 
   Optional<DeploymentView> bootstrapView() throws IOException {

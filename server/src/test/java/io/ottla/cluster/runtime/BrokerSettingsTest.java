@@ -12,10 +12,10 @@ class BrokerSettingsTest {
     BrokerSettings settings = BrokerSettings.production();
     assertThat(settings.scrubBytesPerSecond()).isEqualTo(4 << 20);
 
-    BrokerSettings slow = settings.withScrubRate(1_000).withMemory(MemoryBudget.ofHeap(1 << 30));
+    BrokerSettings slow = withScrubRate(settings, 1_000).withMemory(MemoryBudget.ofHeap(1 << 30));
 
     assertThat(slow.scrubBytesPerSecond()).isEqualTo(1_000);
-    assertThat(slow.withScrubRate(settings.scrubBytesPerSecond()).withMemory(settings.memory()))
+    assertThat(withScrubRate(slow, settings.scrubBytesPerSecond()).withMemory(settings.memory()))
         .isEqualTo(settings);
   }
 
@@ -23,7 +23,23 @@ class BrokerSettingsTest {
   void rejectsZeroScrubRate() {
     BrokerSettings settings = BrokerSettings.production();
 
-    assertThatThrownBy(() -> settings.withScrubRate(0))
+    assertThatThrownBy(() -> withScrubRate(settings, 0))
         .isInstanceOf(IllegalArgumentException.class);
+  }
+
+  /** Returns a copy with the given scrub rate. */
+  private static BrokerSettings withScrubRate(BrokerSettings settings, long bytesPerSecond) {
+    return new BrokerSettings(
+        settings.replication(),
+        settings.maxGroupReplicas(),
+        settings.maxOpenFilesPerBroker(),
+        settings.retentionInterval(),
+        settings.catalogInterval(),
+        settings.compactionInterval(),
+        settings.tombstoneRetention(),
+        bytesPerSecond,
+        settings.memory(),
+        settings.maxTopicPartitions(),
+        settings.bucket());
   }
 }

@@ -143,7 +143,8 @@ public final class ClientHeap {
           new Consumers.NewConsumer(
               Optional.empty(),
               Optional.empty(),
-              new ConsumerSettings(List.of("t"), new StartFrom.Earliest(), 45_000, true),
+              new ConsumerSettings(
+                  List.of("t"), new StartFrom.Earliest(), 45_000, true, Optional.empty()),
               MemberClient.UNKNOWN);
       long startNanos = System.nanoTime();
       runConcurrently(numbers, _ -> consumerService.create(request));

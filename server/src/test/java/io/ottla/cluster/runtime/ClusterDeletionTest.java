@@ -4,6 +4,7 @@ import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.runtime.FaultInjectingDisk.Operation;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.DescribeClusters;
@@ -70,7 +71,9 @@ class ClusterDeletionTest {
 
       assertThatThrownBy(() -> clusters.delete("c1")).isInstanceOf(UncheckedIOException.class);
       assertThat(deployment.deployment().onlineClusters()).isEmpty();
-      assertThat(new DescribeClusters(deployment.deployment()).offlineClusters())
+      assertThat(
+              new DescribeClusters(deployment.deployment(), AuthorizationContext.UNLIMITED)
+                  .offlineClusters())
           .singleElement()
           .satisfies(
               offline ->
@@ -79,7 +82,10 @@ class ClusterDeletionTest {
       disk.setFault((operation, path) -> {});
       value(clusters.delete("c1"));
       assertThat(data.resolve("c1")).doesNotExist();
-      assertThat(new DescribeClusters(deployment.deployment()).offlineClusters()).isEmpty();
+      assertThat(
+              new DescribeClusters(deployment.deployment(), AuthorizationContext.UNLIMITED)
+                  .offlineClusters())
+          .isEmpty();
       deployment.createCluster("c1", 1);
     }
   }
@@ -100,7 +106,10 @@ class ClusterDeletionTest {
     try (var deployment = TestDeployment.open(data)) {
       assertThat(data.resolve("c1")).doesNotExist();
       assertThat(deployment.deployment().onlineClusters()).isEmpty();
-      assertThat(new DescribeClusters(deployment.deployment()).offlineClusters()).isEmpty();
+      assertThat(
+              new DescribeClusters(deployment.deployment(), AuthorizationContext.UNLIMITED)
+                  .offlineClusters())
+          .isEmpty();
     }
   }
 

@@ -8,7 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.append.Event;
 import io.ottla.platform.disk.SystemDisk;
-import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.api.TestReplicationSettings;
 import io.ottla.service.admin.Topics;
 import io.ottla.service.produce.ProduceEvents;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
@@ -159,7 +159,7 @@ class CompactionWithoutCodecTest {
         new SystemDisk(),
         InstantSource.system(),
         new BrokerSettings(
-            ReplicationSettings.forTests(),
+            TestReplicationSettings.create(),
             100,
             50,
             Duration.ofMillis(50),

@@ -8,7 +8,7 @@ import io.ottla.cluster.append.Event;
 import io.ottla.cluster.maintenance.Compactor;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ServiceResult;
-import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.api.TestReplicationSettings;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Clusters.StopMode;
 import io.ottla.service.admin.TopicDescription;
@@ -18,6 +18,7 @@ import io.ottla.service.fetch.FetchRequest;
 import io.ottla.service.fetch.FetchResult;
 import io.ottla.service.fetch.ReadResolver;
 import io.ottla.service.fetch.reader.BatchReader;
+import io.ottla.service.fetch.reader.FilteredScans;
 import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.service.produce.ProduceEvents;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
@@ -85,7 +86,7 @@ class CompactorTest {
     Duration never = Duration.ofHours(1);
     var settings =
         new BrokerSettings(
-            ReplicationSettings.forTests(),
+            TestReplicationSettings.create(),
             100,
             50,
             Duration.ofMillis(50),
@@ -142,7 +143,9 @@ class CompactorTest {
       TestDeployment.repeatUntil(
           compactor(deployment)::sweep, () -> topicSizeBytes(deployment) < bytesBefore / 2);
       var fetcher =
-          new FetchEvents(new ReadResolver(deployment.deployment(), Map.of()), new BatchReader());
+          new FetchEvents(
+              new ReadResolver(deployment.deployment(), Map.of()),
+              new BatchReader(new FilteredScans(FilteredScans.DEFAULT_TIME_LIMIT)));
 
       List<Long> retained = fetchOffsets(fetcher, 0, 1_000);
 
@@ -191,7 +194,9 @@ class CompactorTest {
       createTopic(deployment, CleanupPolicy.DELETE);
       publish(deployment, 150);
       var fetcher =
-          new FetchEvents(new ReadResolver(deployment.deployment(), Map.of()), new BatchReader());
+          new FetchEvents(
+              new ReadResolver(deployment.deployment(), Map.of()),
+              new BatchReader(new FilteredScans(FilteredScans.DEFAULT_TIME_LIMIT)));
       List<Long> originalOffsets = fetchOffsets(fetcher, 0, 1_000);
       long bytesBefore = topicSizeBytes(deployment);
       value(alter(deployment, CleanupPolicy.COMPACT));
@@ -200,7 +205,9 @@ class CompactorTest {
           compactor(deployment)::sweep, () -> topicSizeBytes(deployment) < bytesBefore / 2);
 
       var newFetcher =
-          new FetchEvents(new ReadResolver(deployment.deployment(), Map.of()), new BatchReader());
+          new FetchEvents(
+              new ReadResolver(deployment.deployment(), Map.of()),
+              new BatchReader(new FilteredScans(FilteredScans.DEFAULT_TIME_LIMIT)));
       assertThat(fetchOffsets(fetcher, 0, 1_000))
           .isNotEqualTo(originalOffsets)
           .isEqualTo(fetchOffsets(newFetcher, 0, 1_000));

@@ -5,6 +5,7 @@ import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
@@ -77,7 +78,9 @@ class DeploymentTest {
     try (var deployment = TestDeployment.open(data)) {
       deployment.awaitReady();
       TopicDescription after =
-          value(new DescribeTopics(deployment.deployment()).describe(Optional.empty(), "liked"));
+          value(
+              new DescribeTopics(deployment.deployment(), AuthorizationContext.UNLIMITED)
+                  .describe(Optional.empty(), "liked"));
 
       assertThat(after.topicId()).isEqualTo(before.topicId());
       assertThat(after.partitions()).hasSize(4);
@@ -230,7 +233,10 @@ class DeploymentTest {
             .contains(new ErrorDetail.Field("partitions"));
       }
 
-      assertThat(value(new DescribeTopics(deployment.deployment()).describeAll(Optional.empty())))
+      assertThat(
+              value(
+                  new DescribeTopics(deployment.deployment(), AuthorizationContext.UNLIMITED)
+                      .describeAll(Optional.empty())))
           .extracting(TopicDescription::name)
           .containsExactly("__consumer_offsets", "liked");
     }
@@ -242,7 +248,7 @@ class DeploymentTest {
       deployment.createCluster("c1", 1);
       deployment.createTopic("liked", 1);
       deployment.createCluster("c2", 1);
-      var describe = new DescribeTopics(deployment.deployment());
+      var describe = new DescribeTopics(deployment.deployment(), AuthorizationContext.UNLIMITED);
 
       assertThat(value(describe.describe(Optional.empty(), "liked")).cluster()).isEqualTo("c1");
       ServiceError error = error(describe.describe(Optional.empty(), "__consumer_offsets"));

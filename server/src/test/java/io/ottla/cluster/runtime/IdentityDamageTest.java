@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.service.admin.DescribeClusters;
 import io.ottla.service.admin.Readiness;
@@ -383,7 +384,9 @@ class IdentityDamageTest {
    */
   private static Optional<List<String>> startupErrors(
       TestDeployment deployment, String description) {
-    List<OfflineCluster> offline = new DescribeClusters(deployment.deployment()).offlineClusters();
+    List<OfflineCluster> offline =
+        new DescribeClusters(deployment.deployment(), AuthorizationContext.UNLIMITED)
+            .offlineClusters();
     if (!offline.isEmpty()) {
       assertThat(offline).as(description).allMatch(cluster -> !cluster.reason().isEmpty());
       return Optional.of(offline.stream().map(OfflineCluster::reason).toList());

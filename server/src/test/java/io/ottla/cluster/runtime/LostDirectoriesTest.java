@@ -5,6 +5,7 @@ import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.directory.space.Shortage;
 import io.ottla.cluster.runtime.FaultInjectingDisk.Operation;
 import io.ottla.platform.disk.SystemDisk;
@@ -311,7 +312,9 @@ class LostDirectoriesTest {
     Files.deleteIfExists(data.resolve("c2/broker-1/broker.copy"));
 
     try (var deployment = TestDeployment.open(data)) {
-      assertThat(new DescribeClusters(deployment.deployment()).offlineClusters())
+      assertThat(
+              new DescribeClusters(deployment.deployment(), AuthorizationContext.UNLIMITED)
+                  .offlineClusters())
           .singleElement()
           .satisfies(offline -> assertThat(offline.logDirectory()).isEqualTo("c2"));
       assertThat(new Readiness(deployment.deployment()).reasonsNotReady())
@@ -329,7 +332,7 @@ class LostDirectoriesTest {
    * default to the healthy one.
    */
   private static void assertNoFallbackToHealthyCluster(TestDeployment deployment) {
-    var describe = new DescribeTopics(deployment.deployment());
+    var describe = new DescribeTopics(deployment.deployment(), AuthorizationContext.UNLIMITED);
     assertThat(value(describe.describe(Optional.empty(), "t")).cluster()).isEqualTo("c1");
     assertThat(error(describe.describe(Optional.of("c1"), "u")).code())
         .isEqualTo(ErrorCode.TOPIC_NOT_FOUND);
@@ -419,7 +422,10 @@ class LostDirectoriesTest {
     for (int start = 0; start < 2; start++) {
       try (var deployment = TestDeployment.open(data)) {
         assertThat(deployment.deployment().onlineClusters()).hasSize(start);
-        assertThat(new DescribeClusters(deployment.deployment()).offlineClusters()).isEmpty();
+        assertThat(
+                new DescribeClusters(deployment.deployment(), AuthorizationContext.UNLIMITED)
+                    .offlineClusters())
+            .isEmpty();
         if (start == 0) {
           deployment.createCluster("c2", 1);
         }
@@ -435,7 +441,9 @@ class LostDirectoriesTest {
     AckedEvents.copyTree(data.resolve("c1"), data.resolve("backup/of-c1"));
 
     try (var deployment = TestDeployment.open(data)) {
-      assertThat(new DescribeClusters(deployment.deployment()).offlineClusters())
+      assertThat(
+              new DescribeClusters(deployment.deployment(), AuthorizationContext.UNLIMITED)
+                  .offlineClusters())
           .singleElement()
           .satisfies(offline -> assertThat(offline.logDirectory()).isEqualTo("backup/of-c1"));
       deployment.awaitReady();

@@ -13,7 +13,7 @@ import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.JournalMirror;
 import io.ottla.replication.RaftBroker;
 import io.ottla.replication.api.GroupSpec;
-import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.api.TestReplicationSettings;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Clusters.StopMode;
 import io.ottla.service.admin.Topics;
@@ -99,7 +99,7 @@ final class PowerFailureWorkload {
         disk,
         InstantSource.system(),
         new BrokerSettings(
-            ReplicationSettings.forTests(),
+            TestReplicationSettings.create(),
             100,
             50,
             Duration.ofMillis(100),

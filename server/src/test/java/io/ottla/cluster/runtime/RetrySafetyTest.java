@@ -11,7 +11,7 @@ import io.ottla.platform.result.Appended;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
-import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.api.TestReplicationSettings;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Clusters.StopMode;
 import io.ottla.service.produce.ProduceEvents;
@@ -301,7 +301,7 @@ class RetrySafetyTest {
     return TestDeployment.config(
         new SystemDisk(),
         clock,
-        new BrokerSettings(ReplicationSettings.forTests(), 100, 50, never, never),
+        new BrokerSettings(TestReplicationSettings.create(), 100, 50, never, never),
         data);
   }
 }

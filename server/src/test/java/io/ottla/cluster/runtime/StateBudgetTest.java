@@ -1,5 +1,6 @@
 package io.ottla.cluster.runtime;
 
+import static io.ottla.platform.memory.TestBudgets.withPartitionReplicas;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.platform.memory.MemoryBudget;
@@ -73,7 +74,7 @@ class StateBudgetTest {
   void nodeOffersOnlyTheBrokersThatLeaveSpaceForItsState(@TempDir Path data) throws IOException {
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c1", 1);
-      StateBudget budget = new StateBudget(DEFAULT.withPartitionReplicas(20));
+      StateBudget budget = new StateBudget(withPartitionReplicas(DEFAULT, 20));
       budget.add(TestDeployment.value(deployment.deployment().resolveCluster(Optional.of("c1"))));
       assertThat(budget.maxBrokersForState(3)).isEqualTo(3);
 

@@ -11,6 +11,7 @@ import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.api.TestReplicationSettings;
 import io.ottla.service.admin.ClusterDescription;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Readiness;
@@ -93,7 +94,7 @@ public final class TestDeployment implements AutoCloseable {
         disk,
         InstantSource.system(),
         new BrokerSettings(
-            ReplicationSettings.forTests(), 100, 50, SHORT_INTERVAL, SHORT_INTERVAL));
+            TestReplicationSettings.create(), 100, 50, SHORT_INTERVAL, SHORT_INTERVAL));
   }
 
   /**
@@ -101,7 +102,7 @@ public final class TestDeployment implements AutoCloseable {
    * not written.
    */
   public static BrokerSettings settings() {
-    return settings(ReplicationSettings.forTests());
+    return settings(TestReplicationSettings.create());
   }
 
   /** Like {@link #settings()}, with the given replication settings. */
@@ -115,7 +116,7 @@ public final class TestDeployment implements AutoCloseable {
   }
 
   static Deployment.Config configWithoutCheckpoints(Path data) {
-    ReplicationSettings defaults = ReplicationSettings.forTests();
+    ReplicationSettings defaults = TestReplicationSettings.create();
     return config(
         new SystemDisk(),
         InstantSource.system(),

@@ -2,6 +2,7 @@ package io.ottla.cluster.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.runtime.FaultInjectingDisk.Operation;
 import io.ottla.cluster.runtime.QuarantineListing.ListedDirectory;
 import io.ottla.service.admin.DescribeClusters;
@@ -80,7 +81,9 @@ class UnknownPartitionsTest {
   }
 
   private static List<ListedDirectory> quarantinedDirectories(TestDeployment deployment) {
-    return TestDeployment.value(new DescribeClusters(deployment.deployment()).describe("c1"))
+    return TestDeployment.value(
+            new DescribeClusters(deployment.deployment(), AuthorizationContext.UNLIMITED)
+                .describe("c1"))
         .quarantined()
         .orElseThrow();
   }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.runtime.FaultInjectingDisk.Operation;
 import io.ottla.service.admin.ClusterDescription.BrokerDescription;
 import io.ottla.service.admin.DescribeClusters;
@@ -78,7 +79,9 @@ class UnreadableFilesTest {
       events.publish(deployment, 5);
       events.awaitAll(deployment);
       BrokerDescription failed =
-          TestDeployment.value(new DescribeClusters(deployment.deployment()).describe("c1"))
+          TestDeployment.value(
+                  new DescribeClusters(deployment.deployment(), AuthorizationContext.UNLIMITED)
+                      .describe("c1"))
               .brokers()
               .get(1);
       assertThat(failed.state()).isEqualTo(BrokerState.FAILED);
@@ -118,7 +121,9 @@ class UnreadableFilesTest {
                     || (operation == Operation.READ && path.toString().contains("/c2/")));
 
     try (var deployment = TestDeployment.open(TestDeployment.config(disk, data))) {
-      assertThat(new DescribeClusters(deployment.deployment()).offlineClusters())
+      assertThat(
+              new DescribeClusters(deployment.deployment(), AuthorizationContext.UNLIMITED)
+                  .offlineClusters())
           .singleElement()
           .satisfies(offline -> assertThat(offline.reason()).contains("Input/output error"));
       events.awaitAll(deployment);
@@ -135,7 +140,10 @@ class UnreadableFilesTest {
 
     try (var deployment = TestDeployment.open(TestDeployment.config(disk, data))) {
       deployment.awaitReady();
-      assertThat(new DescribeClusters(deployment.deployment()).offlineClusters()).isEmpty();
+      assertThat(
+              new DescribeClusters(deployment.deployment(), AuthorizationContext.UNLIMITED)
+                  .offlineClusters())
+          .isEmpty();
       events.awaitAll(deployment);
     }
   }

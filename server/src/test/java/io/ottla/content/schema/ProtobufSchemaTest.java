@@ -21,6 +21,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -196,6 +197,6 @@ class ProtobufSchemaTest {
   }
 
   private static ParsedSchema parse(String text) throws InvalidSchemaException {
-    return ParsedSchema.parse(new SchemaSource(SchemaFormat.PROTOBUF, text));
+    return ParsedSchema.parse(new SchemaSource(SchemaFormat.PROTOBUF, text, Map.of()));
   }
 }

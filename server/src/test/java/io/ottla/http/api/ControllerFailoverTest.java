@@ -163,7 +163,11 @@ class ControllerFailoverTest {
     TestBackup backup = TestBackup.create(controller(), "c1", backups);
     var request =
         new RestoreBackup.RestoreRequest(
-            Optional.empty(), List.of(topic), Optional.of("copy-of-" + topic));
+            Optional.empty(),
+            List.of(topic),
+            Optional.of("copy-of-" + topic),
+            Optional.empty(),
+            false);
     AtomicBoolean hasMoved = new AtomicBoolean();
     RestoreProgress moveWhileCopying =
         (phase, _, _) -> {

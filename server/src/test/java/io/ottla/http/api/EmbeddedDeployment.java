@@ -11,7 +11,7 @@ import io.ottla.http.server.HttpServer;
 import io.ottla.http.wire.head.AllowedOrigins;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SystemDisk;
-import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.api.TestReplicationSettings;
 import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.token.TokenFile;
@@ -54,7 +54,7 @@ final class EmbeddedDeployment implements AutoCloseable {
   static Services startServices(
       Deployment deployment, InstantSource clock, Map<String, Filter> namedFilters) {
     var webhookClient =
-        new WebhookClient(new EndpointPolicy(true, List.of()), HangTimeout.DURATION);
+        new WebhookClient(new EndpointPolicy(true, List.of(), List.of()), HangTimeout.DURATION);
     return Services.of(deployment, clock, webhookClient, namedFilters, HangTimeout.DURATION);
   }
 
@@ -154,7 +154,7 @@ final class EmbeddedDeployment implements AutoCloseable {
 
   private static BrokerSettings settings(Duration retentionInterval) {
     return new BrokerSettings(
-        ReplicationSettings.forTests(), 100, 50, retentionInterval, CATALOG_INTERVAL);
+        TestReplicationSettings.create(), 100, 50, retentionInterval, CATALOG_INTERVAL);
   }
 
   /** Returns the filters that the read grants of a secured deployment can refer to. */

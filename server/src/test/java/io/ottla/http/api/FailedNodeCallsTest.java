@@ -25,7 +25,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import org.awaitility.core.ThrowingRunnable;
@@ -204,7 +203,7 @@ class FailedNodeCallsTest {
 
   private static ServedQueue queue() {
     var queue = cluster().view().queue("q").orElseThrow();
-    return new ServedQueue(cluster(), queue, List.of(), _ -> true, Optional.empty()).unfiltered();
+    return ServedQueue.of(cluster(), queue, _ -> true);
   }
 
   private static List<String> warnings() {

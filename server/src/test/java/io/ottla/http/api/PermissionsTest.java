@@ -205,7 +205,7 @@ class PermissionsTest {
         EmbeddedDeployment.open(
             directory.resolve("data"),
             new HttpServer.Security(
-                AuthenticatorChain.of(List.of(tokenRegistry)),
+                AuthenticatorChain.of(List.of(tokenRegistry), Optional.empty()),
                 Optional.of(tokens),
                 Optional.empty(),
                 AllowedOrigins.of("127.0.0.1"),

@@ -116,7 +116,7 @@ class ReadGrantTest {
         EmbeddedDeployment.open(
             directory.resolve("data"),
             new HttpServer.Security(
-                AuthenticatorChain.of(List.of(registry, provider)),
+                AuthenticatorChain.of(List.of(registry, provider), Optional.empty()),
                 Optional.of(tokens),
                 Optional.empty(),
                 AllowedOrigins.of("127.0.0.1"),

@@ -80,7 +80,8 @@ class RecoveryTimeBenchmark {
           .hasSize(1);
 
       var request =
-          new RestoreBackup.RestoreRequest(Optional.empty(), List.of("old"), Optional.of("copy"));
+          new RestoreBackup.RestoreRequest(
+              Optional.empty(), List.of("old"), Optional.of("copy"), Optional.empty(), false);
       measure(
           "its offloaded topic of 100 MiB",
           slow,

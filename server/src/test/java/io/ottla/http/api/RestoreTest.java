@@ -233,9 +233,11 @@ class RestoreTest {
   @Test
   void topicIsRestoredCompletelyOrNotAtAll() throws IOException {
     var request =
-        new RestoreBackup.RestoreRequest(Optional.of("other"), List.of("t"), Optional.empty());
+        new RestoreBackup.RestoreRequest(
+            Optional.of("other"), List.of("t"), Optional.empty(), Optional.empty(), false);
     var renamed =
-        new RestoreBackup.RestoreRequest(Optional.of("other"), List.of("t"), Optional.of("copy"));
+        new RestoreBackup.RestoreRequest(
+            Optional.of("other"), List.of("t"), Optional.of("copy"), Optional.empty(), false);
     var source = new BackupSelector(Optional.empty(), Optional.of("c"), Optional.empty());
     try (var server = open()) {
       Api api = server.api();
@@ -314,7 +316,11 @@ class RestoreTest {
           (topic, newName) -> {
             var request =
                 new RestoreBackup.RestoreRequest(
-                    Optional.empty(), List.of(topic), Optional.of(newName));
+                    Optional.empty(),
+                    List.of(topic),
+                    Optional.of(newName),
+                    Optional.empty(),
+                    false);
             return error(server.services().restoreBackup().restoreTopics(NEWEST, request, noReplay))
                 .code();
           };
@@ -328,7 +334,8 @@ class RestoreTest {
   @Test
   void restartDiscardsAnIncompleteTopic() throws IOException {
     var request =
-        new RestoreBackup.RestoreRequest(Optional.of("d"), List.of("t"), Optional.empty());
+        new RestoreBackup.RestoreRequest(
+            Optional.of("d"), List.of("t"), Optional.empty(), Optional.empty(), false);
     EmbeddedDeployment stopped = open();
     RestoreProgress stopWhileCopying =
         (phase, _, _) -> {
@@ -394,7 +401,7 @@ class RestoreTest {
               .restoreTopics(
                   NEWEST,
                   new RestoreBackup.RestoreRequest(
-                      Optional.empty(), List.of("t"), Optional.of("u")),
+                      Optional.empty(), List.of("t"), Optional.of("u"), Optional.empty(), false),
                   RestoreProgress.NONE));
 
       assertThat(events(server.api(), "t").findValues("uid")).isNotEmpty().isEqualTo(uids);

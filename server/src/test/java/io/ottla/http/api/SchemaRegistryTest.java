@@ -76,7 +76,7 @@ class SchemaRegistryTest {
     tokenRegistry = TokenRegistry.start(file, InstantSource.system());
     var security =
         new HttpServer.Security(
-            AuthenticatorChain.of(List.of(tokenRegistry)),
+            AuthenticatorChain.of(List.of(tokenRegistry), Optional.empty()),
             Optional.of(tokens),
             Optional.empty(),
             AllowedOrigins.of("127.0.0.1"),

@@ -12,6 +12,7 @@ import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.FaultInjectingDisk;
 import io.ottla.platform.disk.DiskSpace;
 import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.api.TestReplicationSettings;
 import io.ottla.state.metadata.CleanupPolicy;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.Topic;
@@ -203,7 +204,7 @@ class TieredStorageLifecycleTest {
   @Test
   void deletedPrefixOfAnOffloadedSegmentIsErased() throws IOException {
     BrokerSettings settings =
-        settings(ReplicationSettings.forTests()).withErasureDeadline(Duration.ofSeconds(4));
+        settings(TestReplicationSettings.create()).withErasureDeadline(Duration.ofSeconds(4));
     try (var server = EmbeddedDeployment.open(directory, settings)) {
       TieredTopic topic = createTopic(server).awaitOffloaded();
       topic.awaitReadableFrom(0);

@@ -35,9 +35,15 @@ final class LineSpeed {
       keysLast[i] = "{\"value\":%s,\"key\":\"u%06d\"}".formatted(value, random.nextInt(1_000_000));
     }
     for (int pass = 0; pass < 2; pass++) {
-      measure("values", new ValueLine(null, null), values);
-      measure("values, key=/user", new ValueLine(KeyPointer.parse("key", "/user"), null), values);
-      measure("values, key=/score", new ValueLine(KeyPointer.parse("key", "/score"), null), values);
+      measure("values", new ValueLine(null, /* keyOptional= */ false, null), values);
+      measure(
+          "values, key=/user",
+          new ValueLine(KeyPointer.parse("key", "/user"), /* keyOptional= */ false, null),
+          values);
+      measure(
+          "values, key=/score",
+          new ValueLine(KeyPointer.parse("key", "/score"), /* keyOptional= */ false, null),
+          values);
       measure("events", new EventLine(), events);
       measure("events, full parser", new EventLine()::parseFull, events);
       measure("events, key last", new EventLine(), keysLast);

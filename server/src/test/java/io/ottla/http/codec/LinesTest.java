@@ -142,7 +142,9 @@ class LinesTest {
   void extractsKeyFromValue(String pointer, String line, String key) throws InvalidJsonException {
     byte[] bytes = line.getBytes(UTF_8);
 
-    Event event = new ValueLine(KeyPointer.parse("key", pointer), 4).parse(bytes, 0, bytes.length);
+    Event event =
+        new ValueLine(KeyPointer.parse("key", pointer), /* keyOptional= */ false, 4)
+            .parse(bytes, 0, bytes.length);
 
     assertThat(text(event.key())).isEqualTo(key);
     assertThat(text(event.value())).isEqualTo(line);
@@ -187,7 +189,7 @@ class LinesTest {
   void nullValueIsTombstone() throws InvalidJsonException {
     byte[] line = "null{\"key\":\"k\",\"value\":null}".getBytes(UTF_8);
 
-    Event value = new ValueLine(null, null).parse(line, 0, 4);
+    Event value = new ValueLine(null, /* keyOptional= */ false, null).parse(line, 0, 4);
     Event event = new EventLine().parse(line, 4, line.length);
 
     assertThat(value.value()).isNull();
@@ -287,7 +289,7 @@ class LinesTest {
 
   private static boolean isValueLine(byte[] line, int from, int to) {
     try {
-      return new ValueLine(null, null).parse(line, from, to) != null;
+      return new ValueLine(null, /* keyOptional= */ false, null).parse(line, from, to) != null;
     } catch (InvalidJsonException e) {
       return false;
     }

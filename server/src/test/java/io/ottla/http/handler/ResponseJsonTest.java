@@ -381,7 +381,8 @@ class ResponseJsonTest {
   @Test
   void serializesGroupWithMembers() throws Exception {
     var settings =
-        new ConsumerSettings(List.of("liked", "seen"), new StartFrom.Earliest(), 10_000, true);
+        new ConsumerSettings(
+            List.of("liked", "seen"), new StartFrom.Earliest(), 10_000, true, Optional.empty());
     var group =
         new GroupDescription(
             new Summary("g", "c1", GroupState.STABLE, 3, 2),
@@ -457,7 +458,8 @@ class ResponseJsonTest {
           Optional.empty());
 
   private static String consumerFrom(StartFrom from) throws Exception {
-    var settings = new ConsumerSettings(List.of("liked", "seen"), from, 10_000, false);
+    var settings =
+        new ConsumerSettings(List.of("liked", "seen"), from, 10_000, false, Optional.empty());
     var consumer =
         new ConsumerDescription(
             "c1", CREATED_MS, Optional.of(settings), true, MEMBERSHIP, Owner.ANONYMOUS);

@@ -151,9 +151,13 @@ class BodyCostTest {
     Map<String, LineParser> parsers =
         Map.of(
             "event", new EventLine(),
-            "value", new ValueLine(null, null),
-            "key", new ValueLine(KeyPointer.parse("key", "/value/nowhere"), null),
-            "element", new ValueLine(KeyPointer.parse("key", "/value/999999999/7"), null));
+            "value", new ValueLine(null, /* keyOptional= */ false, null),
+            "key",
+                new ValueLine(
+                    KeyPointer.parse("key", "/value/nowhere"), /* keyOptional= */ false, null),
+            "element",
+                new ValueLine(
+                    KeyPointer.parse("key", "/value/999999999/7"), /* keyOptional= */ false, null));
 
     parsers.forEach(
         (kind, parser) ->

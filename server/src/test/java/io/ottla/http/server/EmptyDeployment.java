@@ -5,11 +5,12 @@ import io.ottla.cluster.runtime.Deployment;
 import io.ottla.http.handler.metrics.ServerCounts;
 import io.ottla.http.routing.Route;
 import io.ottla.platform.disk.SystemDisk;
-import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.api.TestReplicationSettings;
 import io.ottla.security.audit.AuditLog;
 import io.ottla.security.token.TokenFile;
 import io.ottla.security.token.Tokens;
 import io.ottla.service.Services;
+import io.ottla.service.TestServices;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -29,7 +30,11 @@ public final class EmptyDeployment implements AutoCloseable {
   public EmptyDeployment(Path directory) throws IOException {
     BrokerSettings settings =
         new BrokerSettings(
-            ReplicationSettings.forTests(), 100, 50, Duration.ofMillis(50), Duration.ofMillis(50));
+            TestReplicationSettings.create(),
+            100,
+            50,
+            Duration.ofMillis(50),
+            Duration.ofMillis(50));
     deployment =
         Deployment.open(
             new Deployment.Config(
@@ -39,7 +44,7 @@ public final class EmptyDeployment implements AutoCloseable {
                 new SystemDisk(),
                 InstantSource.system(),
                 settings));
-    services = Services.of(deployment, InstantSource.system());
+    services = TestServices.start(deployment);
     tokens =
         new Tokens(
             new TokenFile(new SystemDisk(), directory.resolve("tokens.json")),

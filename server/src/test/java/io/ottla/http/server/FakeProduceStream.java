@@ -14,6 +14,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -118,7 +119,7 @@ final class FakeProduceStream implements ProduceStream {
 
   @Override
   public Progress progress() {
-    return new Progress(count, new TreeMap<>(ranges));
+    return new Progress(count, new TreeMap<>(ranges), 0, OptionalLong.empty());
   }
 
   private static String text(ByteBuffer bytes) {

@@ -2,7 +2,6 @@ package io.ottla.kafka.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.kafka.handler.cluster.AutoTopicCreation;
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.server.SampleRequests.ApiCase;
 import io.ottla.platform.memory.MemoryPool;
@@ -87,7 +86,7 @@ class ApiAuthorizationTest {
             new KafkaServer.Config(
                 "127.0.0.1",
                 KafkaServerFixture.HTTP_URL,
-                AuthenticatorChain.of(List.of(new TrustingAuthenticator())),
+                AuthenticatorChain.of(List.of(new TrustingAuthenticator()), Optional.empty()),
                 Optional.empty(),
                 100,
                 new MemoryPool(64 << 20),
@@ -247,7 +246,7 @@ class ApiAuthorizationTest {
   void casesCoverEveryApiThatRequiresPermission() {
     assertThat(SAMPLES.allCases().stream().map(ApiCase::key))
         .containsExactlyInAnyOrderElementsOf(
-            ApiTable.standard(AutoTopicCreation.disabled()).all().stream()
+            TestKafkaServers.allApis().stream()
                 .<ApiKeys>map(Api::key)
                 .filter(key -> ApiPermission.of(key).action().isPresent())
                 .toList());

@@ -16,6 +16,7 @@ import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
+import io.ottla.service.TestServices;
 import io.ottla.service.admin.ClusterDescription;
 import io.ottla.service.admin.ClusterDescription.BrokerDescription;
 import io.ottla.service.admin.Clusters;
@@ -91,8 +92,8 @@ class BrokerPortsTest {
                 InstantSource.system(),
                 TestDeployment.settings(ReplicationSettings.production()),
                 TestDeployment.NO_RESERVE));
-    services = Services.of(deployment, InstantSource.system());
-    server = KafkaServer.start(new KafkaServer.Config("127.0.0.1", "http://127.0.0.1:1"), services);
+    services = TestServices.start(deployment);
+    server = TestKafkaServers.start(services, /* autoCreateTopics= */ false);
   }
 
   private void stopServer() throws IOException {

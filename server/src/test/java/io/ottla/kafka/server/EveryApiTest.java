@@ -2,7 +2,6 @@ package io.ottla.kafka.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.kafka.handler.cluster.AutoTopicCreation;
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Client;
@@ -52,7 +51,7 @@ class EveryApiTest {
   }
 
   private static List<Api<?>> apis() {
-    return ApiTable.standard(AutoTopicCreation.disabled()).all().stream()
+    return TestKafkaServers.allApis().stream()
         .filter(api -> api.key() != ApiKeys.SASL_HANDSHAKE)
         .filter(api -> api.key() != ApiKeys.SASL_AUTHENTICATE)
         .sorted(Comparator.comparingInt(api -> api.key().id))

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.http.routing.Route;
 import io.ottla.http.server.EmptyDeployment;
-import io.ottla.kafka.handler.cluster.AutoTopicCreation;
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.server.SampleRequests.ApiCase;
 import java.io.IOException;
@@ -339,7 +338,7 @@ class ForeignObjectsTest {
   @Test
   void everyKafkaApiThatAccessesStateHasACase() {
     assertThat(
-            ApiTable.standard(AutoTopicCreation.disabled()).all().stream()
+            TestKafkaServers.allApis().stream()
                 .<ApiKeys>map(Api::key)
                 .filter(key -> ApiPermission.of(key).action().isPresent()))
         .isSubsetOf(kafkaCases(samples("t", "g")).stream().map(ApiCase::key).toList());

@@ -2,7 +2,6 @@ package io.ottla.kafka.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.kafka.handler.cluster.AutoTopicCreation;
 import io.ottla.kafka.request.Api;
 import io.ottla.testkit.Seeds;
 import io.ottla.testkit.TestScale;
@@ -48,7 +47,7 @@ class HostileFramesTest {
   }
 
   private void sendFuzzedFrames(KafkaServerFixture fixture, int frames) {
-    List<Api<?>> apis = List.copyOf(ApiTable.standard(AutoTopicCreation.disabled()).all());
+    List<Api<?>> apis = List.copyOf(TestKafkaServers.allApis());
     for (int i = 0; i < frames; i++) {
       Api<?> api = apis.get(random.nextInt(apis.size()));
       short version =

@@ -314,7 +314,8 @@ class KafkaAuthenticationTest {
   private static String saltOf(String name) throws InterruptedException {
     var session =
         new SaslSession(
-            AuthenticatorChain.of(List.of(tokenRegistry)), InetAddress.getLoopbackAddress());
+            AuthenticatorChain.of(List.of(tokenRegistry), Optional.empty()),
+            InetAddress.getLoopbackAddress());
     session.handshake(new SaslHandshakeRequestData().setMechanism("SCRAM-SHA-256"));
     byte[] clientFirst = ("n,,n=" + name + ",r=nonce").getBytes(UTF_8);
     var response =

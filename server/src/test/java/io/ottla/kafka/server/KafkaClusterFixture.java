@@ -36,7 +36,7 @@ final class KafkaClusterFixture implements AutoCloseable {
         Services.of(
             deployment,
             InstantSource.system(),
-            new WebhookClient(new EndpointPolicy(true, List.of())),
+            new WebhookClient(new EndpointPolicy(true, List.of(), List.of())),
             Map.of("mine", Filter.compileForGrant("key == auth.sub").toOptional().orElseThrow()));
     unwrap(
         services

@@ -1,7 +1,6 @@
 package io.ottla.kafka.server;
 
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.kafka.handler.cluster.AutoTopicCreation;
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.ListenerBroker;
@@ -62,7 +61,7 @@ final class KafkaServerFixture implements AutoCloseable {
    * response.
    */
   static List<Api<?>> stubApis() {
-    return ApiTable.standard(AutoTopicCreation.disabled()).all().stream()
+    return TestKafkaServers.allApis().stream()
         .filter(api -> !BUILT_IN_APIS.contains(api.key()))
         .<Api<?>>map(KafkaServerFixture::withEmptyResponses)
         .toList();

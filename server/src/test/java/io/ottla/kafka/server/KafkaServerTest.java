@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Response;
+import io.ottla.kafka.wire.ClientRecords;
 import io.ottla.kafka.wire.Records;
 import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
@@ -158,7 +159,7 @@ class KafkaServerTest {
       var parsed = new FetchResponseData(in, (short) 12);
       assertThat(parsed.responses().getFirst().partitions())
           .hasSize(3)
-          .allSatisfy(p -> assertThat(Records.of(p)).isEqualTo(ByteBuffer.wrap(stored)));
+          .allSatisfy(p -> assertThat(ClientRecords.of(p)).isEqualTo(ByteBuffer.wrap(stored)));
     }
   }
 

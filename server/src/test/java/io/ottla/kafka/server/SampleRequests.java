@@ -2,7 +2,7 @@ package io.ottla.kafka.server;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.ottla.kafka.wire.Records;
+import io.ottla.kafka.wire.ClientRecords;
 import io.ottla.testkit.HangTimeout;
 import java.util.ArrayList;
 import java.util.List;
@@ -342,7 +342,7 @@ record SampleRequests(
             : MemoryRecords.withIdempotentRecords(
                 Compression.NONE, producerId, (short) 0, sequence, record);
     var partition = new ProduceRequestData.PartitionProduceData();
-    Records.put(batch.buffer(), partition);
+    ClientRecords.put(batch.buffer(), partition);
     var request = new ProduceRequestData().setAcks((short) -1).setTimeoutMs(HangTimeout.MILLIS);
     request
         .topicData()

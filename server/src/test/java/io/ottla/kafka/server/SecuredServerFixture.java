@@ -66,7 +66,8 @@ final class SecuredServerFixture implements AutoCloseable {
   }
 
   SecuredServerFixture(Path directory, Map<String, String> permissionsByName) throws IOException {
-    var authenticators = AuthenticatorChain.of(List.of(new NameAuthenticator(permissionsByName)));
+    var authenticators =
+        AuthenticatorChain.of(List.of(new NameAuthenticator(permissionsByName)), Optional.empty());
     var tokens =
         new Tokens(
             new TokenFile(new SystemDisk(), directory.resolve("tokens.json")),

@@ -2,7 +2,6 @@ package io.ottla.kafka.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.kafka.handler.cluster.AutoTopicCreation;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -69,10 +68,7 @@ record TerraformTopic(
 
   Plan plan(Admin admin) throws Exception {
     TerraformTopic actual = refresh(admin);
-    List<ApiKeys> apis =
-        ApiTable.standard(AutoTopicCreation.disabled()).all().stream()
-            .map(api -> api.key())
-            .toList();
+    List<ApiKeys> apis = TestKafkaServers.allApis().stream().map(api -> api.key()).toList();
     boolean canAlterFactor =
         apis.contains(ApiKeys.ALTER_PARTITION_REASSIGNMENTS)
             && apis.contains(ApiKeys.LIST_PARTITION_REASSIGNMENTS);

@@ -13,6 +13,7 @@ import io.ottla.kafka.server.TerraformTopic.Plan;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.service.Services;
+import io.ottla.service.TestServices;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Clusters.StopMode;
 import io.ottla.testkit.FreePorts;
@@ -80,8 +81,8 @@ class TopicDeclarationTest {
                 InstantSource.system(),
                 TestDeployment.settings(ReplicationSettings.production()),
                 TestDeployment.NO_RESERVE));
-    services = Services.of(deployment, InstantSource.system());
-    server = KafkaServer.start(new KafkaServer.Config("127.0.0.1", "http://127.0.0.1:1"), services);
+    services = TestServices.start(deployment);
+    server = TestKafkaServers.start(services, /* autoCreateTopics= */ false);
     ports = BrokerPorts.start(deployment, server::listen);
     var cluster =
         new Clusters.NewCluster(

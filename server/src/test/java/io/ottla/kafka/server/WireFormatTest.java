@@ -2,7 +2,6 @@ package io.ottla.kafka.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.kafka.handler.cluster.AutoTopicCreation;
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.wire.ConnectionTimers;
 import io.ottla.kafka.wire.ResponseBuffer;
@@ -27,7 +26,7 @@ class WireFormatTest {
   private static final int RESPONSES_PER_VERSION = 20;
 
   private static List<Api<?>> apis() {
-    return ApiTable.standard(AutoTopicCreation.disabled()).all().stream()
+    return TestKafkaServers.allApis().stream()
         .sorted(Comparator.comparingInt(api -> api.key().id))
         .toList();
   }

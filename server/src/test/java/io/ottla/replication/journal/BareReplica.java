@@ -3,7 +3,7 @@ package io.ottla.replication.journal;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.platform.disk.SystemDisk;
-import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.api.TestReplicationSettings;
 import io.ottla.replication.transport.RaftSettings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -87,7 +87,8 @@ final class BareReplica implements AutoCloseable {
   /** Starts a follower that never times out. */
   BareReplica(Path directory, StateMachine stateMachine, Consumer<RaftProperties> overrides)
       throws IOException {
-    RaftProperties properties = RaftSettings.properties(ReplicationSettings.forTests(), directory);
+    RaftProperties properties =
+        RaftSettings.properties(TestReplicationSettings.create(), directory);
     properties.set(RaftConfigKeys.Rpc.TYPE_KEY, StubRpcType.class.getName());
     RaftServerConfigKeys.Rpc.setTimeoutMin(properties, TimeDuration.ONE_DAY);
     RaftServerConfigKeys.Rpc.setTimeoutMax(properties, TimeDuration.ONE_DAY);

@@ -8,7 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.FsyncException;
 import io.ottla.platform.disk.SystemDisk;
-import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.api.TestReplicationSettings;
 import io.ottla.replication.transport.RaftSettings;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -293,7 +293,8 @@ class RatisAssumptionsTest {
 
   @Test
   void durabilityDoesNotDependOnDefaultSettings(@TempDir Path directory) {
-    RaftProperties properties = RaftSettings.properties(ReplicationSettings.forTests(), directory);
+    RaftProperties properties =
+        RaftSettings.properties(TestReplicationSettings.create(), directory);
 
     Map.of(
             RaftServerConfigKeys.Log.USE_MEMORY_KEY, "false",

@@ -7,7 +7,7 @@ import io.ottla.platform.disk.DiskSpace;
 import io.ottla.replication.FakeLink;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicaStatus;
-import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.api.TestReplicationSettings;
 import io.ottla.replication.copy.CopyContext;
 import io.ottla.replication.rebuild.ReplicaRebuilds.ReplicaOwner;
 import io.ottla.replication.transport.ClusterNetwork;
@@ -122,7 +122,7 @@ class ReplaySpaceGuardTest {
         network,
         disk,
         InstantSource.system(),
-        ReplicationSettings.forTests(),
+        TestReplicationSettings.create(),
         true,
         new CopyContext(_ -> RESERVE_BYTES),
         () -> false);

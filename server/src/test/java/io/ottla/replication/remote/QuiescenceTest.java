@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
-import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.api.TestReplicationSettings;
 import io.ottla.replication.remote.RemoteTestCluster.TestNode;
 import io.ottla.replication.transport.CommitIndexes;
 import java.io.IOException;
@@ -37,7 +37,7 @@ class QuiescenceTest {
   @BeforeEach
   void start(@TempDir Path directory) throws IOException {
     cluster =
-        new RemoteTestCluster(directory, ReplicationSettings.forTests(), Duration.ofSeconds(3));
+        new RemoteTestCluster(directory, TestReplicationSettings.create(), Duration.ofSeconds(3));
     commitAndQuiesce(NODE_IDS, "first");
   }
 

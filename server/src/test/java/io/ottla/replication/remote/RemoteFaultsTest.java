@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
-import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.api.TestReplicationSettings;
 import io.ottla.replication.remote.RemoteTestCluster.TestNode;
 import io.ottla.testkit.Seeds;
 import java.io.IOException;
@@ -68,7 +68,8 @@ class RemoteFaultsTest {
       this.seed = seed;
       this.random = new Random(seed);
       this.cluster =
-          new RemoteTestCluster(directory, ReplicationSettings.forTests(), Duration.ofMillis(400));
+          new RemoteTestCluster(
+              directory, TestReplicationSettings.create(), Duration.ofMillis(400));
     }
 
     int execute() throws Exception {

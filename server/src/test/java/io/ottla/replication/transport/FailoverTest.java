@@ -10,6 +10,7 @@ import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.api.TestReplicationSettings;
 import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -98,7 +99,7 @@ class FailoverTest {
 
   @Test
   void electionIsRejectedWhileLeaderIsAlive() throws Exception {
-    try (TestCluster cluster = startCluster(1, ReplicationSettings.forTests())) {
+    try (TestCluster cluster = startCluster(1, TestReplicationSettings.create())) {
       cluster.submitUntilApplied(1, "before");
       var leader = cluster.awaitPreferredLeader(1);
       RaftGroupId group = RaftGroupId.valueOf(cluster.network.spec(1).id());
@@ -116,7 +117,7 @@ class FailoverTest {
 
   @Test
   void votesAreRejectedDuringClusterShutdown() throws Exception {
-    try (TestCluster cluster = startCluster(1, ReplicationSettings.forTests())) {
+    try (TestCluster cluster = startCluster(1, TestReplicationSettings.create())) {
       cluster.submitUntilApplied(1, "last");
       var leader = cluster.awaitPreferredLeader(1);
       cluster.awaitConvergence(1);
@@ -142,7 +143,7 @@ class FailoverTest {
   @Test
   @Tag("merge")
   void outcomesReportedDuringLeaderCrashMatchAppliedEntries() throws Exception {
-    try (TestCluster cluster = startCluster(1, ReplicationSettings.forTests())) {
+    try (TestCluster cluster = startCluster(1, TestReplicationSettings.create())) {
       List<String> applied = new ArrayList<>();
       List<String> rejected = new ArrayList<>();
       List<Integer> crashedBrokers = new ArrayList<>();
@@ -177,7 +178,7 @@ class FailoverTest {
 
   @Test
   void majorityLossMakesInFlightProposalUnknownAndRejectsNext() throws Exception {
-    try (TestCluster cluster = startCluster(1, ReplicationSettings.forTests())) {
+    try (TestCluster cluster = startCluster(1, TestReplicationSettings.create())) {
       cluster.submitUntilApplied(1, "before");
       Leadership leader = cluster.awaitPreferredLeader(1);
       List<Integer> followers = new ArrayList<>(cluster.brokers.keySet());
@@ -217,7 +218,7 @@ class FailoverTest {
 
   @Test
   void proposalFromOlderTermIsNotAppended() throws Exception {
-    try (TestCluster cluster = startCluster(1, ReplicationSettings.forTests())) {
+    try (TestCluster cluster = startCluster(1, TestReplicationSettings.create())) {
       Leadership leader = cluster.awaitPreferredLeader(1);
 
       ProposalOutcome outcome =
@@ -281,7 +282,7 @@ class FailoverTest {
   @Test
   @Tag("merge")
   void leadershipIsNotTransferredBackToStoppingBroker() throws Exception {
-    try (TestCluster cluster = startCluster(1, ReplicationSettings.forTests())) {
+    try (TestCluster cluster = startCluster(1, TestReplicationSettings.create())) {
       cluster.submitUntilApplied(1, "before");
       Awaitility.await().until(() -> cluster.awaitLeader(1).brokerId() == 1);
       CountDownLatch resumeStop = new CountDownLatch(1);
@@ -300,7 +301,7 @@ class FailoverTest {
 
   @Test
   void leadershipReturnsToPreferredBroker() throws Exception {
-    try (TestCluster cluster = startCluster(3, ReplicationSettings.forTests())) {
+    try (TestCluster cluster = startCluster(3, TestReplicationSettings.create())) {
       awaitPreferredLeaders(cluster);
       cluster.stop(2);
       cluster.submitUntilApplied(2, "without its preferred broker");
@@ -322,9 +323,9 @@ class FailoverTest {
 
   @Test
   void clustersInSameProcessAreIsolated() throws Exception {
-    try (TestCluster first = startCluster(1, ReplicationSettings.forTests());
+    try (TestCluster first = startCluster(1, TestReplicationSettings.create());
         TestCluster second =
-            new TestCluster(directory.resolve("other"), 3, 1, ReplicationSettings.forTests())
+            new TestCluster(directory.resolve("other"), 3, 1, TestReplicationSettings.create())
                 .startAll()) {
       for (int i = 0; i < 20; i++) {
         first.submitUntilApplied(1, "one-" + i);

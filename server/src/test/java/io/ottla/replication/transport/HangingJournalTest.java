@@ -6,7 +6,7 @@ import io.ottla.replication.HangingDisk;
 import io.ottla.replication.TestCluster;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
-import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.api.TestReplicationSettings;
 import io.ottla.replication.replica.GroupReplica;
 import io.ottla.testkit.HangTimeout;
 import java.nio.ByteBuffer;
@@ -155,7 +155,7 @@ class HangingJournalTest {
         proposal = replica(cluster).submit(leadership.term(), ByteBuffer.allocate(4));
 
         Awaitility.await()
-            .during(ReplicationSettings.forTests().electionTimeoutMax().multipliedBy(4))
+            .during(TestReplicationSettings.create().electionTimeoutMax().multipliedBy(4))
             .until(() -> cluster.network.group(1).leadership().equals(Optional.of(leadership)));
       }
 

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.replication.TestCluster;
 import io.ottla.replication.api.ReplicaStatus;
-import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.api.TestReplicationSettings;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -15,7 +15,7 @@ class LeaderBalancerTest {
   void leadershipMovesToBrokerWithSpaceAndReturnsWhenSpaceIsFreed(@TempDir Path directory)
       throws Exception {
     try (TestCluster cluster =
-        new TestCluster(directory, 3, 1, ReplicationSettings.forTests()).startAll()) {
+        new TestCluster(directory, 3, 1, TestReplicationSettings.create()).startAll()) {
       cluster.awaitPreferredLeader(1);
 
       cluster.network.setLowDiskCheck(broker -> broker != 3);

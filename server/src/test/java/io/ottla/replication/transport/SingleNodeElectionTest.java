@@ -7,6 +7,7 @@ import io.ottla.replication.HookedDisk;
 import io.ottla.replication.TestCluster;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.api.TestReplicationSettings;
 import io.ottla.replication.replica.GroupReplica;
 import io.ottla.testkit.LoadPause;
 import java.nio.channels.ClosedByInterruptException;
@@ -53,7 +54,7 @@ class SingleNodeElectionTest {
 
   @Test
   void followerStartsNoElectionWhileTheLeaderIsHealthy() throws Exception {
-    try (TestCluster cluster = new TestCluster(directory, 3, 1, ReplicationSettings.forTests())) {
+    try (TestCluster cluster = new TestCluster(directory, 3, 1, TestReplicationSettings.create())) {
       cluster.startAll().awaitPreferredLeader(1);
       LinkRpc follower = cluster.network.requireLocalEndpoint(2);
 
@@ -64,7 +65,7 @@ class SingleNodeElectionTest {
 
   @Test
   void preferredBrokersWinTheFirstElections() throws Exception {
-    try (TestCluster cluster = new TestCluster(directory, 3, 3, ReplicationSettings.forTests())) {
+    try (TestCluster cluster = new TestCluster(directory, 3, 3, TestReplicationSettings.create())) {
       cluster.startAll();
 
       for (int group = 1; group <= 3; group++) {

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class BucketConfigurationTest {
   @Test
   void onlyTheBucketIsRequired() throws Exception {
-    Configuration configuration = Configuration.of("--bucket", "s3://name");
+    Configuration configuration = TestConfigurations.of("--bucket", "s3://name");
     BucketSettings defaults = BucketSettings.of(new MemoryStore());
 
     assertThat(configuration.get(Settings.BACKUP_INTERVAL)).isEqualTo(defaults.backupInterval());
@@ -32,9 +32,10 @@ class BucketConfigurationTest {
     Path file =
         Files.write(
             directory.resolve("ottla.yaml"),
-            Configuration.of("--bucket", url, "--tiering-local-retention", "off").toYamlLines());
+            TestConfigurations.of("--bucket", url, "--tiering-local-retention", "off")
+                .toYamlLines());
 
-    Configuration read = Configuration.of("--config", file.toString());
+    Configuration read = TestConfigurations.of("--config", file.toString());
 
     assertThat(read.get(Settings.BUCKET)).hasToString(url);
     assertThat(read.get(Settings.TIERING_LOCAL_RETENTION)).isEmpty();
@@ -45,7 +46,7 @@ class BucketConfigurationTest {
     String example = Files.readString(Path.of("../docs/backup.md")).split("```(yaml)?", -1)[1];
     Path file = Files.writeString(directory.resolve("ottla.yaml"), example);
 
-    Configuration documented = Configuration.of("--config", file.toString());
+    Configuration documented = TestConfigurations.of("--config", file.toString());
 
     for (Setting<?> setting :
         List.of(
@@ -53,7 +54,7 @@ class BucketConfigurationTest {
             Settings.BACKUP_RETENTION,
             Settings.TIERING_LOCAL_RETENTION,
             Settings.TIERING_CACHE)) {
-      assertThat(documented.find(setting)).isEqualTo(Configuration.of().find(setting));
+      assertThat(documented.find(setting)).isEqualTo(TestConfigurations.of().find(setting));
     }
   }
 
@@ -65,6 +66,6 @@ class BucketConfigurationTest {
     "--bucket=s3://id:sec/ret@name, s3://(hidden)@name"
   })
   void rejectsSettingsThatGiveNoBackup(String flag, String message) {
-    assertThatThrownBy(() -> Configuration.of(flag)).hasMessageContaining(message);
+    assertThatThrownBy(() -> TestConfigurations.of(flag)).hasMessageContaining(message);
   }
 }

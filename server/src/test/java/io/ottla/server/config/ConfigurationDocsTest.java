@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -35,7 +37,8 @@ class ConfigurationDocsTest {
     String example = readFile(ROOT.resolve("docs/configuration.md")).split("```(yaml)?", -1)[1];
     Path file = Files.writeString(directory.resolve("ottla.yaml"), example);
 
-    assertThat(Configuration.of("--config", file.toString()).get(Settings.PORT)).isEqualTo(9090);
+    assertThat(TestConfigurations.of("--config", file.toString()).get(Settings.PORT))
+        .isEqualTo(9090);
   }
 
   @Test
@@ -43,15 +46,14 @@ class ConfigurationDocsTest {
     try (Stream<Path> sources =
         Stream.of("ottla", "cli/src/main", "clients/java/src/main")
             .flatMap(ConfigurationDocsTest::filesUnder)) {
-      List<String> unknownVariables =
-          sources
-              .flatMap(file -> VARIABLE.matcher(readFile(file)).results())
-              .map(match -> match.group())
-              .filter(name -> !SettingVariables.isKnown(name))
-              .distinct()
-              .toList();
+      List<String> errors = new ArrayList<>();
+      sources
+          .flatMap(file -> VARIABLE.matcher(readFile(file)).results())
+          .map(match -> match.group())
+          .distinct()
+          .forEach(name -> SettingVariables.read(Map.of(name, "value"), errors));
 
-      assertThat(unknownVariables).isEmpty();
+      assertThat(errors).isEmpty();
     }
   }
 

@@ -1,5 +1,6 @@
 package io.ottla.server.config;
 
+import static io.ottla.server.config.TestConfigurations.read;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -26,13 +27,8 @@ class ConfigurationTest {
     return Files.write(directory.resolve("ottla.yaml"), List.of(lines));
   }
 
-  private static Configuration read(Map<String, String> environment, String... flags)
-      throws InvalidConfigurationException {
-    return Configuration.read(SettingFlags.parse(flags), environment);
-  }
-
   private static AbstractThrowableAssert<?, ? extends Throwable> assertRejected(String... flags) {
-    return assertThatThrownBy(() -> Configuration.of(flags))
+    return assertThatThrownBy(() -> TestConfigurations.of(flags))
         .isInstanceOf(InvalidConfigurationException.class);
   }
 
@@ -171,7 +167,7 @@ class ConfigurationTest {
                 "web", Permissions.parse("produce:orders describe:*"),
                 "all", Permissions.parse("admin")));
     assertThat(
-            Configuration.of("--oidc-permissions", "CN=a,O=b=produce:orders")
+            TestConfigurations.of("--oidc-permissions", "CN=a,O=b=produce:orders")
                 .get(Settings.OIDC_PERMISSIONS))
         .isEqualTo(Map.of("CN=a,O=b", Permissions.parse("produce:orders")));
     assertRejected("--oidc-permissions", "web=boss")
@@ -203,7 +199,7 @@ class ConfigurationTest {
 
   @Test
   void rejectsNamesOfEarlierBuilds() throws IOException {
-    assertThatThrownBy(() -> Configuration.of("--disk-reserve-mib", "7"))
+    assertThatThrownBy(() -> TestConfigurations.of("--disk-reserve-mib", "7"))
         .hasMessageContaining("Unknown option");
     assertRejected("--config", writeFile("oidc:", "  rights:", "    web: admin").toString())
         .hasMessageContaining("unknown setting oidc.rights");
@@ -214,7 +210,7 @@ class ConfigurationTest {
   @Test
   void acceptsAllFormsOfLoopbackAddress() throws Exception {
     for (String host : List.of("127.0.0.1", "127.0.0.2", "::1", "localhost")) {
-      assertThat(Configuration.of("--host", host).get(Settings.HOST)).isEqualTo(host);
+      assertThat(TestConfigurations.of("--host", host).get(Settings.HOST)).isEqualTo(host);
     }
   }
 
@@ -232,7 +228,8 @@ class ConfigurationTest {
     assertRejected("--peer", "127.0.0.1:9091").hasMessageContaining("--peer requires join");
     assertRejected("--join", threePeers).hasMessageContaining("--join requires peer");
     assertThat(
-            Configuration.of("--peer", "10.0.0.4:9091", "--join", threePeers, "--peer-tls", "d")
+            TestConfigurations.of(
+                    "--peer", "10.0.0.4:9091", "--join", threePeers, "--peer-tls", "d")
                 .find(Settings.PEER))
         .as("a node that joins later need not be in the join list")
         .isPresent();
@@ -251,7 +248,8 @@ class ConfigurationTest {
         .hasMessageContaining("lists 33 nodes, but at most 32 are supported");
 
     assertThat(
-            Configuration.of("--peer", "10.0.0.1:9091", "--join", threePeers, "--peer-tls", "d")
+            TestConfigurations.of(
+                    "--peer", "10.0.0.1:9091", "--join", threePeers, "--peer-tls", "d")
                 .find(Settings.JOIN))
         .contains(List.of(threePeers.split(",")));
   }
@@ -282,14 +280,14 @@ class ConfigurationTest {
     assertRejected("--data-dir", "a", "--data-dir", "./a").hasMessageContaining("--data-dir");
     assertRejected("--config", file.toString())
         .hasMessage(file + ":1: data_dir " + file + " is a file, not a directory");
-    assertThat(Configuration.of("--data-dir", "a", "--data-dir", "ab").get(Settings.DATA_DIR))
+    assertThat(TestConfigurations.of("--data-dir", "a", "--data-dir", "ab").get(Settings.DATA_DIR))
         .hasSize(2);
   }
 
   @Test
   void printedConfigurationRoundTripsAsFile() throws Exception {
     Configuration original =
-        Configuration.of(
+        TestConfigurations.of(
             "--data-dir=/a b",
             "--data-dir=/c: d #\"é",
             "--host=::1",
@@ -300,7 +298,7 @@ class ConfigurationTest {
             "--memory=1TiB");
 
     Path file = writeFile(original.toYamlLines().toArray(String[]::new));
-    Configuration reloaded = Configuration.of("--config", file.toString());
+    Configuration reloaded = TestConfigurations.of("--config", file.toString());
 
     for (Setting<?> setting : Settings.all()) {
       assertThat(reloaded.find(setting)).as(setting.key()).isEqualTo(original.find(setting));
@@ -315,12 +313,11 @@ class ConfigurationTest {
 
   @Test
   void devChangesOnlyDefaults() throws InvalidConfigurationException {
-    Configuration dev =
-        Configuration.read(SettingFlags.parse("--host=0.0.0.0"), Map.of("OTTLA_DEV", "true"));
+    Configuration dev = read(Map.of("OTTLA_DEV", "true"), "--host=0.0.0.0");
 
     assertThat(dev.get(Settings.KAFKA_AUTO_CREATE_TOPICS)).isTrue();
     assertThat(
-            Configuration.of("--dev", "--kafka-auto-create-topics=false")
+            TestConfigurations.of("--dev", "--kafka-auto-create-topics=false")
                 .get(Settings.KAFKA_AUTO_CREATE_TOPICS))
         .isFalse();
     assertRejected("--dev", "--peer=127.0.0.1:1", "--join=127.0.0.1:1")
@@ -338,9 +335,9 @@ class ConfigurationTest {
   @Test
   void devServerOnAllInterfacesNeedsOnePortPerListener() throws InvalidConfigurationException {
     Configuration dev =
-        Configuration.of("--dev", "--host=0.0.0.0", "--kafka-extra-listeners=9093=ottla");
+        TestConfigurations.of("--dev", "--host=0.0.0.0", "--kafka-extra-listeners=9093=ottla");
 
     assertThat(dev.get(Settings.KAFKA_ADVERTISED)).singleElement().hasToString("localhost:9092");
-    assertThat(Configuration.of("--dev").find(Settings.KAFKA_ADVERTISED)).isEmpty();
+    assertThat(TestConfigurations.of("--dev").find(Settings.KAFKA_ADVERTISED)).isEmpty();
   }
 }

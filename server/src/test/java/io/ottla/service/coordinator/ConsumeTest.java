@@ -21,6 +21,7 @@ import io.ottla.service.consumer.offset.OffsetsRequest;
 import io.ottla.service.consumer.poll.PollEvents;
 import io.ottla.service.consumer.poll.PollEvents.PollRequest;
 import io.ottla.service.consumer.poll.PollEvents.PollResult;
+import io.ottla.service.consumer.poll.WaitingClient;
 import io.ottla.service.coordinator.ConsumerFixture.Poll;
 import io.ottla.service.fetch.FetchRequest;
 import io.ottla.service.fetch.FetchResult;
@@ -118,9 +119,12 @@ class ConsumeTest {
             Set.of(),
             MemberClient.UNKNOWN,
             Optional.empty());
-    assertThat(texts(value(fixture.pollService.poll(oneByteRequest))))
+    assertThat(
+            texts(value(fixture.pollService.poll(oneByteRequest, WaitingClient.ALWAYS_CONNECTED))))
         .containsExactly("d".repeat(5_000));
-    assertThat(texts(value(fixture.pollService.poll(oneByteRequest)))).containsExactly("e");
+    assertThat(
+            texts(value(fixture.pollService.poll(oneByteRequest, WaitingClient.ALWAYS_CONNECTED))))
+        .containsExactly("e");
   }
 
   @Test

@@ -98,7 +98,11 @@ class ConsumerClockTest {
       deployment.awaitReady();
       var settings =
           new ConsumerSettings(
-              List.of("t"), new StartFrom.Earliest(), SESSION_TIMEOUT.toMillis(), false);
+              List.of("t"),
+              new StartFrom.Earliest(),
+              SESSION_TIMEOUT.toMillis(),
+              false,
+              Optional.empty());
       value(
           new Consumers(deployment.deployment(), coordinators)
               .create(
@@ -146,7 +150,11 @@ class ConsumerClockTest {
       deployment.createTopic("t", 2);
       var settings =
           new ConsumerSettings(
-              List.of("t"), new StartFrom.Earliest(), SESSION_TIMEOUT.toMillis(), false);
+              List.of("t"),
+              new StartFrom.Earliest(),
+              SESSION_TIMEOUT.toMillis(),
+              false,
+              Optional.empty());
       value(
           new Consumers(deployment.deployment(), coordinators)
               .create(

@@ -25,10 +25,12 @@ import io.ottla.service.consumer.poll.PollEvents;
 import io.ottla.service.consumer.poll.PollEvents.PollRequest;
 import io.ottla.service.consumer.poll.PollEvents.PollRequest.AutoCommit;
 import io.ottla.service.consumer.poll.PollEvents.PollResult;
+import io.ottla.service.consumer.poll.WaitingClient;
 import io.ottla.service.consumer.stream.StreamEvents;
 import io.ottla.service.fetch.FetchEvents;
 import io.ottla.service.fetch.ReadResolver;
 import io.ottla.service.fetch.reader.BatchReader;
+import io.ottla.service.fetch.reader.FilteredScans;
 import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.service.produce.ProduceEvents;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
@@ -85,7 +87,7 @@ final class ConsumerFixture implements AutoCloseable {
     GuardedClock clock = GuardedClock.start(new TestTime(nowMs::get), Optional.empty());
     coordinators =
         GroupCoordinators.start(directory, _ -> clock, new PauseDetector(pausedNanos::get));
-    BatchReader batchReader = new BatchReader();
+    BatchReader batchReader = new BatchReader(new FilteredScans(FilteredScans.DEFAULT_TIME_LIMIT));
     pollService = new PollEvents(directory, coordinators, batchReader);
     streamService = new StreamEvents(directory, coordinators, batchReader);
     commitService = new CommitOffsets(directory, coordinators);
@@ -190,7 +192,7 @@ final class ConsumerFixture implements AutoCloseable {
   }
 
   ServiceResult<PollResult> tryPoll(Poll poll) {
-    return pollService.poll(request(poll));
+    return pollService.poll(request(poll), WaitingClient.ALWAYS_CONNECTED);
   }
 
   static PollRequest request(Poll poll) {
@@ -215,7 +217,9 @@ final class ConsumerFixture implements AutoCloseable {
 
   /** Creates a consumer of one topic that starts at the earliest offset. */
   ServiceResult<ConsumerMembership> tryCreateConsumer(Optional<String> group, String topic) {
-    var settings = new ConsumerSettings(List.of(topic), new StartFrom.Earliest(), 45_000, false);
+    var settings =
+        new ConsumerSettings(
+            List.of(topic), new StartFrom.Earliest(), 45_000, false, Optional.empty());
     return createService.create(
         new Consumers.NewConsumer(Optional.empty(), group, settings, MemberClient.UNKNOWN));
   }

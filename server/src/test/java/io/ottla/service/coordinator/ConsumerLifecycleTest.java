@@ -97,7 +97,9 @@ class ConsumerLifecycleTest {
       isolated.deployment.createCluster("c1", 1);
       isolated.deployment.createTopic("t", 2);
       isolated.publish("t", 0, "old");
-      var settings = new ConsumerSettings(List.of("t"), new StartFrom.Latest(), 45_000, true);
+      var settings =
+          new ConsumerSettings(
+              List.of("t"), new StartFrom.Latest(), 45_000, true, Optional.empty());
       var request =
           new Consumers.NewConsumer(
               Optional.empty(), Optional.of("g"), settings, MemberClient.UNKNOWN);

@@ -91,7 +91,8 @@ class CoordinatorLeaderChangeTest {
 
   @Test
   void createsConsumerAtLatestOffset() {
-    var settings = new ConsumerSettings(List.of("t"), new StartFrom.Latest(), 45_000, false);
+    var settings =
+        new ConsumerSettings(List.of("t"), new StartFrom.Latest(), 45_000, false, Optional.empty());
     var request =
         new Consumers.NewConsumer(
             Optional.empty(), Optional.empty(), settings, MemberClient.UNKNOWN);

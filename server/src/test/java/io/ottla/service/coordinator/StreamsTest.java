@@ -24,6 +24,7 @@ import io.ottla.service.coordinator.ConsumerFixture.Poll;
 import io.ottla.service.coordinator.ConsumerLookup.ConsumerRef;
 import io.ottla.service.fetch.FetchRequest;
 import io.ottla.service.fetch.reader.BatchReader;
+import io.ottla.service.fetch.reader.FilteredScans;
 import io.ottla.state.group.GroupRequest;
 import io.ottla.state.group.PollStatus;
 import io.ottla.state.group.model.MemberClient;
@@ -91,7 +92,11 @@ class StreamsTest {
     try (MemberPoll memberPoll =
         value(
             MemberPoll.begin(
-                consumer, runtime, new BatchReader(), poll, ConsumerFixture.DEFAULT_LIMITS))) {
+                consumer,
+                runtime,
+                new BatchReader(new FilteredScans(FilteredScans.DEFAULT_TIME_LIMIT)),
+                poll,
+                ConsumerFixture.DEFAULT_LIMITS))) {
       assertThat(memberPoll.fetch()).isTrue();
       long second = value(fixture.tryCreateConsumer(group, "two")).consumerId();
       delivered.addAll(ConsumerFixture.texts(value(memberPoll.deliver()).result()));
@@ -125,7 +130,7 @@ class StreamsTest {
             Optional.empty(),
             0,
             MemberClient.UNKNOWN);
-    var reader = new BatchReader();
+    var reader = new BatchReader(new FilteredScans(FilteredScans.DEFAULT_TIME_LIMIT));
     var limits = ConsumerFixture.DEFAULT_LIMITS;
 
     try (MemberPoll stream = value(MemberPoll.begin(consumer, runtime, reader, request, limits));

@@ -81,7 +81,9 @@ class TimeLagSamplerTest {
     var append = new DataCommand.Append(topicId, 0, Logs.batch(1_000, "x"), Optional.empty());
     cluster.dataGroup(1).accumulator().submitAndAwait(List.of(append));
     try (var coordinators = GroupCoordinators.start(deployment.deployment())) {
-      var settings = new ConsumerSettings(List.of("t"), new StartFrom.Earliest(), 45_000, false);
+      var settings =
+          new ConsumerSettings(
+              List.of("t"), new StartFrom.Earliest(), 45_000, false, Optional.empty());
       var consumer =
           new Consumers.NewConsumer(
               Optional.empty(), Optional.of("g"), settings, MemberClient.UNKNOWN);

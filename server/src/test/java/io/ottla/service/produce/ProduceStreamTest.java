@@ -28,6 +28,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -369,7 +370,7 @@ class ProduceStreamTest {
                 log.indexOf(values.getFirst()), log.indexOf(values.getLast()), values.size()));
       }
     }
-    return new Progress(lines, ranges);
+    return new Progress(lines, ranges, 0, OptionalLong.empty());
   }
 
   private int totalEvents() {

@@ -11,6 +11,7 @@ import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
+import io.ottla.service.TestServices;
 import io.ottla.service.consumer.poll.WaitingClient;
 import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.service.queue.TakeEvents.LeaseScope;
@@ -25,7 +26,6 @@ import io.ottla.storage.record.DueTime;
 import io.ottla.storage.record.RecordBatchBuilder;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -39,7 +39,7 @@ class TakeEventsTest {
   @Test
   void defersScheduledEventThatIsMissingFromTheIndex(@TempDir Path dataDir) throws Exception {
     try (var deployment = TestDeployment.open(dataDir);
-        var services = Services.of(deployment.deployment(), InstantSource.system())) {
+        var services = TestServices.start(deployment.deployment())) {
       deployment.createCluster("c1", 1);
       deployment.createTopic("t", 1);
       ServedQueue unordered = createQueue(services, false);
@@ -66,7 +66,7 @@ class TakeEventsTest {
   @Test
   void failedAttemptKeepsTheLeaseOfItsRetry(@TempDir Path dataDir) throws Exception {
     try (var deployment = TestDeployment.open(dataDir);
-        var services = Services.of(deployment.deployment(), InstantSource.system())) {
+        var services = TestServices.start(deployment.deployment())) {
       deployment.createCluster("c1", 1);
       deployment.createTopic("t", 1);
       ServedQueue queue = createQueue(services, false);
@@ -95,7 +95,7 @@ class TakeEventsTest {
     var waiters = new PartitionWaiters();
     var queries = new AtomicInteger();
     try (var deployment = TestDeployment.open(dataDir);
-        var services = Services.of(deployment.deployment(), InstantSource.system())) {
+        var services = TestServices.start(deployment.deployment())) {
       deployment.createCluster("c1", 1);
       deployment.createTopic("t", 1);
       ServedQueue created = createQueue(services, false);

@@ -167,7 +167,7 @@ class TopicSearchTest {
   }
 
   static FilteredScan unfiltered() {
-    return new FilteredScans()
+    return new FilteredScans(FilteredScans.DEFAULT_TIME_LIMIT)
         .start(ReadFilter.NONE, _ -> "t", Permissions.ALL, QuotaTracker.UNLIMITED);
   }
 }

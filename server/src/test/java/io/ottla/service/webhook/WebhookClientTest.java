@@ -37,7 +37,7 @@ class WebhookClientTest {
   private static final List<String> SECRETS = List.of(SigningSecrets.generate());
   private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
   private static final EndpointPolicy PUBLIC_POLICY =
-      new EndpointPolicy(false, List.of("10.9.9.9"));
+      new EndpointPolicy(false, List.of("10.9.9.9"), List.of());
   private static final EndpointPolicy LOOPBACK_POLICY =
       new EndpointPolicy(true, List.of(), List.of(), _ -> new InetAddress[] {LOOPBACK});
 

@@ -31,7 +31,15 @@ class ConsumerGroupsTest {
       Optional<Set<TopicPartition>> owned) {
     var metadata = new ConsumerMetadata(memberId, "h", Optional.empty(), 600_000, false);
     var request =
-        new ConsumerRequest(KafkaGroupTestContext.GROUP, memberId, epoch, metadata, topics, owned);
+        new ConsumerRequest(
+            KafkaGroupTestContext.GROUP,
+            memberId,
+            epoch,
+            metadata,
+            topics,
+            Optional.empty(),
+            ResolvedPattern.NONE,
+            owned);
     KafkaGroupReply<ConsumerHeartbeatResult> reply =
         context.applyNow(
             context.coordinators.consumer().heartbeat(request, context, ++context.nowMs));
@@ -257,6 +265,8 @@ class ConsumerGroupsTest {
             first.epoch(),
             metadata,
             Optional.empty(),
+            Optional.empty(),
+            ResolvedPattern.NONE,
             Optional.empty());
     assertThat(
             context.applyNow(

@@ -100,7 +100,7 @@ class GroupLimitsTest {
   void memoryLimitRejectsNewMembersButNotExistingOnes() {
     context.withTopic("t", 100);
     GroupMemoryLimit memoryLimit = limitOf(200_000);
-    context.coordinator = new HttpGroupCoordinator(context.table, memoryLimit);
+    context.coordinator = TestGroups.httpCoordinator(context.table, memoryLimit);
 
     int members = 0;
     Decision<?> decision = context.propose(poll(members));
@@ -133,7 +133,7 @@ class GroupLimitsTest {
   void ownerAtItsShareLeavesMemoryForAnotherOwnerAfterFailover() {
     context.withTopic("t", 10);
     GroupMemoryLimit memoryLimit = limitOf(100_000);
-    context.coordinator = new HttpGroupCoordinator(context.table, memoryLimit);
+    context.coordinator = TestGroups.httpCoordinator(context.table, memoryLimit);
     memoryLimit.beginOperation(new Owner("token:greedy"));
     for (int member = 0; member < 50; member++) {
       context.propose(poll(member));
@@ -141,7 +141,7 @@ class GroupLimitsTest {
     context.apply();
     context.failOver();
     memoryLimit = limitOf(100_000);
-    context.coordinator = new HttpGroupCoordinator(context.table, memoryLimit);
+    context.coordinator = TestGroups.httpCoordinator(context.table, memoryLimit);
 
     memoryLimit.beginOperation(new Owner("token:greedy"));
     assertThat(context.assertDenied(poll(50))).isInstanceOf(GroupError.MemoryLimitExceeded.class);
@@ -155,7 +155,7 @@ class GroupLimitsTest {
   @Test
   void newPartitionsAreAssignedOnlyOnceThereIsMemoryForThem() {
     context.withTopic("small", 3);
-    context.coordinator = new HttpGroupCoordinator(context.table, limitOf(100_000));
+    context.coordinator = TestGroups.httpCoordinator(context.table, limitOf(100_000));
     context.applyNow(
         context.coordinator.poll(
             pollRequest("g", "1", "small", "large"), context, context, context.nowMs));
@@ -181,7 +181,7 @@ class GroupLimitsTest {
   @Test
   void offsetMetadataCountsTowardMemoryLimit() {
     context.withTopic("t", 100);
-    context.coordinator = new HttpGroupCoordinator(context.table, limitOf(100_000));
+    context.coordinator = TestGroups.httpCoordinator(context.table, limitOf(100_000));
     var offsetsWithMetadata = new TreeMap<TopicPartition, OffsetToCommit>();
     for (int i = 0; i < 100; i++) {
       offsetsWithMetadata.put(

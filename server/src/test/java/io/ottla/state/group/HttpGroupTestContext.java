@@ -40,7 +40,8 @@ final class HttpGroupTestContext implements ExistingTopics, LogBounds {
   private boolean metadataCurrent = true;
 
   GroupTable table = new GroupTable();
-  HttpGroupCoordinator coordinator = new HttpGroupCoordinator(table);
+  HttpGroupCoordinator coordinator =
+      TestGroups.httpCoordinator(table, TestGroups.unlimitedMemory());
   long nowMs = 1_000_000;
 
   /** Total size of the keys and values of all applied records. */
@@ -188,7 +189,7 @@ final class HttpGroupTestContext implements ExistingTopics, LogBounds {
    */
   void failOver() {
     pending.clear();
-    coordinator = new HttpGroupCoordinator(table);
+    coordinator = TestGroups.httpCoordinator(table, TestGroups.unlimitedMemory());
   }
 
   /**

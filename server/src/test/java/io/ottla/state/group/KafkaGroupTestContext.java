@@ -12,7 +12,6 @@ import io.ottla.state.group.classic.KafkaGroupReply;
 import io.ottla.state.group.decision.Decision;
 import io.ottla.state.group.decision.ExistingTopics;
 import io.ottla.state.group.decision.GroupError;
-import io.ottla.state.group.decision.GroupMemoryLimit;
 import io.ottla.state.group.model.CommittedOffset;
 import io.ottla.state.group.model.GroupRecord;
 import io.ottla.state.group.model.GroupRecordException;
@@ -43,7 +42,7 @@ final class KafkaGroupTestContext implements ExistingTopics {
 
   GroupTable table = new GroupTable();
   Coordinators coordinators =
-      new Coordinators(table, GroupMemoryLimit.unlimited(), UnstableOffsets.NONE);
+      new Coordinators(table, TestGroups.unlimitedMemory(), UnstableOffsets.NONE);
 
   /** Incremented on each failover or rejected proposal, so that tests can detect stale tickets. */
   int term;
@@ -130,7 +129,7 @@ final class KafkaGroupTestContext implements ExistingTopics {
   void failOver() {
     pending.clear();
     coordinators.shutdown();
-    coordinators = new Coordinators(table, GroupMemoryLimit.unlimited(), UnstableOffsets.NONE);
+    coordinators = new Coordinators(table, TestGroups.unlimitedMemory(), UnstableOffsets.NONE);
     appliedUpTo = 0;
     term++;
   }

@@ -74,6 +74,8 @@ class LastSeenTest {
             ConsumerRequest.JOIN_EPOCH,
             metadata,
             Optional.of(List.of("t")),
+            Optional.empty(),
+            ConsumerRequest.ResolvedPattern.NONE,
             Optional.empty());
     long heartbeatMs = context.nowMs;
     context.applyNow(context.coordinators.consumer().heartbeat(request, context, heartbeatMs));

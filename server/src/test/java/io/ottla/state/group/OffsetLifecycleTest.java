@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.state.group.cursor.Cursor;
 import io.ottla.state.group.cursor.CursorInput;
 import io.ottla.state.group.decision.Decision;
-import io.ottla.state.group.decision.GroupMemoryLimit;
 import io.ottla.state.group.model.CommittedOffset;
 import io.ottla.state.group.model.GroupRecord;
 import io.ottla.state.group.model.TopicPartition;
@@ -27,7 +26,7 @@ class OffsetLifecycleTest {
     TopicPartition partition = context.partition("a", 0);
     Set<TopicPartition> unstable = new HashSet<>(Set.of(partition));
     context.coordinator =
-        new Coordinators(context.table, GroupMemoryLimit.unlimited(), _ -> unstable).http();
+        new Coordinators(context.table, TestGroups.unlimitedMemory(), _ -> unstable).http();
     assertThat(context.poll(pollRequest("g", "m", "a"), 1).cursor().positions())
         .containsOnlyKeys(context.partition("a", 1));
 

@@ -195,6 +195,8 @@ class RandomConsumerGroupsTest {
               memberEpoch,
               metadata,
               isFull ? Optional.of(List.of("t")) : Optional.empty(),
+              Optional.empty(),
+              ConsumerRequest.ResolvedPattern.NONE,
               reported);
       Decision<KafkaGroupReply<ConsumerHeartbeatResult>> decision =
           simulation

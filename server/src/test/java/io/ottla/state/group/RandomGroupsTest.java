@@ -347,7 +347,7 @@ class RandomGroupsTest {
       Map<String, Group> intermediate = new TreeMap<>(before);
       for (GroupRecord record : decision.records()) {
         Group group = intermediate.getOrDefault(record.group(), Group.empty(record.group()));
-        intermediate.put(record.group(), group.with(record));
+        intermediate.put(record.group(), group.with(List.of(record)));
         checkOwners(intermediate.get(record.group()));
       }
       Map<String, Group> after = groups();

@@ -338,19 +338,11 @@ public final class BrokerDirectories {
    * Ensures that {@link #directory} is valid for the broker. Must be called before each broker
    * start.
    *
+   * @param inSyncRemoteBrokers the ids of the brokers on other nodes that are running and in sync;
+   *     their directories cannot be inspected
    * @return whether the broker was a member of the cluster before; if so, anything missing from its
    *     directory was lost and must be rebuilt from the other brokers
    * @throws BrokerDirectoryException if the broker must not start
-   */
-  public boolean prepare(int id) throws IOException {
-    return prepare(id, Set.of());
-  }
-
-  /**
-   * Like {@link #prepare(int)}, for a multi-node cluster, where remote directories cannot be
-   * inspected.
-   *
-   * @param inSyncRemoteBrokers the ids of the brokers on other nodes that are running and in sync
    */
   public boolean prepare(int id, Set<Integer> inSyncRemoteBrokers) throws IOException {
     lock.lock();

@@ -46,11 +46,6 @@ public final class AutoTopicCreation {
     this.onCreated = onCreated;
   }
 
-  /** Returns a policy that never creates topics. */
-  public static AutoTopicCreation disabled() {
-    return new AutoTopicCreation(false, (_, _) -> {});
-  }
-
   /** Returns whether missing topics are created on first use. */
   public boolean isEnabled() {
     return enabled;

@@ -68,10 +68,6 @@ public final class RestoreBackup {
       topics = List.copyOf(topics);
     }
 
-    public RestoreRequest(Optional<String> cluster, List<String> topics, Optional<String> newName) {
-      this(cluster, topics, newName, Optional.empty(), false);
-    }
-
     /**
      * Returns whether to restore committed offsets. They are skipped by default for a renamed
      * topic, because the groups do not consume it and would show permanent lag.

@@ -15,11 +15,6 @@ public record Registration(
   /** The highest version number, which leaves room for the versions that follow an import. */
   public static final int MAX_VERSION = 999_999_999;
 
-  /** Creates a request for which the registry assigns the id and the version number. */
-  public Registration(String subject, SchemaDefinition definition) {
-    this(subject, definition, OptionalInt.empty(), OptionalInt.empty());
-  }
-
   /** Returns whether an existing version has the requested id and number, as far as given. */
   boolean accepts(SubjectVersion existing) {
     return id.orElse(existing.schemaId()) == existing.schemaId()

@@ -67,11 +67,6 @@ public final class PollEvents {
     return latencyNanos;
   }
 
-  /** Polls for events without disconnect detection. */
-  public ServiceResult<PollResult> poll(PollRequest request) {
-    return poll(request, WaitingClient.ALWAYS_CONNECTED);
-  }
-
   /**
    * Polls for events, blocking up to the request's maximum wait if there are none. If the client
    * disconnects, the wait ends, the consumer's position is unchanged, and its session timeout runs

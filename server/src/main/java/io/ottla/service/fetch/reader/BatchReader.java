@@ -68,11 +68,6 @@ public final class BatchReader {
 
   private final FilteredScans scans;
 
-  /** Creates a reader whose scans have the default time limit. */
-  public BatchReader() {
-    this(new FilteredScans());
-  }
-
   /** Creates a reader whose scans have the given limits. */
   public BatchReader(FilteredScans scans) {
     this.scans = scans;

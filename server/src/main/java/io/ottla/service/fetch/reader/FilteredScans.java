@@ -34,11 +34,6 @@ public final class FilteredScans {
   private final AtomicLong nextEmptyPassNanos = new AtomicLong(System.nanoTime());
   private final Map<Verdict, LongAdder> evaluations = new EnumMap<>(Verdict.class);
 
-  /** Creates an instance with the default time limit. */
-  public FilteredScans() {
-    this(DEFAULT_TIME_LIMIT);
-  }
-
   /** Creates an instance whose scans may run for the given time per response. */
   public FilteredScans(Duration timeLimit) {
     this.timeLimit = timeLimit;

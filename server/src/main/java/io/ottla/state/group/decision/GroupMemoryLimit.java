@@ -51,11 +51,6 @@ public final class GroupMemoryLimit {
     this.limits = limits;
   }
 
-  /** Creates a limit that is never reached. */
-  public static GroupMemoryLimit unlimited() {
-    return new GroupMemoryLimit(new UsageCounter(KIND), () -> StateLimits.UNLIMITED);
-  }
-
   /** Begins an operation. Any group that it creates belongs to the given owner. */
   public void beginOperation(Owner owner) {
     requester = owner;

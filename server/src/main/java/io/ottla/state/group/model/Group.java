@@ -145,11 +145,6 @@ public record Group(
     return Math.max(0, nowMs - lastUsedMs);
   }
 
-  /** Returns a copy with the record applied. */
-  public Group with(GroupRecord record) {
-    return with(List.of(record));
-  }
-
   /** Returns a copy with the records applied in order. Records of other groups are ignored. */
   public Group with(List<? extends GroupRecord> records) {
     Optional<GroupHeader> newHeader = header;

@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
@@ -101,7 +102,7 @@ class BrokerDirectoriesTest {
     directories.markCreating();
     directories.create(_ -> true, false);
     for (int id = 1; id <= brokerCount; id++) {
-      assertThat(directories.prepare(id)).isFalse();
+      assertThat(directories.prepare(id, Set.of())).isFalse();
       createRaftDirectory(id);
     }
     directories.markReady();
@@ -144,13 +145,13 @@ class BrokerDirectoriesTest {
       var file =
           ((ClusterFiles.ReadResult.Intact) new ClusterFiles(disk, List.of(DATA)).read("c1"));
       BrokerDirectories directories = newDirectories(file.file());
-      assertThat(directories.prepare(1)).isTrue();
-      assertThat(directories.prepare(3)).isTrue();
+      assertThat(directories.prepare(1, Set.of())).isTrue();
+      assertThat(directories.prepare(3, Set.of())).isTrue();
     }
 
     BrokerDirectories directories = reopen();
 
-    assertThat(directories.prepare(2)).isTrue();
+    assertThat(directories.prepare(2, Set.of())).isTrue();
     assertThat(directories.listQuarantined()).isEmpty();
   }
 
@@ -164,7 +165,7 @@ class BrokerDirectoriesTest {
 
     BrokerDirectories directories = reopen();
 
-    assertThat(directories.prepare(2)).isTrue();
+    assertThat(directories.prepare(2, Set.of())).isTrue();
     assertThat(directories.listQuarantined())
         .singleElement()
         .matches(directory -> directory.reason().equals("replaced"));
@@ -182,11 +183,11 @@ class BrokerDirectoriesTest {
 
     for (int id = 1; id <= 2; id++) {
       int broker = id;
-      assertThatThrownBy(() -> directories.prepare(broker))
+      assertThatThrownBy(() -> directories.prepare(broker, Set.of()))
           .isInstanceOf(BrokerDirectoryException.class)
           .hasMessageContaining("other-broker");
     }
-    assertThat(directories.prepare(3)).isTrue();
+    assertThat(directories.prepare(3, Set.of())).isTrue();
     assertThat(directories.listQuarantined()).isEmpty();
   }
 
@@ -286,13 +287,13 @@ class BrokerDirectoriesTest {
     createCluster(1);
     makeStale(1);
     BrokerDirectories directories = reopen();
-    assertThatThrownBy(() -> directories.prepare(1)).hasMessageContaining("older-copy");
+    assertThatThrownBy(() -> directories.prepare(1, Set.of())).hasMessageContaining("older-copy");
 
     assertThat(adoption().validate(1, brokerPath(1))).isEmpty();
     adoption().adopt(1, brokerPath(1));
 
     BrokerDirectories after = reopen();
-    assertThat(after.prepare(1)).isTrue();
+    assertThat(after.prepare(1, Set.of())).isTrue();
     assertThat(after.listQuarantined()).isEmpty();
     assertThat(disk.list(brokerPath(1).resolve("raft"))).hasSize(1);
   }
@@ -308,7 +309,7 @@ class BrokerDirectoriesTest {
     adoption().adopt(1, quarantined);
 
     BrokerDirectories after = reopen();
-    assertThat(after.prepare(1)).isTrue();
+    assertThat(after.prepare(1, Set.of())).isTrue();
     assertThat(disk.exists(brokerPath(1).resolve("mark"))).isTrue();
     assertThat(after.listQuarantined())
         .singleElement()
@@ -365,7 +366,7 @@ class BrokerDirectoriesTest {
       BrokerDirectories directories = reopen();
 
       for (int id = 1; id <= 3; id++) {
-        assertThat(directories.prepare(id)).as("seed %d run %d", seed, run).isTrue();
+        assertThat(directories.prepare(id, Set.of())).as("seed %d run %d", seed, run).isTrue();
         assertThat(disk.list(brokerPath(id).resolve("raft")))
             .as("seed %d run %d broker %d", seed, run, id)
             .hasSize(1);
@@ -401,7 +402,7 @@ class BrokerDirectoriesTest {
 
       BrokerDirectories directories = reopen();
 
-      assertThat(directories.prepare(2)).isTrue();
+      assertThat(directories.prepare(2, Set.of())).isTrue();
       assertThat(disk.exists(brokerPath(2).resolve("raft/mark")))
           .as("seed %d run %d", seed, run)
           .isFalse();

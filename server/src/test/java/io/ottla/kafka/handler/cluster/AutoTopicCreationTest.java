@@ -9,6 +9,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.ottla.kafka.handler.fetch.SingleBrokerFixture;
 import io.ottla.kafka.server.KafkaClients;
+import io.ottla.kafka.server.TestKafkaServers;
 import io.ottla.security.authorization.Permissions;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -97,7 +98,7 @@ class AutoTopicCreationTest {
 
   @Test
   void createsTopicOnlyIfServerAndClientBothAllowIt() {
-    assertThat(metadataError(AutoTopicCreation.disabled(), "wanted", true, Permissions.ALL))
+    assertThat(metadataError(TestKafkaServers.NO_AUTO_CREATION, "wanted", true, Permissions.ALL))
         .isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION);
     assertThat(metadataError(enabled, "wanted", false, Permissions.ALL))
         .isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION);

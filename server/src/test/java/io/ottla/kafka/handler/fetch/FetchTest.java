@@ -6,9 +6,9 @@ import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Response;
 import io.ottla.kafka.server.KafkaClients;
-import io.ottla.kafka.wire.Records;
+import io.ottla.kafka.wire.ClientRecords;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
-import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.api.TestReplicationSettings;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.fetch.ReadBufferPool;
 import io.ottla.state.metadata.CleanupPolicy;
@@ -56,7 +56,8 @@ class FetchTest {
     Duration interval = Duration.ofMillis(100);
     Duration never = Duration.ofHours(1);
     var frequentCompaction =
-        new BrokerSettings(ReplicationSettings.forTests(), 100, 50, never, never, interval, never);
+        new BrokerSettings(
+            TestReplicationSettings.create(), 100, 50, never, never, interval, never);
     broker = new SingleBrokerFixture(directory, _ -> frequentCompaction);
   }
 
@@ -101,7 +102,7 @@ class FetchTest {
 
     PartitionData data = firstPartition(fetchFromLeader(LATEST_VERSION, request, topic));
 
-    assertThat(Records.sizeBytes(data)).isGreaterThanOrEqualTo(100_000);
+    assertThat(ClientRecords.sizeBytes(data)).isGreaterThanOrEqualTo(100_000);
     writer.join();
   }
 
@@ -151,7 +152,7 @@ class FetchTest {
               fetchFromLeader(
                   LATEST_VERSION, request(LONG_WAIT_MS, 1, topic, partition(0, offset)), topic));
       assertThat(Errors.forCode(data.errorCode())).isEqualTo(Errors.OFFSET_OUT_OF_RANGE);
-      assertThat(Records.sizeBytes(data)).isZero();
+      assertThat(ClientRecords.sizeBytes(data)).isZero();
     }
     PartitionData data =
         firstPartition(
@@ -249,7 +250,7 @@ class FetchTest {
               .partitions();
       assertThat(data).extracting(PartitionData::partitionIndex).containsExactly(0, 1, 2, 3, 4, 5);
       assertThat(data)
-          .extracting(partition -> Records.sizeBytes(partition) / 900_000)
+          .extracting(partition -> ClientRecords.sizeBytes(partition) / 900_000)
           .as("response %d", i)
           .containsExactly(1, 1, 1, 1, 0, 0);
       ((Response.Ready) reply).onComplete().run();
@@ -296,7 +297,7 @@ class FetchTest {
 
     PartitionData data = firstPartition(fetchFromLeader(LATEST_VERSION, request, topic));
 
-    RecordBatch batch = RecordBatches.iterate(Records.of(data)).iterator().next();
+    RecordBatch batch = RecordBatches.iterate(ClientRecords.of(data)).iterator().next();
     assertThat(batch.recordCount()).as("records in the first batch").isOne();
     assertThat(batch.isControl()).isTrue();
     assertThat(baseOffsets(data)).containsExactly(1L);
@@ -350,7 +351,7 @@ class FetchTest {
 
   private static List<Long> baseOffsets(PartitionData data) {
     List<Long> offsets = new ArrayList<>();
-    for (RecordBatch batch : RecordBatches.iterate(Records.of(data))) {
+    for (RecordBatch batch : RecordBatches.iterate(ClientRecords.of(data))) {
       offsets.add(batch.baseOffset());
     }
     return offsets;

@@ -14,6 +14,7 @@ import io.ottla.kafka.request.ListenerBroker;
 import io.ottla.kafka.request.Response;
 import io.ottla.kafka.server.BrokerPorts;
 import io.ottla.kafka.server.KafkaServer;
+import io.ottla.kafka.server.TestKafkaServers;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
@@ -22,6 +23,7 @@ import io.ottla.security.authentication.Principal;
 import io.ottla.security.authentication.RateLimits;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
+import io.ottla.service.TestServices;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Topics;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
@@ -68,7 +70,7 @@ public final class SingleBrokerFixture implements AutoCloseable {
                 InstantSource.system(),
                 customize.apply(TestDeployment.settings()),
                 directory));
-    services = Services.of(deployment, InstantSource.system());
+    services = TestServices.start(deployment);
     unwrap(
         services
             .clusters()
@@ -93,8 +95,7 @@ public final class SingleBrokerFixture implements AutoCloseable {
 
   /** Like {@link #listen()}, optionally with automatic topic creation. */
   public String listen(boolean autoCreateTopics) {
-    var config = new KafkaServer.Config("127.0.0.1", "http://127.0.0.1");
-    server = KafkaServer.start(config, services, autoCreateTopics);
+    server = TestKafkaServers.start(services, autoCreateTopics);
     ports = BrokerPorts.start(deployment, server::listen);
     // A cluster that has a port before there is a listener would wait for it to be bound.
     unwrap(services.clusters().alter("c1", OptionalInt.of(KafkaPorts.ANY)));

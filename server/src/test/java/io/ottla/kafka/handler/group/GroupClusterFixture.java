@@ -8,10 +8,12 @@ import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.kafka.server.BrokerPorts;
 import io.ottla.kafka.server.KafkaServer;
+import io.ottla.kafka.server.TestKafkaServers;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
+import io.ottla.service.TestServices;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Clusters.StopMode;
 import io.ottla.service.admin.Topics;
@@ -22,7 +24,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -40,8 +41,8 @@ final class GroupClusterFixture implements AutoCloseable {
 
   GroupClusterFixture(Path directory, int brokers) throws IOException {
     deployment = Deployment.open(TestDeployment.config(directory));
-    services = Services.of(deployment, InstantSource.system());
-    server = KafkaServer.start(new KafkaServer.Config("127.0.0.1", "http://127.0.0.1:1"), services);
+    services = TestServices.start(deployment);
+    server = TestKafkaServers.start(services, /* autoCreateTopics= */ false);
     ports = BrokerPorts.start(deployment, server::listen);
     unwrap(
         services

@@ -346,7 +346,8 @@ class JavaConsumerGroupTest {
 
   private static ServiceResult<ConsumerMembership> createHttpConsumer(String group) {
     var settings =
-        new ConsumerSettings(List.of("t"), new StartFrom.Earliest(), SESSION_TIMEOUT_MS, false);
+        new ConsumerSettings(
+            List.of("t"), new StartFrom.Earliest(), SESSION_TIMEOUT_MS, false, Optional.empty());
     return fixture
         .services
         .consumers(Permissions.ALL)

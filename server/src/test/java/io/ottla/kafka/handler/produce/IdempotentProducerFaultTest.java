@@ -12,9 +12,11 @@ import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.kafka.server.BrokerPorts;
 import io.ottla.kafka.server.KafkaServer;
+import io.ottla.kafka.server.TestKafkaServers;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.Services;
+import io.ottla.service.TestServices;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Clusters.StopMode;
 import io.ottla.service.admin.Topics;
@@ -80,7 +82,7 @@ class IdempotentProducerFaultTest {
   void writesEachValueExactlyOnceAndInOrder() throws Exception {
     assumeTrue(Loopback.canBind(PROXY_HOST), "the proxies need the loopback address " + PROXY_HOST);
     Deployment deployment = closeAfterTest(Deployment.open(config()));
-    Services services = closeAfterTest(Services.of(deployment, InstantSource.system()));
+    Services services = closeAfterTest(TestServices.start(deployment));
     ServingCluster cluster = startCluster(deployment, services);
     Topic topic = cluster.view().topic("survives").orElseThrow();
     List<List<Future<RecordMetadata>>> futures = new ArrayList<>();
@@ -133,8 +135,7 @@ class IdempotentProducerFaultTest {
    */
   private ServingCluster startCluster(Deployment deployment, Services services) throws IOException {
     KafkaServer server =
-        closeAfterTest(
-            KafkaServer.start(new KafkaServer.Config("127.0.0.1", "http://127.0.0.1"), services));
+        closeAfterTest(TestKafkaServers.start(services, /* autoCreateTopics= */ false));
     closeAfterTest(BrokerPorts.start(deployment, server::listen));
     unwrap(
         services

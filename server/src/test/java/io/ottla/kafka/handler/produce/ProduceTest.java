@@ -6,7 +6,7 @@ import io.ottla.kafka.handler.fetch.SingleBrokerFixture;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.ListenerBroker;
 import io.ottla.kafka.request.Response;
-import io.ottla.kafka.wire.Records;
+import io.ottla.kafka.wire.ClientRecords;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Owner;
 import io.ottla.security.authorization.Permissions;
@@ -584,7 +584,7 @@ class ProduceTest {
   static ProduceRequestData request(int version, short acks, Topic topic, ByteBuffer batch) {
     PartitionProduceData partition = new PartitionProduceData().setIndex(0);
     if (batch != null) {
-      Records.put(batch, partition);
+      ClientRecords.put(batch, partition);
     }
     TopicProduceData data =
         new TopicProduceData().setPartitionData(new ArrayList<>(List.of(partition)));

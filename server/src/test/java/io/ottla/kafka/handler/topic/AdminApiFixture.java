@@ -4,13 +4,13 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.append.Event;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.TestDeployment;
-import io.ottla.kafka.handler.cluster.AutoTopicCreation;
 import io.ottla.kafka.handler.cluster.ClusterApis;
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Client;
 import io.ottla.kafka.request.ListenerBroker;
 import io.ottla.kafka.request.Response;
+import io.ottla.kafka.server.TestKafkaServers;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.security.authentication.Authentication;
@@ -18,6 +18,7 @@ import io.ottla.security.authentication.Principal;
 import io.ottla.security.authentication.RateLimits;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
+import io.ottla.service.TestServices;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
 import io.ottla.state.metadata.Topic;
@@ -29,7 +30,6 @@ import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -56,7 +56,7 @@ final class AdminApiFixture implements AutoCloseable {
 
   AdminApiFixture(Path directory) throws IOException {
     deployment = Deployment.open(TestDeployment.config(directory));
-    services = Services.of(deployment, InstantSource.system());
+    services = TestServices.start(deployment);
     unwrap(
         services
             .clusters()
@@ -178,7 +178,7 @@ final class AdminApiFixture implements AutoCloseable {
       int brokerId,
       Permissions permissions) {
     Api<?> api =
-        Stream.of(TopicApis.all(false), ClusterApis.all(AutoTopicCreation.disabled()))
+        Stream.of(TopicApis.all(false), ClusterApis.all(TestKafkaServers.NO_AUTO_CREATION))
             .flatMap(List::stream)
             .filter(candidate -> candidate.key().id == request.apiKey())
             .findAny()

@@ -70,7 +70,12 @@ class SchemaPlannerTest {
     golden.add("a version", MetadataCodec.encode(commit(register("a", "AB"))));
     golden.add(
         "a reference",
-        MetadataCodec.encode(commit(planner().register(new Registration("b", referrer)))));
+        MetadataCodec.encode(
+            commit(
+                planner()
+                    .register(
+                        new Registration(
+                            "b", referrer, OptionalInt.empty(), OptionalInt.empty())))));
     golden.add("a deletion", MetadataCodec.encode(commit(planner().deleteSubject("b", false))));
     golden.add("settings", MetadataCodec.encode(setLevel(Compatibility.FULL)));
     golden.add("the state in a checkpoint", metadata.capture().state());
@@ -127,7 +132,7 @@ class SchemaPlannerTest {
   @Test
   void producerCannotChangeWhatATopicAcceptsEvenInARace() throws IOException {
     commit(register("t-value", "A"));
-    var wider = new Registration("t-value", enumOf("AB"));
+    var wider = new Registration("t-value", enumOf("AB"), OptionalInt.empty(), OptionalInt.empty());
     var lateRegistration = commandOf(planner("produce:t").register(wider));
     var lateDeletion = commandOf(planner().deleteSubject("t-value", false));
 
@@ -169,7 +174,11 @@ class SchemaPlannerTest {
       var referrer =
           new SchemaDefinition(
               "AVRO", "[\"E\"]", List.of(new Reference("E", team, 1)), Optional.empty());
-      commit(planner().register(new Registration(team + "-value", referrer)));
+      commit(
+          planner()
+              .register(
+                  new Registration(
+                      team + "-value", referrer, OptionalInt.empty(), OptionalInt.empty())));
     }
     commit(planner().deleteSubject("old-value", false));
     commit(planner().deleteSubject("old", false));
@@ -192,7 +201,10 @@ class SchemaPlannerTest {
     String descriptor = Base64.getEncoder().encodeToString(file.build().toByteArray());
     var definition = new SchemaDefinition("PROTOBUF", descriptor, List.of(), Optional.empty());
 
-    assertThat(planner().register(new Registration("s", definition)))
+    assertThat(
+            planner()
+                .register(
+                    new Registration("s", definition, OptionalInt.empty(), OptionalInt.empty())))
         .asString()
         .contains("much larger than its descriptor");
   }
@@ -216,7 +228,10 @@ class SchemaPlannerTest {
         planner()
             .register(
                 new Registration(
-                    "t-value", new SchemaDefinition("JSON", "{}", List.of(), Optional.empty()))));
+                    "t-value",
+                    new SchemaDefinition("JSON", "{}", List.of(), Optional.empty()),
+                    OptionalInt.empty(),
+                    OptionalInt.empty())));
     validate(SchemaValidation.PLAIN);
 
     assertRejected(register("t-value", "B"), ErrorCode.INVALID_SCHEMA);
@@ -234,7 +249,11 @@ class SchemaPlannerTest {
 
     assertThat(apply(commandOf(register("next", "A"))))
         .isInstanceOf(MetadataResult.OverLimit.class);
-    commit(planner("produce:t").register(new Registration("t-value", enumOf("A"))));
+    commit(
+        planner("produce:t")
+            .register(
+                new Registration(
+                    "t-value", enumOf("A"), OptionalInt.empty(), OptionalInt.empty())));
     for (String subject : List.of("s0", "s1")) {
       commit(planner().deleteSubject(subject, false));
       commit(planner().deleteSubject(subject, true));
@@ -282,7 +301,12 @@ class SchemaPlannerTest {
     return switch (random.nextInt(7)) {
       case 0 -> () -> register(subject, symbols);
       case 1 -> () -> importAs(subject, symbols, id, number);
-      case 2, 3 -> () -> planner().register(new Registration(subject, referrer));
+      case 2, 3 ->
+          () ->
+              planner()
+                  .register(
+                      new Registration(
+                          subject, referrer, OptionalInt.empty(), OptionalInt.empty()));
       case 4 -> () -> planner().deleteVersion(subject, OptionalInt.of(number), flag);
       case 5 -> () -> planner().deleteSubject(subject, flag);
       default -> () -> planner().configure(subject, own -> own.with(level));
@@ -316,7 +340,9 @@ class SchemaPlannerTest {
   }
 
   private ServiceResult<Plan<SchemaPlanner.Registered>> register(String subject, String symbols) {
-    return planner().register(new Registration(subject, enumOf(symbols)));
+    return planner()
+        .register(
+            new Registration(subject, enumOf(symbols), OptionalInt.empty(), OptionalInt.empty()));
   }
 
   private ServiceResult<Plan<SchemaPlanner.Registered>> importAs(

@@ -12,6 +12,7 @@ import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
+import io.ottla.service.TestServices;
 import io.ottla.service.admin.Clusters.StopMode;
 import io.ottla.service.consumer.ConsumerSettings;
 import io.ottla.service.consumer.Consumers;
@@ -23,6 +24,7 @@ import io.ottla.service.consumer.poll.PollEvents;
 import io.ottla.service.consumer.poll.PollEvents.PollRequest;
 import io.ottla.service.consumer.poll.PollEvents.PollRequest.AutoCommit;
 import io.ottla.service.consumer.poll.PollEvents.PollResult;
+import io.ottla.service.consumer.poll.WaitingClient;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
@@ -50,7 +52,6 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -93,7 +94,7 @@ class ClassicMembersTest {
 
   private void open(int brokers) throws IOException {
     deployment = TestDeployment.open(dataDirectory);
-    services = Services.of(deployment.deployment(), InstantSource.system());
+    services = TestServices.start(deployment.deployment());
     deployment.createCluster("c1", brokers);
     deployment.createTopic(TOPIC, PARTITIONS);
   }
@@ -183,7 +184,8 @@ class ClassicMembersTest {
                     new ReadLimits(500, 1 << 20, maxWait),
                     Set.of(),
                     MemberClient.UNKNOWN,
-                    Optional.empty())));
+                    Optional.empty()),
+                WaitingClient.ALWAYS_CONNECTED));
   }
 
   @Test
@@ -236,7 +238,8 @@ class ClassicMembersTest {
 
   private ServiceResult<io.ottla.service.consumer.ConsumerMembership> createConsumer(String group) {
     var settings =
-        new ConsumerSettings(List.of(TOPIC), new StartFrom.Earliest(), LONG_SESSION_MS, false);
+        new ConsumerSettings(
+            List.of(TOPIC), new StartFrom.Earliest(), LONG_SESSION_MS, false, Optional.empty());
     return services
         .consumers(Permissions.ALL)
         .create(

@@ -69,7 +69,8 @@ class DecodingTest {
     schemas.isPartitioned = true;
     ReadFilter filter = ReadFilter.of(Filter.compile("key == 'other'").toOptional());
     FilteredScan scan =
-        new FilteredScans().start(filter, _ -> "t", Permissions.ALL, QuotaTracker.UNLIMITED);
+        new FilteredScans(FilteredScans.DEFAULT_TIME_LIMIT)
+            .start(filter, _ -> "t", Permissions.ALL, QuotaTracker.UNLIMITED);
     var collector = new RecordCollector(schemas, limits(10, 1000), scan);
 
     scan.resume(UUID.randomUUID());
