@@ -25,7 +25,11 @@ public final class SnapshotDownload {
 
   private SnapshotDownload() {}
 
-  /** Unlike a resolved path, it shares the directory, whose forged name may be long. */
+  /**
+   * The path of a file, in two parts, so that all files of a directory share one copy of its name.
+   * With a full path per file, a forged snapshot with a long directory name and many files could
+   * exhaust the heap.
+   */
   private record FileName(Path directory, String name) {
     static FileName of(Path path) {
       return new FileName(path.resolveSibling(""), String.valueOf(path.getFileName()));

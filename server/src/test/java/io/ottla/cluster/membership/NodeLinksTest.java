@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests which connections node 1 of a two-node deployment accepts. */
 class NodeLinksTest {
+  private static final long SINCE_INDEX = 0;
   private static final int ANY_KIND = 1;
 
   private final UUID localNode = UUID.randomUUID();
@@ -63,13 +64,20 @@ class NodeLinksTest {
             Optional.empty(),
             Duration.ofSeconds(1));
     links = new NodeLinks(cluster, server, statusTracker, Optional.empty(), file);
-    links.update(List.of(new BrokerAssignment(1, 0), new BrokerAssignment(2, 0)));
+    links.update(
+        List.of(new BrokerAssignment(1, SINCE_INDEX), new BrokerAssignment(2, SINCE_INDEX)));
   }
 
-  /** Connects as node 2 with the given node UUID. */
+  /**
+   * Connects to broker 1 as node 2 with the given node UUID. The service name identifies both ends
+   * of the link, the receiver first: each by its node's incarnation, and the index since which that
+   * node hosts its broker.
+   */
   private PeerConnection connectAs(UUID node) throws IOException {
+    String receiver = localNode + "/" + SINCE_INDEX;
+    String sender = node + "/" + SINCE_INDEX;
     String service =
-        RaftInbox.serviceName(cluster.clusterId(), 1) + "/" + localNode + "/0/" + node + "/0";
+        String.join("/", RaftInbox.serviceName(cluster.clusterId(), 1), receiver, sender);
     return PeerConnection.open(server.address(), Optional.empty(), service, HangTimeout.DURATION);
   }
 
