@@ -3,11 +3,12 @@ package io.ottla.kafka.server;
 import io.ottla.kafka.handler.cluster.AutoTopicCreation;
 import io.ottla.kafka.request.Client;
 import io.ottla.kafka.request.ListenerBroker;
-import io.ottla.platform.memory.MemoryBudget;
 import io.ottla.platform.memory.MemoryPool;
+import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.tls.TlsIdentity;
 import io.ottla.service.Services;
+import io.ottla.service.monitoring.KafkaRequestMetrics;
 import java.io.IOException;
 import java.nio.channels.ServerSocketChannel;
 import java.time.Duration;
@@ -15,6 +16,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
 
 /**
  * The Kafka protocol server. Each running broker of each cluster has its own listener, which the
@@ -34,7 +36,7 @@ public final class KafkaServer implements AutoCloseable {
    * @param maxConnections maximum number of concurrent connections; additional ones are closed
    * @param requestMemory the memory pool for requests
    * @param timeouts the connection timeouts
-   * @param audit receives administrative changes and denied requests
+   * @param auditLog receives administrative changes and denied requests
    */
   public record Config(
       String host,
@@ -44,23 +46,7 @@ public final class KafkaServer implements AutoCloseable {
       int maxConnections,
       MemoryPool requestMemory,
       Timeouts timeouts,
-      Audit audit) {
-    /**
-     * Creates a configuration without authentication or TLS, with limits derived from the heap
-     * size.
-     */
-    public Config(String host, String httpUrl) {
-      this(
-          host,
-          httpUrl,
-          AuthenticatorChain.OPEN,
-          Optional.empty(),
-          MemoryBudget.ofThisProcess().connections(),
-          new MemoryPool(MemoryBudget.ofThisProcess().requestBytes()),
-          Timeouts.DEFAULT,
-          Audit.NONE);
-    }
-  }
+      AuditLog auditLog) {}
 
   /**
    * Timeouts after which a connection is closed.
@@ -79,11 +65,6 @@ public final class KafkaServer implements AutoCloseable {
     this.context = context;
   }
 
-  /** Starts a server with no listeners yet, and with automatic topic creation disabled. */
-  public static KafkaServer start(Config config, Services services) {
-    return start(config, services, false);
-  }
-
   /**
    * Starts a server with no listeners yet; see {@link #listen}.
    *
@@ -98,10 +79,11 @@ public final class KafkaServer implements AutoCloseable {
         ApiTable.standard(
             autoCreation,
             (client, change) -> audit(config, client, ApiKeys.SHARE_GROUP_HEARTBEAT, change));
-    return start(config, services, apis);
+    return start(config, services, apis, services.kafkaMetrics());
   }
 
-  static KafkaServer start(Config config, Services services, ApiTable apis) {
+  static KafkaServer start(
+      Config config, Services services, ApiTable apis, KafkaRequestMetrics metrics) {
     ConnectionQuotas quotas =
         ConnectionQuotas.start(
             new ConnectionQuotas.ConnectionLimits(
@@ -109,21 +91,20 @@ public final class KafkaServer implements AutoCloseable {
                 Math.max(1, config.maxConnections() / 2),
                 config.timeouts().idle(),
                 config.timeouts().read(),
-                config.timeouts().write()));
-    return new KafkaServer(
-        new KafkaServerContext(config, apis, services, quotas, new KafkaCounts()));
+                config.timeouts().write()),
+            metrics);
+    return new KafkaServer(new KafkaServerContext(config, apis, services, quotas, metrics));
   }
 
   /** Audits a change made by a request that usually changes nothing. */
   private static void audit(Config config, Client client, ApiKeys api, String change) {
-    var entry =
-        new Audit.Entry(
-            Optional.of(client.principal()),
-            client.address(),
-            api.name,
-            change,
-            Audit.Outcome.DONE);
-    config.audit().add(entry);
+    KafkaAudit.write(
+        config.auditLog(),
+        Optional.of(client.principal()),
+        client.address(),
+        api,
+        change,
+        Errors.NONE);
   }
 
   /**
@@ -149,16 +130,6 @@ public final class KafkaServer implements AutoCloseable {
   /** Returns the components shared by all connections. */
   KafkaServerContext context() {
     return context;
-  }
-
-  /** Returns the request and connection metrics. */
-  public KafkaCounts counts() {
-    return context.counts();
-  }
-
-  /** The number of open connections. */
-  public int openConnections() {
-    return context.connectionQuotas().openCount();
   }
 
   /** Closes all listeners, waiting up to one second for in-flight requests. */

@@ -2,10 +2,10 @@ package io.ottla.kafka.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.kafka.handler.cluster.AutoTopicCreation;
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.server.SampleRequests.ApiCase;
 import io.ottla.platform.memory.MemoryPool;
+import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.Authentication;
 import io.ottla.security.authentication.Authenticator;
 import io.ottla.security.authentication.AuthenticatorChain;
@@ -86,14 +86,14 @@ class ApiAuthorizationTest {
             new KafkaServer.Config(
                 "127.0.0.1",
                 KafkaServerFixture.HTTP_URL,
-                AuthenticatorChain.of(List.of(new TrustingAuthenticator())),
+                AuthenticatorChain.of(List.of(new TrustingAuthenticator()), Optional.empty()),
                 Optional.empty(),
                 100,
                 new MemoryPool(64 << 20),
                 KafkaServer.Timeouts.DEFAULT,
-                Audit.NONE),
+                new AuditLog()),
             cluster.services(),
-            ApiTable.standard(AutoTopicCreation.disabled()));
+            /* autoCreateTopics= */ false);
   }
 
   @AfterAll
@@ -106,7 +106,7 @@ class ApiAuthorizationTest {
    * Authenticates with the given permissions, sends the request and returns the response's error.
    */
   private static Errors error(ApiCase apiCase, String permissions) {
-    return Audit.primaryError(send(apiCase, permissions));
+    return KafkaAudit.primaryError(send(apiCase, permissions));
   }
 
   private static AbstractResponse send(ApiCase apiCase, String permissions) {
@@ -139,7 +139,7 @@ class ApiAuthorizationTest {
       Permissions permissions = Permissions.parse(grant);
       for (ApiCase apiCase : SAMPLES.allCases()) {
         Errors error = error(apiCase, grant);
-        if (Audit.ACCESS_ERRORS.contains(error) == isAllowed(apiCase, permissions)) {
+        if (KafkaAudit.ACCESS_ERRORS.contains(error) == isAllowed(apiCase, permissions)) {
           mismatches.add(apiCase.key() + " with " + grant + ": " + error);
         }
       }
@@ -246,7 +246,7 @@ class ApiAuthorizationTest {
   void casesCoverEveryApiThatRequiresPermission() {
     assertThat(SAMPLES.allCases().stream().map(ApiCase::key))
         .containsExactlyInAnyOrderElementsOf(
-            ApiTable.standard(AutoTopicCreation.disabled()).all().stream()
+            TestKafkaServers.allApis().stream()
                 .<ApiKeys>map(Api::key)
                 .filter(key -> ApiPermission.of(key).action().isPresent())
                 .toList());

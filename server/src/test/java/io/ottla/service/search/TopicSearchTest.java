@@ -136,7 +136,6 @@ class TopicSearchTest {
             Optional.empty(),
             Optional.of(StandardCharsets.UTF_8.encode("21")),
             Optional.empty(),
-            Optional.empty(),
             OptionalLong.empty(),
             OptionalLong.empty());
     try (TestPartitionLogs logs = new TestPartitionLogs(directory, 1, LARGE_SEGMENTS)) {
@@ -168,7 +167,7 @@ class TopicSearchTest {
   }
 
   static FilteredScan unfiltered() {
-    return new FilteredScans()
+    return new FilteredScans(FilteredScans.DEFAULT_TIME_LIMIT)
         .start(ReadFilter.NONE, _ -> "t", Permissions.ALL, QuotaTracker.UNLIMITED);
   }
 }

@@ -1623,16 +1623,6 @@ paths:
           in: query
           description: Matches events that have this header. Use `name:value` to match its value too.
           schema: {type: string}
-        - name: pointer
-          in: query
-          description: Matches JSON values in which this JSON pointer, such as `/user/id`, resolves
-          schema: {type: string, pattern: '^(/([^~]|~[01])*)?$'}
-        - name: equals
-          in: query
-          description: |
-            The value expected at `pointer`: the content of a string, or any other value as JSON. Requires `pointer`. Numbers are compared
-            as text, so `1.5` does not match `1.50`.
-          schema: {type: string}
         - name: since
           in: query
           description: Earliest event timestamp, inclusive
@@ -1652,7 +1642,7 @@ paths:
           schema: {type: string}
       x-example-queries:
         - {topic: liked, key: u42}
-        - {topic: liked, pointer: /post, equals: 99, since: '2026-01-31'}
+        - {topic: liked, filter: 'value.post == 99', since: '2026-01-31'}
       responses:
         '200':
           description: The matching events and the progress of the search
@@ -4692,7 +4682,7 @@ paths:
             application/json:
               schema:
                 type: object
-                required: [name, authentication, rights, owner]
+                required: [name, authentication, permissions, owner]
                 properties:
                   name: {description: The name of the token or certificate; `anybody` if authentication is disabled, type: string}
                   owner: {$ref: '#/components/schemas/Owner'}
@@ -4704,11 +4694,11 @@ paths:
                       - `certificate`: a client certificate.
                     type: string
                     enum: [none, token, provider, certificate]
-                  rights:
+                  permissions:
                     description: 'The permissions: a role, grants such as `produce:orders-*`, or both. May be empty.'
                     type: array
                     items: {type: string}
-              example: {name: web, authentication: token, rights: ['produce:orders-*'], owner: 'token:web'}
+              example: {name: web, authentication: token, permissions: ['produce:orders-*'], owner: 'token:web'}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         default: {$ref: '#/components/responses/GenericError'}
@@ -4744,17 +4734,18 @@ paths:
                     type: array
                     items:
                       type: object
-                      required: [time, outcome, caller, credential, remote, method, path, fields, status]
+                      required: [time, outcome, caller, credential, remote, protocol, method, path, fields, status]
                       properties:
                         time: {type: string, format: date-time}
                         outcome: {$ref: '#/components/schemas/AuditOutcome'}
                         caller: {description: The name of the principal; `-` if unknown, type: string}
                         credential: {description: The non-secret part of the credential; `-` if the principal is unknown, type: string}
                         remote: {description: The address of the client, type: string}
-                        method: {type: string}
-                        path: {type: string}
-                        fields: {description: 'The first 200 characters of the JSON of a change, with spaces replaced by `?`', type: string}
-                        status: {description: The HTTP status of the response, type: integer}
+                        protocol: {type: string, enum: [http, kafka]}
+                        method: {description: The HTTP method or the name of the Kafka API, type: string}
+                        path: {description: The HTTP path; empty for Kafka, type: string}
+                        fields: {description: 'The first 200 characters of the request of a change, without spaces; JSON for HTTP', type: string}
+                        status: {description: 'The HTTP status code, or the name of the Kafka error, which is `NONE` on success', type: string}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -5597,14 +5588,14 @@ components:
           type: array
           items:
             type: object
-            required: [id, url, version, state, controller, asked, voter, voter_in_sync, draining, zone, brokers, unused]
+            required: [id, url, version, state, controller, self, voter, voter_in_sync, draining, zone, brokers, unused]
             properties:
               id: {description: The node id, type: integer}
               url: {description: The node's client URL; empty while the node is unreachable, type: string}
               version: {description: The node's version of Ottla; empty while the node is unreachable, type: string}
               state: {type: string, enum: [up, unreachable]}
               controller: {description: Whether this node is the controller, type: boolean}
-              asked: {description: Whether this node served the request, type: boolean}
+              self: {description: Whether this node served the request, type: boolean}
               voter: {description: Whether this node is one of the three voters of the controller quorum or is handing one over, type: boolean}
               voter_in_sync: {description: Whether this node runs a voter that has been level with the controller in the last ten seconds, type: boolean}
               draining: {type: boolean}
@@ -5638,10 +5629,10 @@ components:
               to: {type: integer}
               step:
                 description: |
-                  The reassignment phase. The broker keeps running during `copying`, and is stopped during the final handover (`handing`).
-                  During `rebuilding`, a lost or failed broker is copied from the other replicas. A voter is always `handing`, at 0 percent.
+                  The reassignment phase. The broker keeps running during `copying`, and is stopped during the final `handover`.
+                  During `rebuilding`, a lost or failed broker is copied from the other replicas. A voter is always in `handover`, at 0 percent.
                 type: string
-                enum: [copying, handing, rebuilding]
+                enum: [copying, handover, rebuilding]
               percent: {type: integer}
         waiting:
           description: The brokers and voters that should leave their node but cannot be moved now; at most 1,000
