@@ -39,20 +39,12 @@ public final class TakeEvents {
     this.reader = reader;
   }
 
-  /** Determines which requests use the same lease id. */
-  public enum LeaseScope {
-    /** The lease belongs to a single attempt. */
-    ATTEMPT,
-    /** The lease belongs to a request and its retries, which receive the same events. */
-    REQUEST,
-    /** The lease belongs to all requests of a session. */
-    SESSION
-  }
-
   /**
    * A worker's request to acknowledge events and take new ones.
    *
    * @param lease the id under which events are leased
+   * @param mode {@link TakeMode#WORKER_RETRY} if the lease belongs to a request and its retries,
+   *     which receive the same events
    * @param acks the acknowledgements, by queue partition
    * @param limits the read limits; if {@code maxEvents} is 0, the request only acknowledges
    * @param prefersUntried whether an unordered queue delivers an event without a counted delivery,
@@ -60,7 +52,7 @@ public final class TakeEvents {
    */
   public record TakeRequest(
       long lease,
-      LeaseScope scope,
+      TakeMode mode,
       Map<QueueKey, List<Ack>> acks,
       ReadLimits limits,
       WaitingClient client,
@@ -68,11 +60,11 @@ public final class TakeEvents {
     /** Creates a request with no preference for untried events. */
     public TakeRequest(
         long lease,
-        LeaseScope scope,
+        TakeMode mode,
         Map<QueueKey, List<Ack>> acks,
         ReadLimits limits,
         WaitingClient client) {
-      this(lease, scope, acks, limits, client, false);
+      this(lease, mode, acks, limits, client, false);
     }
   }
 
@@ -143,9 +135,7 @@ public final class TakeEvents {
         }
         if (reservation != null && error == null) {
           takeFromPartition(
-              reservation.partition(),
-              acksOf(reservation.partition()),
-              request.scope() == LeaseScope.REQUEST ? TakeMode.WORKER_RETRY : TakeMode.NEW);
+              reservation.partition(), acksOf(reservation.partition()), request.mode());
         }
       } finally {
         if (reservation != null) {
@@ -168,7 +158,7 @@ public final class TakeEvents {
      * being acknowledged.
      */
     private @Nullable Reservation selectPartition(List<QueuePartition> ackPartitions) {
-      if (request.scope() == LeaseScope.REQUEST
+      if (request.mode() == TakeMode.WORKER_RETRY
           && ackPartitions.stream().noneMatch(this::hasUnappliedAcks)) {
         // Wait for all partitions, since any of them may hold the lease of an earlier attempt.
         var _ = queue.awaitReady();
@@ -261,9 +251,8 @@ public final class TakeEvents {
               mode,
               request.prefersUntried(),
               acks,
-              partition.newTakeId());
-      Optional<AckAndTakeResult> result =
-          unwrapOrSaveError(partition.ackAndTake(command, request.scope() != LeaseScope.SESSION));
+              ThreadLocalRandom.current().nextInt(1, Integer.MAX_VALUE));
+      Optional<AckAndTakeResult> result = unwrapOrSaveError(partition.submitIdempotent(command));
       if (result.isPresent()) {
         ackResults.putIfAbsent(partition.key(), result.get());
         events =

@@ -233,9 +233,7 @@ public final class PublishAndCommit {
     }
     ByteBuffer ackEntry =
         DataEntryCodec.encode(
-            List.of(
-                new OfQueue(
-                    partition.key(), new AckAndTake(partition.rules(), 0, 0, false, acks))));
+            List.of(new OfQueue(partition.key(), AckAndTake.ofAcks(partition.rules(), acks))));
     String inputFingerprint =
         leases.stream()
             .map(lease -> partitionHash + "/" + lease.id() + lease.ranges())

@@ -9,7 +9,6 @@ import io.ottla.service.queue.Lease;
 import io.ottla.service.queue.QueueEvent;
 import io.ottla.service.queue.QueuePartition;
 import io.ottla.service.queue.ServedQueue;
-import io.ottla.service.queue.TakeEvents.LeaseScope;
 import io.ottla.service.queue.TakeEvents.TakeRequest;
 import io.ottla.service.queue.TakeEvents.TakeResult;
 import io.ottla.service.webhook.WebhookClient.DeliveryAttempt;
@@ -17,6 +16,7 @@ import io.ottla.service.webhook.WebhookClient.Exchange;
 import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Webhook;
 import io.ottla.state.queue.QueueCommand.AckType;
+import io.ottla.state.queue.QueueCommand.TakeMode;
 import io.ottla.state.queue.QueueState;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import java.time.Duration;
@@ -243,7 +243,7 @@ final class WebhookSender {
     boolean prefersUntried = breaker.isOpen() || takeCount % RETRIES_FIRST_ONE_IN != 0;
     var limits = new ReadLimits(maxEvents, MAX_IN_FLIGHT_BYTES, Duration.ZERO, memory);
     return new TakeRequest(
-        Lease.randomId(), LeaseScope.ATTEMPT, Map.of(), limits, _ -> {}, prefersUntried);
+        Lease.randomId(), TakeMode.NEW, Map.of(), limits, _ -> {}, prefersUntried);
   }
 
   /** Registers a request for the event, unless a change during the take no longer allows it. */

@@ -137,7 +137,7 @@ final class LeasedRangeSet {
     return Objects.requireNonNull(byDue.get(ceiling(range.first())));
   }
 
-  /** Returns the part of {@link #heapBytes} for take ids, which is 0 if all takes are unknown. */
+  /** Returns the part of {@link #heapBytes} for take ids. */
   long takeIdBytes() {
     return takeIdBytes;
   }
@@ -171,18 +171,16 @@ final class LeasedRangeSet {
       out.writeInt(range.deliveries());
       out.writeLong(range.dueMs());
       out.writeLong(range.lease());
-      if (takeIdBytes > 0) {
-        TakeIds.write(takeIdsOf(range), out);
-      }
+      TakeIds.write(takeIdsOf(range), out);
     }
   }
 
-  void readFrom(DataInput in, boolean hasTakeIds) throws IOException {
+  void readFrom(DataInput in) throws IOException {
     for (int remaining = HeapLimit.readCount(in, RANGE_BYTES); remaining > 0; remaining--) {
       add(
           new DeliveryRange(
               in.readLong(), in.readLong(), in.readInt(), in.readLong(), in.readLong(), ""),
-          hasTakeIds ? TakeIds.read(in) : TakeIds.UNKNOWN);
+          TakeIds.read(in));
     }
   }
 }

@@ -9,7 +9,7 @@ import java.util.List;
 
 /**
  * Returns finished events and dead letters to a queue, with a new delivery count. Unfinished and
- * deleted events are ignored, so that no event is pending twice. Kind 20, from feature level 2.
+ * deleted events are ignored, so that no event is pending twice. Kind 7.
  *
  * <p>The result's {@code settledCounts} are the numbers of returned and of unfinished events. They
  * are empty if nothing was changed for lack of space.

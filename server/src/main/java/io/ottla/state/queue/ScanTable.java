@@ -40,8 +40,6 @@ import org.jspecify.annotations.Nullable;
  *
  * <h2>Checkpoint format</h2>
  *
- * Nothing if no queue has needed scans, so that older builds can read the checkpoint. Otherwise:
- *
  * <pre>{@code
  * int count | count × (key | long nextOffset, revision, lastAttachRevision)
  * | int count | count × (key | QueueScan)
@@ -424,9 +422,6 @@ public final class ScanTable {
   }
 
   void writeTo(DataOutputStream out) throws IOException {
-    if (isEmpty()) {
-      return;
-    }
     out.writeInt(partitions.size());
     for (var entry : partitions.entrySet()) {
       QueueCodec.writeKey(entry.getKey(), out);
@@ -444,9 +439,7 @@ public final class ScanTable {
 
   /** Reads the rest of a checkpoint whose queue states have been loaded. */
   void readFrom(DataInputStream in) throws IOException {
-    if (in.available() == 0) {
-      return;
-    }
+
     for (int remaining = HeapLimit.readCount(in, QueueState.EMPTY_BYTES);
         remaining > 0;
         remaining--) {

@@ -11,28 +11,26 @@ import java.util.Arrays;
  *
  * <p>The positions correspond to consecutive delivery numbers, and the last one to the range's
  * delivery count. A withdrawal frees its number for the next take, so that no number is delivered
- * twice, and failed takes do not accumulate. The last position is never free. The id 0 stands for
- * any number of unknown takes, and is never removed.
+ * twice, and failed takes do not accumulate. The last position is never free. {@link #UNKNOWN}
+ * stands for any number of takes whose ids were dropped, and is never removed.
  */
 final class TakeIds {
-  /** The value for a range whose take had no id. */
-  static final int[] UNKNOWN = {0};
-
   /** Beyond this number of ids, the oldest takes become unknown. */
   static final int MAX_COUNT = 8;
 
+  private static final int UNKNOWN = 0;
   private static final int FREE = -1;
   private static final int ARRAY_HEADER_BYTES = 16;
 
   private TakeIds() {}
 
   static int[] of(int id) {
-    return id == 0 ? UNKNOWN : new int[] {id};
+    return new int[] {id};
   }
 
   /** Returns whether a take is known to be among the ids, which is never true of 0. */
   static boolean contains(int[] ids, int id) {
-    return id != 0 && indexOf(ids, id) >= 0;
+    return id != UNKNOWN && indexOf(ids, id) >= 0;
   }
 
   static boolean hasFreeNumber(int[] ids) {
@@ -53,14 +51,9 @@ final class TakeIds {
     return -1;
   }
 
-  /**
-   * Adds a take at the lowest free number, or else at the end. One without an id makes all takes
-   * unknown.
-   */
+  /** Adds a take at the lowest free number, or else at the end. */
   static int[] with(int[] ids, int id) {
-    if (id == 0) {
-      return UNKNOWN;
-    }
+
     if (hasFreeNumber(ids)) {
       return replace(ids, FREE, id);
     }
@@ -68,7 +61,7 @@ final class TakeIds {
     int[] result = Arrays.copyOfRange(ids, isFull ? 1 : 0, ids.length + 1);
     result[result.length - 1] = id;
     if (isFull) {
-      result[0] = 0;
+      result[0] = UNKNOWN;
     }
     return result;
   }
@@ -80,7 +73,7 @@ final class TakeIds {
     while (length > 0 && result[length - 1] == FREE) {
       length--;
     }
-    return canonical(Arrays.copyOf(result, length));
+    return Arrays.copyOf(result, length);
   }
 
   private static int[] replace(int[] ids, int oldId, int newId) {
@@ -89,14 +82,8 @@ final class TakeIds {
     return result;
   }
 
-  private static int[] canonical(int[] ids) {
-    return Arrays.equals(ids, UNKNOWN) ? UNKNOWN : ids;
-  }
-
   static long heapBytes(int[] ids) {
-    return Arrays.equals(ids, UNKNOWN)
-        ? 0
-        : ARRAY_HEADER_BYTES + Math.ceilDiv(ids.length, 2L) * Long.BYTES;
+    return ARRAY_HEADER_BYTES + Math.ceilDiv(ids.length, 2L) * Long.BYTES;
   }
 
   static void write(int[] ids, DataOutput out) throws IOException {
@@ -115,6 +102,6 @@ final class TakeIds {
     for (int i = 0; i < count; i++) {
       ids[i] = in.readInt();
     }
-    return canonical(ids);
+    return ids;
   }
 }

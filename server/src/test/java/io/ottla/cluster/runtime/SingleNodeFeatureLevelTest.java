@@ -116,7 +116,7 @@ class SingleNodeFeatureLevelTest {
               0, 1000, RetryPolicy.DEFAULT, false, false, Optional.empty(), false, 5000);
 
       assertThat(queue.partitions().getFirst().rules())
-          .isEqualTo(new QueueRules(30_000, RetryPolicy.DEFAULT, false));
+          .isEqualTo(new QueueRules(30_000, RetryPolicy.DEFAULT, false, 0));
       assertThat(TestDeployment.value(queue.lastSeen())).isEmpty();
       for (var result :
           List.of(queue.requireJobs(), queues.alter(queue, current -> current.with(limited)))) {

@@ -26,6 +26,7 @@ import io.ottla.state.queue.QueueView;
 import io.ottla.state.queue.RetryPolicy;
 import io.ottla.state.queue.Scan;
 import io.ottla.state.queue.ScanRules;
+import io.ottla.state.queue.Takes;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.Delay;
@@ -49,7 +50,7 @@ final class ScannedPartition {
   private static final PartitionId ID = new PartitionId(new UUID(1, 2), 0);
   private static final QueueKey PARTITION_KEY = new QueueKey(ID.topicId(), ID.partition(), 0);
   private static final QueueRules RULES =
-      new QueueRules(1000, new RetryPolicy(1000, 100, 1000), false);
+      new QueueRules(1000, new RetryPolicy(1000, 100, 1000), false, 0);
   private static final long LEASE = 1;
 
   final List<Event> log = new ArrayList<>();
@@ -142,7 +143,7 @@ final class ScannedPartition {
   }
 
   List<Long> take(long queue, int maxEvents) throws IOException {
-    var command = new AckAndTake(RULES, LEASE, maxEvents, false, List.of());
+    var command = Takes.of(RULES, LEASE, maxEvents, List.of());
     return offsetsOf(apply(queue, command).orElseThrow().delivered());
   }
 
@@ -155,7 +156,7 @@ final class ScannedPartition {
   /** Acknowledges one event, and returns whether that had an effect. */
   boolean ack(long queue, AckType type, long offset) throws IOException {
     var ack = new Ack(type, LEASE, offset, offset + 1, Ack.BACK_OFF, "");
-    var result = apply(queue, new AckAndTake(RULES, 0, 0, false, List.of(ack)));
+    var result = apply(queue, AckAndTake.ofAcks(RULES, List.of(ack)));
     return result.orElseThrow().settledCounts().getFirst() > 0;
   }
 

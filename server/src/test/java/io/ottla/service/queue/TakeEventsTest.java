@@ -13,12 +13,12 @@ import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
 import io.ottla.service.consumer.poll.WaitingClient;
 import io.ottla.service.fetch.reader.ReadLimits;
-import io.ottla.service.queue.TakeEvents.LeaseScope;
 import io.ottla.service.queue.TakeEvents.TakeRequest;
 import io.ottla.state.metadata.Queue.QueueSettings;
 import io.ottla.state.partition.DataCommand;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckType;
+import io.ottla.state.queue.QueueCommand.TakeMode;
 import io.ottla.state.queue.RetryPolicy;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.DueTime;
@@ -141,7 +141,7 @@ class TakeEventsTest {
     var limits = new ReadLimits(10, maxBytes, Duration.ZERO);
     var request =
         new TakeRequest(
-            lease, LeaseScope.REQUEST, Map.of(), limits, WaitingClient.ALWAYS_CONNECTED);
+            lease, TakeMode.WORKER_RETRY, Map.of(), limits, WaitingClient.ALWAYS_CONNECTED);
     return services.takeEvents().take(queue, request).events().stream()
         .map(QueueEvent::offset)
         .toList();

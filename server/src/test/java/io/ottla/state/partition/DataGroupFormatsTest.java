@@ -32,6 +32,7 @@ import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckAndTake;
 import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.QueueRules;
+import io.ottla.state.queue.QueueCommand.TakeMode;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.state.queue.Resend;
 import io.ottla.state.queue.RetryPolicy;
@@ -320,7 +321,7 @@ class DataGroupFormatsTest {
   @Test
   void jobFormatsMatchTheGoldenFile() throws IOException {
     QueueKey key = new QueueKey(ORDERS, 0, 9);
-    var rules = new QueueRules(30_000, RetryPolicy.DEFAULT, false, 60_000, true);
+    var rules = new QueueRules(30_000, RetryPolicy.DEFAULT, false, 60_000);
     List<Ack> acks =
         List.of(
             new Ack(AckType.RENEW, 7, 0, 1),
@@ -328,8 +329,8 @@ class DataGroupFormatsTest {
             new Ack(AckType.POSTPONE, 7, 2, 3, 500, "later"));
     List<DataCommand> commands = new ArrayList<>(commandsWithQueues().subList(0, 4));
     Stream.of(
-            new AckAndTake(rules, 7, 3, false, List.of()),
-            new AckAndTake(rules, 0, 0, false, acks),
+            new AckAndTake(rules, 7, 3, TakeMode.NEW, false, List.of(), 11),
+            AckAndTake.ofAcks(rules, acks),
             new QueueCommand.ChangeJob(4, Long.MAX_VALUE, -1),
             new QueueCommand.ChangeJob(6, 0, 60_000))
         .forEach(command -> commands.add(new DataCommand.OfQueue(key, command)));
@@ -340,8 +341,8 @@ class DataGroupFormatsTest {
   @Test
   void takeIdFormatsMatchTheGoldenFile() throws IOException {
     QueueKey key = new QueueKey(ORDERS, 0, 9);
-    var rules = new QueueRules(30_000, RetryPolicy.DEFAULT, false, 0, true);
-    var mode = QueueCommand.TakeMode.WORKER_RETRY;
+    var rules = new QueueRules(30_000, RetryPolicy.DEFAULT, false, 0);
+    var mode = TakeMode.WORKER_RETRY;
     var first = new AckAndTake(rules, 7, 3, mode, false, List.of(), 11);
     var retry = new AckAndTake(rules, 7, 3, mode, false, List.of(), 13);
     List<DataCommand> commands = new ArrayList<>(commandsWithQueues().subList(0, 4));
@@ -353,7 +354,7 @@ class DataGroupFormatsTest {
 
   private static List<DataCommand> commandsWithQueues() {
     QueueKey key = new QueueKey(ORDERS, 0, 9);
-    QueueRules rules = new QueueRules(30_000, new RetryPolicy(5, 1000, 3_600_000), false);
+    QueueRules rules = new QueueRules(30_000, new RetryPolicy(5, 1000, 3_600_000), false, 0);
     List<Ack> acks = new ArrayList<>();
     for (String ackType :
         "ACCEPT RELEASE REJECT RENEW RETURN SKIP REDRIVE DISCARD DEFER".split(" ", -1)) {
@@ -365,8 +366,9 @@ class DataGroupFormatsTest {
         new Append(ORDERS, 0, batch, Optional.empty(), List.of(new Delay(6, 7, 60_000))),
         new DataCommand.OfQueue(key, new QueueCommand.Close()),
         new DataCommand.OfQueue(key, new QueueCommand.Open(0, false, 1)),
-        new DataCommand.OfQueue(key, new AckAndTake(rules, 7, 10, true, List.of())),
-        new DataCommand.OfQueue(key, new AckAndTake(rules, 0, 0, false, acks)));
+        new DataCommand.OfQueue(
+            key, new AckAndTake(rules, 7, 10, TakeMode.WORKER_RETRY, false, List.of(), 11)),
+        new DataCommand.OfQueue(key, AckAndTake.ofAcks(rules, acks)));
   }
 
   private void verify(Golden golden, List<DataCommand> commands) throws IOException {

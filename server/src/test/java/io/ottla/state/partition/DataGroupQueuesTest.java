@@ -13,6 +13,7 @@ import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.QueueRules;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.state.queue.RetryPolicy;
+import io.ottla.state.queue.Takes;
 import io.ottla.state.transaction.TransactionCommand.ApplyParts;
 import io.ottla.state.transaction.TransactionOutbox.OutboxEntry;
 import io.ottla.state.transaction.TransactionOutbox.PartSequence;
@@ -116,12 +117,8 @@ class DataGroupQueuesTest {
               .map(range -> new Ack(ackType, range.lease(), range.first(), range.end()))
               .toList();
       var command =
-          new QueueCommand.AckAndTake(
-              new QueueRules(1000, new RetryPolicy(3, 1000, 3_600_000), false),
-              step,
-              3,
-              false,
-              acks);
+          Takes.of(
+              new QueueRules(1000, new RetryPolicy(3, 1000, 3_600_000), false, 0), step, 3, acks);
       leased =
           ((CommandResult.QueueOutcome) apply(new DataCommand.OfQueue(KEY, command)))
               .result()

@@ -305,7 +305,7 @@ class DataGroupTransactionsTest {
     group.apply(firstStep);
     group.apply(TrimPlanner.nextStep(leader, id, endOffset));
 
-    var rules = new QueueCommand.QueueRules(1000, RetryPolicy.DEFAULT, false);
+    var rules = new QueueCommand.QueueRules(1000, RetryPolicy.DEFAULT, false, 0);
     expected.forEach(
         (key, count) ->
             assertThat(leader.queryQueue(key, rules, nowMs, QueueView::counts))

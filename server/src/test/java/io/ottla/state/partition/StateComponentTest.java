@@ -18,6 +18,7 @@ import io.ottla.state.producer.DedupToken;
 import io.ottla.state.queue.QueueCommand;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.state.queue.RetryPolicy;
+import io.ottla.state.queue.Takes;
 import io.ottla.state.transaction.CommitReceipt;
 import io.ottla.state.transaction.TransactionCommand.ApplyStep;
 import io.ottla.state.transaction.TransactionCommand.CommitTransaction;
@@ -282,11 +283,10 @@ class StateComponentTest {
   }
 
   private static List<DataCommand> leaseEvent(int partition) {
-    var rules = new QueueCommand.QueueRules(1000, new RetryPolicy(3, 1000, 3_600_000), false);
+    var rules = new QueueCommand.QueueRules(1000, new RetryPolicy(3, 1000, 3_600_000), false, 0);
     return List.of(
         new DataCommand.OfQueue(queueKey(partition), new QueueCommand.Open(0, false, 1)),
-        new DataCommand.OfQueue(
-            queueKey(partition), new QueueCommand.AckAndTake(rules, 1, 1, false, List.of())));
+        new DataCommand.OfQueue(queueKey(partition), Takes.of(rules, 1, 1, List.of())));
   }
 
   private static List<DataCommand> logAttempt(int partition) {

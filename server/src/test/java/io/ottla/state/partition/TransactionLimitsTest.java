@@ -20,6 +20,7 @@ import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.QueueRules;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.state.queue.RetryPolicy;
+import io.ottla.state.queue.Takes;
 import io.ottla.state.transaction.CommitReceipt;
 import io.ottla.state.transaction.OpenTransactions;
 import io.ottla.state.transaction.OpenTransactions.PendingOffsets;
@@ -186,11 +187,11 @@ class TransactionLimitsTest {
   void applyDistinguishesARetryFromAnotherTransactionWithTheSameLease() throws IOException {
     new Producer(OTHER, "input").writeAndCommit();
     var queue = new QueueKey(TOPIC, 0, 1);
-    var rules = new QueueRules(60_000, RetryPolicy.DEFAULT, false);
+    var rules = new QueueRules(60_000, RetryPolicy.DEFAULT, false, 0);
     long lease = 7;
     apply(new DataCommand.OfQueue(queue, new QueueCommand.Open(0, false, 1)));
-    apply(new DataCommand.OfQueue(queue, new AckAndTake(rules, lease, 1, false, List.of())));
-    var accept = new AckAndTake(rules, 0, 0, false, List.of(new Ack(AckType.ACCEPT, lease, 0, 1)));
+    apply(new DataCommand.OfQueue(queue, Takes.of(rules, lease, 1, List.of())));
+    var accept = AckAndTake.ofAcks(rules, List.of(new Ack(AckType.ACCEPT, lease, 0, 1)));
     var part =
         new TransactionPart(
             OTHER,

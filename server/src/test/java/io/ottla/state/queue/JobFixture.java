@@ -30,7 +30,7 @@ final class JobFixture {
   /** The queue that the methods use. Its source id is also its owner. */
   QueueKey key = new QueueKey(new UUID(1, 2), 0, 7);
 
-  QueueRules rules = new QueueRules(1000, new RetryPolicy(1000, 0, 0), false, 0, true);
+  QueueRules rules = new QueueRules(1000, new RetryPolicy(1000, 0, 0), false, 0);
   long nowMs = 6_000_000;
 
   private final StateLimits limits;
@@ -115,12 +115,11 @@ final class JobFixture {
 
   /** Takes events under a new lease. Leases are numbered from 1. */
   AckAndTakeResult take(int maxEvents) {
-    return apply(key, new AckAndTake(rules, ++lastLease, maxEvents, false, List.of()))
-        .orElseThrow();
+    return apply(key, Takes.of(rules, ++lastLease, maxEvents, List.of())).orElseThrow();
   }
 
   AckAndTakeResult ack(Ack ack) {
-    return apply(key, new AckAndTake(rules, 0, 0, false, List.of(ack))).orElseThrow();
+    return apply(key, AckAndTake.ofAcks(rules, List.of(ack))).orElseThrow();
   }
 
   /** Returns the offsets on all pages of a listing. */

@@ -205,7 +205,7 @@ class JobModelTest {
       } else if (action == 2) {
         queue.rules =
             new QueueRules(
-                1000, queue.rules.retry(), random.nextInt(3) == 0, 1000 * random.nextInt(2), true);
+                1000, queue.rules.retry(), random.nextInt(3) == 0, 1000 * random.nextInt(2));
       } else {
         queue.open(new ScanRules(random.nextInt(3) == 0 ? "true" : "", false));
       }

@@ -29,7 +29,7 @@ class JobUpdateTest {
 
   @Test
   void renewalsEndAtTheTimeLimit() {
-    queue.rules = new QueueRules(1000, queue.rules.retry(), false, 2500, true);
+    queue.rules = new QueueRules(1000, queue.rules.retry(), false, 2500);
     queue.publish(0);
     queue.take(1);
 
@@ -52,7 +52,7 @@ class JobUpdateTest {
 
   @Test
   void aReturnAtTheTimeLimitUsesAnAttempt() {
-    queue.rules = new QueueRules(1000, queue.rules.retry(), false, 1000, true);
+    queue.rules = new QueueRules(1000, queue.rules.retry(), false, 1000);
     queue.publish(0);
     queue.publish(0);
     queue.take(2);
@@ -68,11 +68,11 @@ class JobUpdateTest {
 
   @Test
   void aLongerLeaseDoesNotShortenTheTimeLimitOfAJobInFlight() {
-    queue.rules = new QueueRules(1000, queue.rules.retry(), false, 60_000, true);
+    queue.rules = new QueueRules(1000, queue.rules.retry(), false, 60_000);
     queue.publish(0);
     queue.take(1);
 
-    queue.rules = new QueueRules(60_000, queue.rules.retry(), false, 60_000, true);
+    queue.rules = new QueueRules(60_000, queue.rules.retry(), false, 60_000);
     queue.advance(500);
     queue.ack(RENEW);
 
@@ -81,11 +81,11 @@ class JobUpdateTest {
 
   @Test
   void aNewTimeLimitCountsFromTheNextRenewal() {
-    queue.rules = new QueueRules(3_600_000, queue.rules.retry(), false, 0, true);
+    queue.rules = new QueueRules(3_600_000, queue.rules.retry(), false, 0);
     queue.publish(0);
     queue.take(1);
 
-    queue.rules = new QueueRules(1000, queue.rules.retry(), false, 1000, true);
+    queue.rules = new QueueRules(1000, queue.rules.retry(), false, 1000);
     assertThat(queue.ack(RENEW).staleAcks()).isEmpty();
     queue.advance(1000);
 

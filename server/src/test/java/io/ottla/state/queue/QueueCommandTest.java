@@ -14,14 +14,24 @@ import org.junit.jupiter.api.Test;
 class QueueCommandTest {
   @Test
   void rejectsUnknownAckType() {
-    var rules = new QueueRules(1_000, new RetryPolicy(1, 1000, 3_600_000), false);
-    int typePosition = new AckAndTake(rules, 0, 0, false, List.of()).toBytes().length;
-    byte[] bytes =
-        new AckAndTake(rules, 0, 0, false, List.of(new Ack(AckType.ACCEPT, 1, 0, 1))).toBytes();
+    var rules = new QueueRules(1_000, new RetryPolicy(1, 1000, 3_600_000), false, 0);
+    int typePosition = AckAndTake.ofAcks(rules, List.of()).toBytes().length - Integer.BYTES;
+    byte[] bytes = AckAndTake.ofAcks(rules, List.of(new Ack(AckType.ACCEPT, 1, 0, 1))).toBytes();
     bytes[typePosition] = -1;
 
     assertThatThrownBy(() -> QueueCommand.read(ByteBuffer.wrap(bytes)))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("unknown ack type");
+  }
+
+  @Test
+  void rejectsATakeWithoutAnId() {
+    var rules = new QueueRules(1_000, RetryPolicy.DEFAULT, false, 0);
+    ByteBuffer bytes = ByteBuffer.wrap(Takes.of(rules, 7, 1, List.of()).toBytes());
+    bytes.putInt(bytes.limit() - Integer.BYTES, 0);
+
+    assertThatThrownBy(() -> QueueCommand.read(bytes))
+        .isInstanceOf(IOException.class)
+        .hasMessageContaining("a take needs a positive id");
   }
 }

@@ -6,6 +6,7 @@ import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckAndTake;
 import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.QueueRules;
+import io.ottla.state.queue.QueueCommand.TakeMode;
 import io.ottla.state.queue.QueueState.AckAndTakeResult;
 import io.ottla.state.queue.QueueState.QueueCounts;
 import io.ottla.state.queue.QueueTable.QueueKey;
@@ -71,7 +72,7 @@ public final class QueueModel implements Runnable {
     this.seed = seed;
     random = new SplittableRandom(seed);
     var retry = new RetryPolicy(random.nextInt(1, 7), 1000, 3_600_000);
-    rules = new QueueRules(1000, retry, random.nextInt(4) == 0);
+    rules = new QueueRules(1000, retry, random.nextInt(4) == 0, 0);
     replica = seed % 16 == 0 ? new QueueTable(() -> LIMITS, () -> 10) : null;
   }
 
@@ -112,7 +113,8 @@ public final class QueueModel implements Runnable {
         trim();
       } else {
         checkCounts();
-        rules = new QueueRules(rules.leaseMs(), rules.retry(), rules.ordered() ^ (seed % 3 == 0));
+        rules =
+            new QueueRules(rules.leaseMs(), rules.retry(), rules.ordered() ^ (seed % 3 == 0), 0);
       }
     }
     drain();
@@ -121,7 +123,7 @@ public final class QueueModel implements Runnable {
   /** Takes events for the other queue, and rejects its previous ones with a very long reason. */
   private void runNeighbor() {
     Ack reject = new Ack(AckType.REJECT, 1, 0, Long.MAX_VALUE, 0, "x".repeat(8000) + nowMs);
-    var command = new AckAndTake(rules, 1, 2, false, List.of(reject));
+    var command = Takes.of(rules, 1, 2, List.of(reject));
     forEachReplica(queues -> queues.apply(NEIGHBOR, command, startOffset, events.size()));
   }
 
@@ -165,7 +167,14 @@ public final class QueueModel implements Runnable {
                             && isStillLeased(events.indexOf(event)));
     boolean wasDue = inspect(state -> state.estimateDueEvents(1)) > 0;
     List<DeliveryRange> delivered =
-        apply(new AckAndTake(rules, lease, remaining, isRetry, List.of())).delivered();
+        apply(
+                Takes.of(
+                    rules,
+                    lease,
+                    remaining,
+                    isRetry ? TakeMode.WORKER_RETRY : TakeMode.NEW,
+                    List.of()))
+            .delivered();
     check(!mustRepeat || !delivered.isEmpty(), "repetition: a retried take returned no events");
     check(
         isRetry || wasDue || delivered.isEmpty(),
@@ -285,7 +294,7 @@ public final class QueueModel implements Runnable {
   }
 
   private AckAndTake ackCommand(Ack ack) {
-    return new AckAndTake(rules, 0, 0, false, List.of(ack));
+    return AckAndTake.ofAcks(rules, List.of(ack));
   }
 
   private AckAndTakeResult apply(AckAndTake command) {

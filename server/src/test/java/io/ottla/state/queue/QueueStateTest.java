@@ -8,7 +8,6 @@ import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckAndTake;
 import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.QueueRules;
-import io.ottla.state.queue.QueueCommand.TakeMode;
 import io.ottla.state.queue.QueueState.AckAndTakeResult;
 import io.ottla.state.queue.QueueState.QueueCounts;
 import io.ottla.state.queue.QueueTable.QueueKey;
@@ -32,7 +31,7 @@ class QueueStateTest {
 
   private StateLimits limits = StateLimits.UNLIMITED.with(StateKind.QUEUE_STATE, 2 << 20);
   private final QueueTable table = new QueueTable(() -> limits, () -> 10);
-  private QueueRules rules = new QueueRules(1000, RetryPolicy.DEFAULT, false);
+  private QueueRules rules = new QueueRules(1000, RetryPolicy.DEFAULT, false, 0);
   private long nowMs = 1_800_000_000_000L;
   private long endOffset;
   private long lastLease;
@@ -41,7 +40,7 @@ class QueueStateTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void consecutivePoisonEventsAreDeadLetteredAfterExactlyMaxDeliveries(boolean ordered) {
-    rules = new QueueRules(1000, new RetryPolicy(5, 1000, 60_000), ordered);
+    rules = new QueueRules(1000, new RetryPolicy(5, 1000, 60_000), ordered, 0);
     endOffset = 50;
 
     for (int hour = 0; hour < 100; hour++) {
@@ -83,7 +82,7 @@ class QueueStateTest {
   @ParameterizedTest
   @CsvSource({"false, 5", "true, 5", "false, 80", "true, 80"})
   void deadLettersOnlyThePoisonEventOfFailingBatch(boolean ordered, int maxDeliveries) {
-    rules = new QueueRules(1000, new RetryPolicy(maxDeliveries, 1000, 3_600_000), ordered);
+    rules = new QueueRules(1000, new RetryPolicy(maxDeliveries, 1000, 3_600_000), ordered, 0);
     endOffset = 200;
 
     for (int day = 0; day < maxDeliveries + 2; day++) {
@@ -97,13 +96,12 @@ class QueueStateTest {
 
   @Test
   void takeThatTheServerProposesTwiceUsesOneAttempt() {
-    rules = new QueueRules(1000, new RetryPolicy(1, 0, 0), false);
+    rules = new QueueRules(1000, new RetryPolicy(1, 0, 0), false, 0);
     endOffset = 10;
-    List<DeliveryRange> first = worker.take(3);
+    AckAndTake take = Takes.of(rules, 1, 3, List.of());
+    List<DeliveryRange> first = worker.apply(take).delivered();
 
-    var retry = new AckAndTake(rules, lastLease, 3, TakeMode.SERVER_RETRY, false, List.of());
-
-    assertThat(worker.apply(retry).delivered()).isEqualTo(first);
+    assertThat(worker.apply(take).delivered()).isEqualTo(first);
     assertThat(worker.counts())
         .isEqualTo(new QueueCounts(7, 3, 0, 0, 0, 0, 0, 0, 0, 0, 0, Optional.empty()));
   }
@@ -114,7 +112,7 @@ class QueueStateTest {
     worker.process(1, _ -> AckType.RELEASE);
     advance(HOUR_MS);
 
-    rules = new QueueRules(1000, new RetryPolicy(1, 0, 0), false);
+    rules = new QueueRules(1000, new RetryPolicy(1, 0, 0), false, 0);
 
     assertThat(worker.take(1)).isEmpty();
     assertThat(worker.counts().dead()).isOne();
@@ -123,7 +121,7 @@ class QueueStateTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void takeStopsAtLastStableOffsetBeforeScheduledEvent(boolean ordered) {
-    rules = new QueueRules(1000, RetryPolicy.DEFAULT, ordered);
+    rules = new QueueRules(1000, RetryPolicy.DEFAULT, ordered, 0);
     table.schedule(TOPIC, 0, 5, List.of(new Delay(0, 1, nowMs + 1)));
     endOffset = 2;
 
@@ -193,7 +191,7 @@ class QueueStateTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void queueThatStartsAfterRestoredEventsReceivesTheScheduledOnes(boolean ordered) {
-    rules = new QueueRules(1000, RetryPolicy.DEFAULT, ordered);
+    rules = new QueueRules(1000, RetryPolicy.DEFAULT, ordered, 0);
     var open = new QueueCommand.Open(10, true, nowMs, 1);
     table.scheduleRestored(
         TOPIC, 0, 0, List.of(new Delay(2, 3, nowMs + 1), new Delay(5, 6, nowMs + DAY_MS)));
@@ -452,11 +450,11 @@ class QueueStateTest {
     }
 
     List<DeliveryRange> take(int maxEvents) {
-      return apply(new AckAndTake(rules, ++lastLease, maxEvents, false, List.of())).delivered();
+      return apply(Takes.of(rules, ++lastLease, maxEvents, List.of())).delivered();
     }
 
     void ack(Ack ack) {
-      apply(new AckAndTake(rules, 0, 0, false, List.of(ack)));
+      apply(AckAndTake.ofAcks(rules, List.of(ack)));
     }
 
     AckAndTakeResult apply(AckAndTake command) {

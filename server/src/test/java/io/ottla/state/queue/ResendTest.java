@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 class ResendTest {
   private static final QueueKey KEY = new QueueKey(new UUID(1, 2), 0, 3);
-  private static final QueueRules RULES = new QueueRules(1000, RetryPolicy.DEFAULT, false);
+  private static final QueueRules RULES = new QueueRules(1000, RetryPolicy.DEFAULT, false, 0);
   private static final long END_OFFSET = 1_000_000;
   private static final long LEASE = 7;
 
@@ -29,10 +29,10 @@ class ResendTest {
   void returnsOnlyAcceptedAndDeadEvents() {
     open(0);
     table.schedule(KEY.topicId(), 0, 0, List.of(new Delay(0, 1, 60_000)));
-    apply(new AckAndTake(RULES, LEASE, 5, false, List.of()));
+    apply(Takes.of(RULES, LEASE, 5, List.of()));
     long offset = 1;
     for (AckType type : List.of(AckType.ACCEPT, AckType.REJECT, AckType.RELEASE, AckType.RETURN)) {
-      apply(new AckAndTake(RULES, 0, 0, false, List.of(new Ack(type, LEASE, offset, offset + 1))));
+      apply(AckAndTake.ofAcks(RULES, List.of(new Ack(type, LEASE, offset, offset + 1))));
       offset++;
     }
     // Offset 0 is scheduled, 5 is leased, and 6 is ahead of the cursor.

@@ -44,7 +44,7 @@ class TakeWithdrawalTest {
 
   @Test
   void overlappingAttemptsThatAllFailUseNoDelivery() {
-    queue.rules = new QueueRules(1000, new RetryPolicy(2, 0, 0), true, 1000, true);
+    queue.rules = new QueueRules(1000, new RetryPolicy(2, 0, 0), true, 1000);
     apply(take(1));
     for (int id = 2; id <= 20; id++) {
       assertThat(apply(take(id))).hasSize(1);
@@ -81,7 +81,7 @@ class TakeWithdrawalTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void overlappingAttemptKeepsTheLeaseOfTheLastDelivery(boolean isOrdered) {
-    queue.rules = new QueueRules(1000, new RetryPolicy(1, 0, 0), isOrdered, 0, true);
+    queue.rules = new QueueRules(1000, new RetryPolicy(1, 0, 0), isOrdered, 0);
     apply(take(1));
     assertThat(apply(take(2))).isEmpty();
     assertThat(leasedDeliveries(0)).isOne();
@@ -92,27 +92,6 @@ class TakeWithdrawalTest {
     queue.advance(queue.rules.leaseMs());
     assertThat(apply(take(4))).isEmpty();
     assertThat(queue.query(QueueView::counts).dead()).isOne();
-  }
-
-  @Test
-  void takeWithoutIdDoesNotRepeatADeliveryNumber() {
-    apply(take(1));
-    apply(take(2));
-    withdraw(1, AckType.RETURN);
-
-    assertThat(apply(take(0))).extracting(DeliveryRange::deliveries).containsExactly(3);
-  }
-
-  /** Nodes observe a new feature level at different times. */
-  @ParameterizedTest
-  @CsvSource({"0, 1, WORKER_RETRY", "1, 0, WORKER_RETRY", "1, 0, SERVER_RETRY"})
-  void takeWithoutIdKeepsItsLease(int firstId, int secondId, TakeMode mode) {
-    apply(take(firstId));
-    apply(take(secondId, mode, 1));
-
-    withdraw(1, AckType.RETURN);
-
-    assertThat(queue.take(1).delivered()).isEmpty();
   }
 
   @Test

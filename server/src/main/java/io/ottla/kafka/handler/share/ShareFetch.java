@@ -20,12 +20,12 @@ import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.service.queue.QueueEvent;
 import io.ottla.service.queue.QueuePartition;
 import io.ottla.service.queue.ServedQueue;
-import io.ottla.service.queue.TakeEvents.LeaseScope;
 import io.ottla.service.queue.TakeEvents.TakeRequest;
 import io.ottla.service.queue.TakeEvents.TakeResult;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckType;
+import io.ottla.state.queue.QueueCommand.TakeMode;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatchBuilder;
@@ -233,8 +233,7 @@ final class ShareFetch {
             .takeEvents()
             .take(
                 localQueue,
-                new TakeRequest(
-                    session.leaseId, LeaseScope.SESSION, acksByKey, readLimits, client));
+                new TakeRequest(session.leaseId, TakeMode.NEW, acksByKey, readLimits, client));
     result
         .ackResults()
         .forEach(
