@@ -293,7 +293,7 @@ public final class Jobs {
     long offset = job.event().offset();
     var command = new ChangeJob(offset, dueMs, DueTime.of(job.event().record().headers()));
     return partition
-        .submitIdempotent(command)
+        .changeJob(command)
         .mapError(
             error ->
                 error.code() == ErrorCode.TOO_MANY_QUEUES
@@ -301,7 +301,7 @@ public final class Jobs {
                     : error)
         .then(
             result ->
-                result.settledCounts().getFirst() > 0
+                result.isChanged()
                     ? ServiceResult.ok(job)
                     : read(
                             partition,

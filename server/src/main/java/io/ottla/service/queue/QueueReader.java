@@ -15,8 +15,8 @@ import io.ottla.state.queue.DeliveryRange;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckAndTake;
 import io.ottla.state.queue.QueueCommand.AckType;
+import io.ottla.state.queue.QueueResult.AckAndTakeResult;
 import io.ottla.state.queue.QueueState;
-import io.ottla.state.queue.QueueState.AckAndTakeResult;
 import io.ottla.state.queue.QueueView;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.DueTime;
@@ -52,7 +52,7 @@ public final class QueueReader {
     taken.delivered().forEach(range -> reader.read(partition, range));
     if (!reader.unreadAcks.isEmpty()) {
       // If this fails, the events are redelivered when the lease expires.
-      var _ = partition.submitIdempotent(take.withdrawal(reader.unreadAcks));
+      var _ = partition.ackAndTake(take.withdrawal(reader.unreadAcks));
     }
     traffic.add(partition.topic().id(), reader.events.size(), reader.collector.collectedBytes());
     return reader.toResult();

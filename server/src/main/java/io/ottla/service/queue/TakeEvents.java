@@ -10,7 +10,7 @@ import io.ottla.service.queue.WorkerWaitQueues.Reservation;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckAndTake;
 import io.ottla.state.queue.QueueCommand.TakeMode;
-import io.ottla.state.queue.QueueState.AckAndTakeResult;
+import io.ottla.state.queue.QueueResult.AckAndTakeResult;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import java.util.HashMap;
 import java.util.List;
@@ -252,7 +252,7 @@ public final class TakeEvents {
               request.prefersUntried(),
               acks,
               ThreadLocalRandom.current().nextInt(1, Integer.MAX_VALUE));
-      Optional<AckAndTakeResult> result = unwrapOrSaveError(partition.submitIdempotent(command));
+      Optional<AckAndTakeResult> result = unwrapOrSaveError(partition.ackAndTake(command));
       if (result.isPresent()) {
         ackResults.putIfAbsent(partition.key(), result.get());
         events =

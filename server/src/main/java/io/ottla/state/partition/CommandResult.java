@@ -5,7 +5,7 @@ import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.state.limit.LimitExceeded;
 import io.ottla.state.producer.IdWindow;
 import io.ottla.state.producer.SequenceProgress;
-import io.ottla.state.queue.QueueState.AckAndTakeResult;
+import io.ottla.state.queue.QueueResult;
 import io.ottla.state.transaction.TransactionResult;
 import io.ottla.state.transaction.TransactionalId;
 import io.ottla.storage.record.RecordBatch;
@@ -71,9 +71,9 @@ public sealed interface CommandResult {
     }
   }
 
-  /** The result of a queue command that applied acknowledgements and leased events. */
+  /** The result of a queue command that has one, in a partition where the queue is open. */
   @JsonTypeName("queue_result")
-  record QueueOutcome(AckAndTakeResult result) implements CommandResult {}
+  record QueueOutcome(QueueResult result) implements CommandResult {}
 
   /**
    * The records are durable on a majority of replicas and visible to readers on the leader.

@@ -2,6 +2,7 @@ package io.ottla.state.queue;
 
 import io.ottla.state.queue.JobPage.JobRange;
 import io.ottla.state.queue.QueueCommand.ChangeJob;
+import io.ottla.state.queue.QueueResult.ChangeJobResult;
 import java.util.Optional;
 
 /**
@@ -56,8 +57,7 @@ final class JobUpdate {
     return dueMs < command.publishedDueMs() && !state.expedited.overlaps(job.first(), job.end());
   }
 
-  /** Returns the number of jobs that were changed, which is 1. */
-  long apply() {
+  ChangeJobResult apply() {
     if (job.lease() != 0) {
       state.recordFailure(job, QueueUpdate.LEASE_EXPIRED, view.nowMs);
       state.history.add(JobHistory.Type.FAILED, job, view.nowMs, QueueUpdate.LEASE_EXPIRED);
@@ -69,7 +69,7 @@ final class JobUpdate {
       reschedule();
     }
     state.removeObsoleteChanges(view.index, view.nowMs);
-    return job.count();
+    return new ChangeJobResult(true);
   }
 
   private void cancel() {

@@ -1,6 +1,6 @@
 package io.ottla.state.queue;
 
-import io.ottla.state.queue.QueueState.AckAndTakeResult;
+import io.ottla.state.queue.QueueResult.ResendResult;
 import java.io.DataInput;
 import java.io.DataOutput;
 import java.io.IOException;
@@ -11,15 +11,12 @@ import java.util.List;
  * Returns finished events and dead letters to a queue, with a new delivery count. Unfinished and
  * deleted events are ignored, so that no event is pending twice. Kind 7.
  *
- * <p>The result's {@code settledCounts} are the numbers of returned and of unfinished events. They
- * are empty if nothing was changed for lack of space.
- *
  * @param offsets at most {@value #MAX_OFFSETS}, in strictly ascending order
  */
 public record Resend(List<Long> offsets) implements QueueCommand {
   public static final int MAX_OFFSETS = 1000;
 
-  AckAndTakeResult applyTo(QueueState state, DueIndex index, long startOffset, long nowMs) {
+  ResendResult applyTo(QueueState state, DueIndex index, long startOffset, long nowMs) {
     List<DeliveryRange> ranges = new ArrayList<>();
     long returned = 0;
     long unfinished = 0;
@@ -35,7 +32,7 @@ public record Resend(List<Long> offsets) implements QueueCommand {
     state.redriven().addAll(ranges);
     state.advanceEpoch(nowMs);
     ranges.forEach(range -> state.history.add(JobHistory.Type.REDRIVEN, range, nowMs, ""));
-    return new AckAndTakeResult(List.of(returned, unfinished), List.of(), List.of());
+    return new ResendResult(returned, unfinished);
   }
 
   private static boolean isUnfinished(QueueState state, DueIndex index, long offset) {

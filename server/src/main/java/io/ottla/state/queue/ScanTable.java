@@ -3,7 +3,7 @@ package io.ottla.state.queue;
 import static io.ottla.state.queue.QueueState.NEVER;
 
 import io.ottla.platform.memory.HeapLimit;
-import io.ottla.state.queue.QueueState.AckAndTakeResult;
+import io.ottla.state.queue.QueueResult.ClearKeyResult;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.state.queue.Scan.QueueMatches;
 import java.io.DataInputStream;
@@ -384,7 +384,7 @@ public final class ScanTable {
   }
 
   /** Applies a {@link QueueCommand.ClearKey}. Returns empty if the queue is not open. */
-  Optional<AckAndTakeResult> clearKey(QueueKey key, long keyHash, long endOffset, long nowMs) {
+  Optional<QueueResult> clearKey(QueueKey key, long keyHash, long endOffset, long nowMs) {
     QueueScan queue = find(key);
     if (queue == null) {
       return Optional.empty();
@@ -395,8 +395,7 @@ public final class ScanTable {
     memory.charge(key, queue.state);
     memory.enforceLimit();
     onChange(queue.state);
-    long unexamined = queue.isCleared(keyHash, endOffset) ? 0 : 1;
-    return Optional.of(new AckAndTakeResult(List.of(count, unexamined), List.of(), List.of()));
+    return Optional.of(new ClearKeyResult(count, queue.isCleared(keyHash, endOffset)));
   }
 
   /** Advances the shared position, after the partition's queues have been trimmed. */

@@ -17,8 +17,9 @@ import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckAndTake;
 import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.QueueRules;
+import io.ottla.state.queue.QueueResult;
+import io.ottla.state.queue.QueueResult.AckAndTakeResult;
 import io.ottla.state.queue.QueueState;
-import io.ottla.state.queue.QueueState.AckAndTakeResult;
 import io.ottla.state.queue.QueueState.QueueCounts;
 import io.ottla.state.queue.QueueTable;
 import io.ottla.state.queue.QueueTable.QueueKey;
@@ -117,12 +118,12 @@ final class ScannedPartition {
     apply(queue, new QueueCommand.Open(0, false, QueueState.NEVER, owner, rules));
   }
 
-  Optional<AckAndTakeResult> apply(long queue, QueueCommand command) throws IOException {
+  Optional<QueueResult> apply(long queue, QueueCommand command) throws IOException {
     QueueKey key = PARTITION_KEY.withSource(queue);
     QueueCommand decoded = QueueCommand.read(ByteBuffer.wrap(command.toBytes()));
     leader.advanceTo(nowMs);
     follower.advanceTo(nowMs);
-    Optional<AckAndTakeResult> result = leader.apply(key, command, startOffset, log.size());
+    Optional<QueueResult> result = leader.apply(key, command, startOffset, log.size());
     assertThat(follower.apply(key, decoded, startOffset, log.size())).isEqualTo(result);
     leader.scans().takeChanged().forEach(changed -> signalled.add(changed.sourceId()));
     return result;
@@ -144,7 +145,7 @@ final class ScannedPartition {
 
   List<Long> take(long queue, int maxEvents) throws IOException {
     var command = Takes.of(RULES, LEASE, maxEvents, List.of());
-    return offsetsOf(apply(queue, command).orElseThrow().delivered());
+    return offsetsOf(((AckAndTakeResult) apply(queue, command).orElseThrow()).delivered());
   }
 
   static List<Long> offsetsOf(List<DeliveryRange> ranges) {
@@ -157,7 +158,7 @@ final class ScannedPartition {
   boolean ack(long queue, AckType type, long offset) throws IOException {
     var ack = new Ack(type, LEASE, offset, offset + 1, Ack.BACK_OFF, "");
     var result = apply(queue, AckAndTake.ofAcks(RULES, List.of(ack)));
-    return result.orElseThrow().settledCounts().getFirst() > 0;
+    return ((AckAndTakeResult) result.orElseThrow()).settledEvents() > 0;
   }
 
   /** Scans, takes and accepts until nothing is due, and returns the offsets in delivery order. */

@@ -84,7 +84,7 @@ class TakeEventsTest {
       assertThat(take(services, queue, 7, 1)).containsExactly(0L);
 
       var accept = new Ack(AckType.ACCEPT, 7, 0, 2);
-      assertThat(value(partition.ack(List.of(accept))).settledCounts()).containsExactly(2L);
+      assertThat(value(partition.ack(List.of(accept))).settledEvents()).isEqualTo(2L);
     }
   }
 

@@ -11,6 +11,7 @@ import io.ottla.state.queue.QueueCommand;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.QueueRules;
+import io.ottla.state.queue.QueueResult.AckAndTakeResult;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.state.queue.RetryPolicy;
 import io.ottla.state.queue.Takes;
@@ -119,10 +120,8 @@ class DataGroupQueuesTest {
       var command =
           Takes.of(
               new QueueRules(1000, new RetryPolicy(3, 1000, 3_600_000), false, 0), step, 3, acks);
-      leased =
-          ((CommandResult.QueueOutcome) apply(new DataCommand.OfQueue(KEY, command)))
-              .result()
-              .delivered();
+      var outcome = (CommandResult.QueueOutcome) apply(new DataCommand.OfQueue(KEY, command));
+      leased = ((AckAndTakeResult) outcome.result()).delivered();
       deliveredRanges += leased.size();
     }
     assertThat(deliveredRanges).isGreaterThan(500);

@@ -9,7 +9,9 @@ import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckAndTake;
 import io.ottla.state.queue.QueueCommand.ChangeJob;
 import io.ottla.state.queue.QueueCommand.QueueRules;
-import io.ottla.state.queue.QueueState.AckAndTakeResult;
+import io.ottla.state.queue.QueueResult.AckAndTakeResult;
+import io.ottla.state.queue.QueueResult.ChangeJobResult;
+import io.ottla.state.queue.QueueResult.ResendResult;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.storage.record.Delay;
 import java.io.IOException;
@@ -105,21 +107,25 @@ final class JobFixture {
     var command = new ChangeJob(offset, dueMs, publishedDueMs(offset));
     var exceeded = table.checkChange(key, command, endOffset());
     assertThat(replica.checkChange(key, command, endOffset())).isEqualTo(exceeded);
-    return exceeded.isEmpty() && apply(key, command).orElseThrow().settledCounts().getFirst() == 1;
+    return exceeded.isEmpty() && ((ChangeJobResult) apply(key, command).orElseThrow()).isChanged();
   }
 
   /** Returns false if the job is unfinished. */
   boolean resend(long offset) {
-    return apply(key, new Resend(List.of(offset))).orElseThrow().settledCounts().getFirst() == 1;
+    return ((ResendResult) apply(key, new Resend(List.of(offset))).orElseThrow()).returned() == 1;
   }
 
   /** Takes events under a new lease. Leases are numbered from 1. */
   AckAndTakeResult take(int maxEvents) {
-    return apply(key, Takes.of(rules, ++lastLease, maxEvents, List.of())).orElseThrow();
+    return ackAndTake(Takes.of(rules, ++lastLease, maxEvents, List.of()));
   }
 
   AckAndTakeResult ack(Ack ack) {
-    return apply(key, AckAndTake.ofAcks(rules, List.of(ack))).orElseThrow();
+    return ackAndTake(AckAndTake.ofAcks(rules, List.of(ack)));
+  }
+
+  AckAndTakeResult ackAndTake(AckAndTake command) {
+    return (AckAndTakeResult) apply(key, command).orElseThrow();
   }
 
   /** Returns the offsets on all pages of a listing. */
@@ -164,8 +170,8 @@ final class JobFixture {
     assertThat(replica.heapBytes()).isEqualTo(table.heapBytes());
   }
 
-  Optional<AckAndTakeResult> apply(QueueKey target, QueueCommand command) {
-    Optional<AckAndTakeResult> result = table.apply(target, command, 0, endOffset());
+  Optional<QueueResult> apply(QueueKey target, QueueCommand command) {
+    Optional<QueueResult> result = table.apply(target, command, 0, endOffset());
     try {
       QueueCommand decoded = QueueCommand.read(ByteBuffer.wrap(command.toBytes()));
       assertThat(replica.apply(target, decoded, 0, endOffset())).isEqualTo(result);

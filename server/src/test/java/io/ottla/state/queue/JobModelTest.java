@@ -7,7 +7,7 @@ import io.ottla.state.queue.JobPage.JobRange;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.QueueRules;
-import io.ottla.state.queue.QueueState.AckAndTakeResult;
+import io.ottla.state.queue.QueueResult.AckAndTakeResult;
 import io.ottla.state.queue.QueueState.QueueCounts;
 import io.ottla.testkit.Seeds;
 import java.util.ArrayList;

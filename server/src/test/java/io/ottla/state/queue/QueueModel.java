@@ -7,7 +7,7 @@ import io.ottla.state.queue.QueueCommand.AckAndTake;
 import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.QueueRules;
 import io.ottla.state.queue.QueueCommand.TakeMode;
-import io.ottla.state.queue.QueueState.AckAndTakeResult;
+import io.ottla.state.queue.QueueResult.AckAndTakeResult;
 import io.ottla.state.queue.QueueState.QueueCounts;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.storage.record.Delay;
@@ -278,8 +278,7 @@ public final class QueueModel implements Runnable {
     }
     long settled =
         apply(ackCommand(new Ack(ackType, lease, range.first(), range.end(), delayMs, "why")))
-            .settledCounts()
-            .getFirst();
+            .settledEvents();
     check(settled == expected, "ownership: an ack did not settle exactly the events of its lease");
   }
 
@@ -298,7 +297,8 @@ public final class QueueModel implements Runnable {
   }
 
   private AckAndTakeResult apply(AckAndTake command) {
-    AckAndTakeResult result = table.apply(KEY, command, startOffset, events.size()).orElseThrow();
+    var result =
+        (AckAndTakeResult) table.apply(KEY, command, startOffset, events.size()).orElseThrow();
     if (replica != null) {
       try {
         QueueCommand decoded = QueueCommand.read(ByteBuffer.wrap(command.toBytes()));

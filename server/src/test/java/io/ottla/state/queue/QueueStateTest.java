@@ -8,7 +8,7 @@ import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckAndTake;
 import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.QueueRules;
-import io.ottla.state.queue.QueueState.AckAndTakeResult;
+import io.ottla.state.queue.QueueResult.AckAndTakeResult;
 import io.ottla.state.queue.QueueState.QueueCounts;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.storage.record.Delay;
@@ -458,7 +458,7 @@ class QueueStateTest {
     }
 
     AckAndTakeResult apply(AckAndTake command) {
-      return table.apply(key, command, 0, endOffset).orElseThrow();
+      return (AckAndTakeResult) table.apply(key, command, 0, endOffset).orElseThrow();
     }
 
     QueueCounts counts() {

@@ -8,6 +8,7 @@ import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckAndTake;
 import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.QueueRules;
+import io.ottla.state.queue.QueueResult.ResendResult;
 import io.ottla.state.queue.QueueState.QueueCounts;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.storage.record.Delay;
@@ -38,8 +39,8 @@ class ResendTest {
     // Offset 0 is scheduled, 5 is leased, and 6 is ahead of the cursor.
     Resend resend = new Resend(LongStream.rangeClosed(0, 6).boxed().toList());
 
-    assertThat(apply(resend)).containsExactly(2L, 5L);
-    assertThat(apply(resend)).containsExactly(0L, 7L);
+    assertThat(apply(resend)).isEqualTo(new ResendResult(2, 5));
+    assertThat(apply(resend)).isEqualTo(new ResendResult(0, 7));
 
     assertThat(counts().unfinished()).isEqualTo(END_OFFSET);
     assertThat(counts().dead()).isZero();
@@ -50,7 +51,7 @@ class ResendTest {
     open(END_OFFSET);
     long returned = 0;
 
-    while (!apply(everyOtherOffsetFrom(2 * returned)).isEmpty()) {
+    while (apply(everyOtherOffsetFrom(2 * returned)) instanceof ResendResult) {
       returned += Resend.MAX_OFFSETS;
       assertThat(counts().unfinished()).isEqualTo(returned);
     }
@@ -68,8 +69,8 @@ class ResendTest {
     table.apply(KEY, new QueueCommand.Open(offset, false, 1), 0, END_OFFSET);
   }
 
-  private List<Long> apply(QueueCommand command) {
-    return table.apply(KEY, command, 0, END_OFFSET).orElseThrow().settledCounts();
+  private QueueResult apply(QueueCommand command) {
+    return table.apply(KEY, command, 0, END_OFFSET).orElseThrow();
   }
 
   private QueueCounts counts() {

@@ -39,7 +39,7 @@ class TakeWithdrawalTest {
     withdraw(failedTakeId, type);
 
     assertThat(queue.take(1).delivered()).isEmpty();
-    assertThat(queue.ack(new Ack(AckType.ACCEPT, LEASE, 0, 1)).settledCounts()).containsExactly(1L);
+    assertThat(queue.ack(new Ack(AckType.ACCEPT, LEASE, 0, 1)).settledEvents()).isEqualTo(1L);
   }
 
   @Test
@@ -164,6 +164,6 @@ class TakeWithdrawalTest {
   }
 
   private List<DeliveryRange> apply(AckAndTake command) {
-    return queue.apply(queue.key, command).orElseThrow().delivered();
+    return queue.ackAndTake(command).delivered();
   }
 }

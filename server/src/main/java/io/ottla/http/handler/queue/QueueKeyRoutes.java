@@ -15,9 +15,9 @@ import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
 import io.ottla.service.queue.ScannedQueues;
-import io.ottla.service.queue.ScannedQueues.ClearedKey;
 import io.ottla.service.queue.ScannedQueues.KeyBacklog;
 import io.ottla.service.queue.ServedQueue;
+import io.ottla.state.queue.QueueResult.ClearKeyResult;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -94,7 +94,7 @@ public final class QueueKeyRoutes {
         throw fields.invalid("topic", "is not a topic of this queue");
       }
     }
-    ClearedKey cleared =
+    ClearKeyResult cleared =
         orProblem(ScannedQueues.clearKey(queue, ByteBuffer.wrap(parseKey(fields))));
     return Reply.json(200, new ClearedKeyJson(cleared.deadLetters(), cleared.isComplete()));
   }

@@ -243,8 +243,7 @@ final class ShareFetch {
                   acks.getOrDefault(id, List.of()).stream()
                       .mapToLong(a -> a.end() - a.first())
                       .sum();
-              boolean allSettled =
-                  ackCount == ackResult.settledCounts().stream().reduce(0L, Long::sum);
+              boolean allSettled = ackCount == ackResult.settledEvents();
               responseFor(id)
                   .setAcknowledgeErrorCode(
                       (allSettled ? Errors.NONE : Errors.INVALID_RECORD_STATE).code());

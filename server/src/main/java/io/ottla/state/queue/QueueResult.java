@@ -1,0 +1,63 @@
+package io.ottla.state.queue;
+
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.annotation.JsonTypeName;
+import io.ottla.state.queue.QueueCommand.Ack;
+import java.util.List;
+
+/** The result of a {@link QueueCommand}, which is the same on all replicas. Immutable. */
+@JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
+public sealed interface QueueResult {
+  /**
+   * The result of a {@link QueueCommand.AckAndTake}.
+   *
+   * @param settledEvents the number of events that the acknowledgements affected
+   * @param staleAcks the acknowledgements that covered unfinished events not held by their lease,
+   *     and the renewals of finished events
+   * @param delivered the ranges assigned to the command's lease, in offset order
+   * @param expedited the delivered events for which the due time in the record no longer applies
+   */
+  @JsonTypeName("ack_and_take")
+  record AckAndTakeResult(
+      long settledEvents,
+      List<Ack> staleAcks,
+      List<DeliveryRange> delivered,
+      List<DeliveryRange> expedited)
+      implements QueueResult {}
+
+  /**
+   * The result of a {@link QueueCommand.ChangeJob}.
+   *
+   * @param isChanged false if the job's state did not allow the change
+   */
+  @JsonTypeName("change_job")
+  record ChangeJobResult(boolean isChanged) implements QueueResult {}
+
+  /**
+   * The result of a {@link QueueCommand.ClearKey}.
+   *
+   * @param deadLetters the number of events that were dead-lettered immediately
+   * @param isComplete whether the key's unscanned events will be dead-lettered too. If not, the
+   *     command must be repeated to cover them
+   */
+  @JsonTypeName("clear_key")
+  record ClearKeyResult(long deadLetters, boolean isComplete) implements QueueResult {
+    /** Combines the results of two partitions. */
+    public ClearKeyResult plus(ClearKeyResult other) {
+      return new ClearKeyResult(deadLetters + other.deadLetters, isComplete && other.isComplete);
+    }
+  }
+
+  /**
+   * The result of a {@link Resend} for which there was space.
+   *
+   * @param returned the number of events that were returned to the queue
+   * @param unfinished the number of events that were ignored because they are still unfinished
+   */
+  @JsonTypeName("resend")
+  record ResendResult(long returned, long unfinished) implements QueueResult {}
+
+  /** A {@link Resend} changed nothing, because the limit on queue state leaves no space for it. */
+  @JsonTypeName("no_space")
+  record NoSpace() implements QueueResult {}
+}
