@@ -4,6 +4,7 @@ import io.ottla.replication.api.ReplicaStatus;
 import io.ottla.replication.replica.GroupReplica;
 import io.ottla.replication.transport.BrokerLink;
 import io.ottla.replication.transport.ClusterNetwork;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -65,8 +66,8 @@ record FollowerProgress(
 
   private String describeLag(Map.Entry<Integer, ReplicaStatus> leader) {
     String cause =
-        !local.stalled().isEmpty() && !local.stalled().equals(StallMonitor.CATCH_UP)
-            ? "stalled: " + local.stalled()
+        local.isStalled() && !local.stalledOperations().equals(List.of(StallMonitor.CATCH_UP))
+            ? "stalled: " + String.join(", ", local.stalledOperations())
             : hasLeader
                 ? "if this persists, the leader's entries are not arriving or conflict with"
                     + " the local journal"

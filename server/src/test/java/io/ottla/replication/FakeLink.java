@@ -40,7 +40,7 @@ public final class FakeLink implements BrokerLink {
    * Sets the status to that of a healthy follower that has applied all entries up to {@code index}.
    */
   public FakeLink caughtUpTo(long index) {
-    status = new ReplicaStatus(true, index, index, 1, false, true, "");
+    status = new ReplicaStatus(true, index, index, 1, false, true, List.of());
     return this;
   }
 

@@ -123,11 +123,18 @@ class WatchdogTest {
       cluster.submitUntilApplied(1, "then");
 
       Awaitility.await()
-          .until(() -> cluster.brokers.get(follower).status(1).stalled().contains("checkpoint"));
+          .until(
+              () ->
+                  cluster
+                      .brokers
+                      .get(follower)
+                      .status(1)
+                      .stalledOperations()
+                      .contains("checkpoint or maintenance task"));
       cluster.submitUntilApplied(1, "meanwhile");
       resume.countDown();
 
-      Awaitility.await().until(() -> cluster.brokers.get(follower).status(1).stalled().isEmpty());
+      Awaitility.await().until(() -> !cluster.brokers.get(follower).status(1).isStalled());
       cluster.awaitConvergence(1);
       assertThat(cluster.failures).isEmpty();
     } finally {

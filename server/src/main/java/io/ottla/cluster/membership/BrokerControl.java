@@ -1,5 +1,7 @@
 package io.ottla.cluster.membership;
 
+import io.ottla.platform.result.Done;
+import io.ottla.platform.result.ServiceResult;
 import java.util.UUID;
 
 /** Stops or starts a local broker at the request of another node. Thread-safe. */
@@ -12,10 +14,6 @@ public interface BrokerControl {
     START
   }
 
-  /**
-   * Performs the action on a broker.
-   *
-   * @return an error message, or an empty string on success
-   */
-  String startOrStop(UUID clusterId, int broker, BrokerAction action);
+  /** Performs the action on a broker. Fails with {@code BROKER_FAILED}. */
+  ServiceResult<Done> startOrStop(UUID clusterId, int broker, BrokerAction action);
 }

@@ -50,10 +50,8 @@ public final class ControllerClient {
   public ClusterIdentity create(ClusterIdentity requested, int kafkaPort, List<Integer> nodes)
       throws IOException, InterruptedException {
     initializeFeatureLevel();
-    return quorum
-        .submit(DeploymentCommand.create(requested, kafkaPort, nodes))
-        .identity()
-        .orElseThrow();
+    var result = quorum.submit(DeploymentCommand.create(requested, kafkaPort, nodes));
+    return ((DeploymentState.Created) result).identity();
   }
 
   /** Changes a cluster's Kafka port setting on all nodes. */

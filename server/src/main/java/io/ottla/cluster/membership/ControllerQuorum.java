@@ -505,8 +505,8 @@ public final class ControllerQuorum {
     if (applied == null) {
       throw new IOException("the controller quorum did not commit the change in time: " + reason);
     }
-    if (!applied.result().error().isEmpty()) {
-      throw new CommandRejectedException(applied.result().error());
+    if (applied.result() instanceof DeploymentState.Rejected rejected) {
+      throw new CommandRejectedException(rejected.reason());
     }
     if (!viewCache.awaitApplied(applied.index(), SUBMIT_TIMEOUT)) {
       throw new IOException("the change was committed, but did not reach this node in time");

@@ -35,14 +35,22 @@ final class DeploymentBootstrap {
     this.migration = migration;
   }
 
+  /** The result of one bootstrap attempt. Immutable. */
+  sealed interface BootstrapStep {}
+
   /**
-   * The result of one bootstrap attempt.
+   * The node is a member.
    *
-   * @param file the node file, which includes the deployment id once the node is a member
-   * @param waitReason a message that describes what the node is waiting for, or an empty string if
-   *     it is a member
+   * @param file the node file as it was written, with the deployment id
    */
-  record BootstrapStep(NodeFile file, String waitReason) {}
+  record Joined(NodeFile file) implements BootstrapStep {}
+
+  /**
+   * The node is not a member yet.
+   *
+   * @param reason a message that describes what the node is waiting for
+   */
+  record Waiting(String reason) implements BootstrapStep {}
 
   /**
    * Attempts to create or join a deployment, based on the latest node statuses.
@@ -81,8 +89,7 @@ final class DeploymentBootstrap {
         }
       }
       return status.replaced().contains(id) && !unawareNodes.isEmpty()
-          ? new BootstrapStep(
-              nodeFile,
+          ? new Waiting(
               "waiting for "
                   + String.join(", ", unawareNodes)
                   + " to recognize this node as a replacement. If a node is lost too, replace it,"
@@ -98,16 +105,14 @@ final class DeploymentBootstrap {
               + " empty data directory");
     }
     if (!deployments.isEmpty()) {
-      return new BootstrapStep(
-          nodeFile,
+      return new Waiting(
           "this node has a new data directory and is not a member of the deployment yet. It"
               + " joins once all other nodes respond. To replace a lost node N instead, run:"
               + " ./ottla node replace N");
     }
     return isInJoinList(nodeFile, statuses)
         ? bootstrap(nodeFile, statuses)
-        : new BootstrapStep(
-            nodeFile, "waiting for a deployment at " + String.join(", ", config.joinAddresses()));
+        : new Waiting("waiting for a deployment at " + String.join(", ", config.joinAddresses()));
   }
 
   /** Returns whether the join list contains this node, under its configured address or an alias. */
@@ -130,8 +135,7 @@ final class DeploymentBootstrap {
     List<String> missing = new ArrayList<>(config.joinAddresses());
     missing.removeAll(statuses.keySet());
     if (!missing.isEmpty()) {
-      return new BootstrapStep(
-          nodeFile,
+      return new Waiting(
           "waiting for "
               + String.join(", ", missing)
               + ": all nodes are required to bootstrap a deployment");
@@ -160,13 +164,11 @@ final class DeploymentBootstrap {
       return bootstrapWithClusters(nodeFile, nodes, statuses);
     }
     if (!withClusters.isEmpty()) {
-      return new BootstrapStep(
-          nodeFile, "waiting for " + withClusters.getFirst() + " to bootstrap the deployment");
+      return new Waiting("waiting for " + withClusters.getFirst() + " to bootstrap the deployment");
     }
     List<String> withCopies = addresses(statuses, status -> status.migration().hasCopy());
     if (!withCopies.isEmpty()) {
-      return new BootstrapStep(
-          nodeFile,
+      return new Waiting(
           ("%s copied clusters from a server that is now missing: start that server with its data"
                       + " directory, or")
                   .formatted(String.join(" and ", withCopies))
@@ -174,8 +176,7 @@ final class DeploymentBootstrap {
     }
     return nodes.indexOf(nodeFile.uuid()) == 0
         ? persistMembership(nodeFile.memberOf(UUID.randomUUID(), nodes, List.of()))
-        : new BootstrapStep(
-            nodeFile,
+        : new Waiting(
             "waiting for " + config.joinAddresses().getFirst() + " to bootstrap the deployment");
   }
 
@@ -198,8 +199,7 @@ final class DeploymentBootstrap {
     }
     return copying.isEmpty()
         ? persistMembership(nodeFile.memberOf(deployment, nodes, List.of()))
-        : new BootstrapStep(
-            nodeFile,
+        : new Waiting(
             "waiting for the other nodes to finish copying: " + String.join(", ", copying));
   }
 
@@ -214,7 +214,7 @@ final class DeploymentBootstrap {
 
   private BootstrapStep persistMembership(NodeFile file) throws IOException {
     files.write(file);
-    return new BootstrapStep(file, "");
+    return new Joined(file);
   }
 
   private static String describe(Map<String, NodeStatus> statuses) {

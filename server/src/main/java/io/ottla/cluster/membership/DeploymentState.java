@@ -1,5 +1,7 @@
 package io.ottla.cluster.membership;
 
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.cluster.membership.DeploymentView.ClusterEntry;
 import io.ottla.cluster.placement.TopologyCommand;
 import io.ottla.cluster.placement.TopologyCommand.AssignCluster;
@@ -22,15 +24,25 @@ final class DeploymentState implements ReplicatedState {
   private final Optional<DeploymentView> initialView;
   private DeploymentView view = DeploymentView.EMPTY;
 
+  /** The result of a command. Immutable. */
+  @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
+  sealed interface Result {}
+
+  /** A command other than a create command has taken effect, now or on an earlier attempt. */
+  @JsonTypeName("done")
+  record Done() implements Result {}
+
   /**
-   * The result of a command.
+   * A cluster was created, now or on an earlier attempt.
    *
-   * @param error why the command was rejected, or an empty string on success
-   * @param identity for a create command, the cluster's identity with its assigned number
+   * @param identity the cluster's identity, with its assigned number
    */
-  record Result(String error, Optional<ClusterIdentity> identity) {
-    static final Result DONE = new Result("", Optional.empty());
-  }
+  @JsonTypeName("created")
+  record Created(ClusterIdentity identity) implements Result {}
+
+  /** The command had no effect. */
+  @JsonTypeName("rejected")
+  record Rejected(String reason) implements Result {}
 
   /**
    * Creates the state machine.
@@ -65,7 +77,7 @@ final class DeploymentState implements ReplicatedState {
   @Override
   public Result apply(Entry entry) throws IOException {
     DeploymentCommand command = NodeJson.read(entry.payload(), DeploymentCommand.class);
-    Result result = Result.DONE;
+    Result result = new Done();
     DeploymentView next = view;
     switch (command.kind()) {
       case CREATE -> {
@@ -78,21 +90,20 @@ final class DeploymentState implements ReplicatedState {
                         .topologyCommand()
                         .orElse(new AssignCluster(requested.clusterId(), defaultNodes)))
                 .orElseGet(() -> create(requested));
-        if (result.error().isEmpty() && view.cluster(requested.clusterId()).isEmpty()) {
-          next =
-              applyTopology(command, entry)
-                  .withCluster(result.identity().orElseThrow(), command.kafkaPort());
+        if (result instanceof Created(ClusterIdentity identity)
+            && view.cluster(requested.clusterId()).isEmpty()) {
+          next = applyTopology(command, entry).withCluster(identity, command.kafkaPort());
         }
       }
       case UPDATE_TOPOLOGY -> {
         result = validate(command.topologyCommand().orElseThrow()).orElse(result);
-        next = result.error().isEmpty() ? applyTopology(command, entry) : view;
+        next = result instanceof Done ? applyTopology(command, entry) : view;
       }
       case SPLIT -> {
         if (!view.cluster(command.id()).map(ClusterEntry::identity).equals(command.identity())) {
           result = validate(command.topologyCommand().orElseThrow()).orElse(result);
           next =
-              result.error().isEmpty()
+              result instanceof Done
                   ? applyTopology(command, entry).withSplitCluster(command.identity().orElseThrow())
                   : view;
         }
@@ -111,7 +122,7 @@ final class DeploymentState implements ReplicatedState {
         if (command.id().equals(DeploymentCommand.digest(view.tokens()))) {
           next = view.withTokens(requested);
         } else if (!requested.equals(view.tokens())) {
-          result = new Result("the tokens were modified concurrently", Optional.empty());
+          result = new Rejected("the tokens were modified concurrently");
         }
       }
     }
@@ -120,9 +131,7 @@ final class DeploymentState implements ReplicatedState {
   }
 
   private Optional<Result> validate(TopologyCommand change) {
-    return view.topology()
-        .validate(change, view.brokers())
-        .map(reason -> new Result(reason, Optional.empty()));
+    return view.topology().validate(change, view.brokers()).map(Rejected::new);
   }
 
   private DeploymentView applyTopology(DeploymentCommand command, Entry entry) {
@@ -139,26 +148,25 @@ final class DeploymentState implements ReplicatedState {
   private Result create(ClusterIdentity requested) {
     Optional<ClusterEntry> existing = view.cluster(requested.clusterId());
     if (existing.isPresent()) {
-      return new Result("", Optional.of(existing.get().identity()));
+      return new Created(existing.get().identity());
     }
     if (view.deletedClusterIds().contains(requested.clusterId())) {
-      return new Result("the cluster was deleted concurrently", Optional.empty());
+      return new Rejected("the cluster was deleted concurrently");
     }
     for (ClusterEntry other : view.clusters()) {
       if (other.identity().name().equals(requested.name())) {
-        return new Result("cluster " + requested.name() + " already exists", Optional.empty());
+        return new Rejected("cluster " + requested.name() + " already exists");
       }
       if (requested.restore().isPresent() && other.identity().number() == requested.number()) {
-        return new Result(
-            "cluster " + other.identity().name() + " has the same number", Optional.empty());
+        return new Rejected("cluster " + other.identity().name() + " has the same number");
       }
     }
     if (requested.restore().isPresent()) {
       // The number is part of the producer and consumer ids in the restored state.
-      return new Result("", Optional.of(requested));
+      return new Created(requested);
     }
     int number = Math.max(requested.number(), view.nextClusterNumber());
-    return new Result("", Optional.of(requested.withNumber(number)));
+    return new Created(requested.withNumber(number));
   }
 
   @Override

@@ -70,23 +70,21 @@ final class NodeAdmission {
         throw new IOException("stopped before the node joined a deployment");
       }
       build.requireCompatibleWith(statusTracker.latestStatusPerNode());
-      DeploymentBootstrap.BootstrapStep step =
-          bootstrap.step(file, statusTracker.statusesByAddress());
-      file = step.file();
-      String waitReason =
-          file.hasDeployment()
-              ? step.waitReason()
-              : step.waitReason() + statusTracker.describeFailures();
-      onProgress.accept(waitReason);
-      if (!file.hasDeployment()) {
-        if (System.nanoTime() - nextWarningNanos >= 0) {
-          LOG.warn("this node has not joined a deployment yet: {}", waitReason);
-          nextWarningNanos = System.nanoTime() + WARNING_INTERVAL_NANOS;
+      switch (bootstrap.step(file, statusTracker.statusesByAddress())) {
+        case DeploymentBootstrap.Joined joined -> file = joined.file();
+        case DeploymentBootstrap.Waiting waiting -> {
+          String waitReason = waiting.reason() + statusTracker.describeFailures();
+          onProgress.accept(waitReason);
+          if (System.nanoTime() - nextWarningNanos >= 0) {
+            LOG.warn("this node has not joined a deployment yet: {}", waitReason);
+            nextWarningNanos = System.nanoTime() + WARNING_INTERVAL_NANOS;
+          }
+          copyBrokers(isStopping, onProgress);
+          TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MILLIS);
         }
-        copyBrokers(isStopping, onProgress);
-        TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MILLIS);
       }
     }
+    onProgress.accept(""); // clears the last reason
     server.unregisterAndDisconnect(serviceName);
     return file;
   }

@@ -2,6 +2,10 @@ package io.ottla.cluster.membership;
 
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.cluster.membership.ReplicaLogInfoSource.ReplicaLogInfo;
+import io.ottla.platform.result.Done;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.rpc.RpcRequest;
 import io.ottla.state.partition.SegmentSource;
 import io.ottla.state.partition.SegmentSource.Layout;
@@ -39,10 +43,25 @@ public final class RemoteBrokers {
     this.rpc = rpc;
   }
 
-  /** The response is an error message, which is empty on success. */
   @JsonTypeName("control_broker")
   private record ControlRequest(UUID clusterId, int broker, BrokerControl.BrokerAction action)
-      implements RpcRequest<String> {}
+      implements RpcRequest<ControlResponse> {}
+
+  /** The serialized form of a {@link BrokerControl}'s result. */
+  private record ControlResponse(Optional<String> failure) {
+    static ControlResponse of(ServiceResult<Done> result) {
+      return new ControlResponse(
+          result instanceof ServiceResult.Rejected<Done>(ServiceError error)
+              ? Optional.of(error.detail())
+              : Optional.empty());
+    }
+
+    ServiceResult<Done> toResult() {
+      return failure.isPresent()
+          ? ServiceResult.rejected(ErrorCode.BROKER_FAILED, failure.get())
+          : ServiceResult.ok(Done.DONE);
+    }
+  }
 
   @JsonTypeName("replica_extents")
   private record LogInfoRequest(UUID clusterId, Optional<UUID> topicId)
@@ -80,7 +99,9 @@ public final class RemoteBrokers {
       BrokerControl control, ReplicaLogInfoSource logInfos, LocalReplicas replicas) {
     rpc.register(
         ControlRequest.class,
-        request -> control.startOrStop(request.clusterId(), request.broker(), request.action()));
+        request ->
+            ControlResponse.of(
+                control.startOrStop(request.clusterId(), request.broker(), request.action())));
     rpc.register(
         LogInfoRequest.class,
         request -> logInfos.localLogInfos(request.clusterId(), request.topicId()));
@@ -123,18 +144,14 @@ public final class RemoteBrokers {
         .orElseThrow(() -> new IOException("the replica is not running"));
   }
 
-  /**
-   * Stops or starts a broker on another node.
-   *
-   * @return an error message, or an empty string on success
-   */
-  public String startOrStop(
+  /** Stops or starts a broker on another node. Fails with {@code BROKER_FAILED}. */
+  public ServiceResult<Done> startOrStop(
       int node, UUID clusterId, int broker, BrokerControl.BrokerAction action) {
     try {
-      return rpc.call(node, new ControlRequest(clusterId, broker, action));
-
+      return rpc.call(node, new ControlRequest(clusterId, broker, action)).toResult();
     } catch (IOException e) {
-      return "node " + node + " did not respond: " + e.getMessage();
+      return ServiceResult.rejected(
+          ErrorCode.BROKER_FAILED, "node " + node + " did not respond: " + e.getMessage());
     }
   }
 

@@ -3,6 +3,9 @@ package io.ottla.cluster.runtime;
 import io.ottla.cluster.directory.identity.BrokerDirectoryException;
 import io.ottla.cluster.directory.space.Shortage;
 import io.ottla.platform.disk.Disk;
+import io.ottla.platform.result.Done;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.RaftBroker;
 import io.ottla.replication.api.ReplicatedState;
 import io.ottla.replication.transport.RaftBrokerConfig;
@@ -98,7 +101,7 @@ public final class Broker {
   /** Guarded by the monitor. */
   private int startAttempts;
 
-  private volatile String directoryError = "";
+  private volatile Optional<String> directoryError = Optional.empty();
   private volatile boolean isDirectoryMissing;
 
   private record Components(
@@ -129,7 +132,7 @@ public final class Broker {
 
   /** Returns the error message if the last start was rejected because of the broker's directory. */
   Optional<String> directoryError() {
-    return Optional.of(directoryError).filter(reason -> !reason.isEmpty());
+    return directoryError;
   }
 
   /**
@@ -246,12 +249,12 @@ public final class Broker {
   }
 
   private boolean prepareDirectory() throws IOException {
-    directoryError = "";
+    directoryError = Optional.empty();
     isDirectoryMissing = false;
     try {
       return context.prepareDirectory(id());
     } catch (BrokerDirectoryException e) {
-      directoryError = e.getMessage();
+      directoryError = Optional.of(e.getMessage());
       isDirectoryMissing = e.getCause() == null;
       recordDirectoryFailure(
           e.getCause() == null
@@ -333,20 +336,18 @@ public final class Broker {
     start();
   }
 
-  /**
-   * Starts the broker at an operator's request. Returns an error message, or an empty string on
-   * success.
-   */
-  String startManually() {
+  /** Starts the broker at an operator's request. Fails with {@code BROKER_FAILED}. */
+  ServiceResult<Done> startManually() {
     try {
       restart();
-      return "";
+      return ServiceResult.ok(Done.DONE);
     } catch (BrokerDirectoryException e) {
-      return e.getMessage();
+      return ServiceResult.rejected(ErrorCode.BROKER_FAILED, e.getMessage());
     } catch (IOException e) {
-      return "broker %d failed to start: %s; see the server log for details"
-          .formatted(
-              id(), failure().map(BrokerFailure::wireReason).orElse("its cluster is closed"));
+      String reason = failure().map(BrokerFailure::wireReason).orElse("its cluster is closed");
+      return ServiceResult.rejected(
+          ErrorCode.BROKER_FAILED,
+          "broker %d failed to start: %s; see the server log for details".formatted(id(), reason));
     }
   }
 

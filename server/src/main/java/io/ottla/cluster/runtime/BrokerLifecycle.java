@@ -2,6 +2,9 @@ package io.ottla.cluster.runtime;
 
 import io.ottla.cluster.directory.identity.BrokerDirectoryException;
 import io.ottla.cluster.membership.BrokerControl.BrokerAction;
+import io.ottla.platform.result.Done;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.transport.ClusterNetwork;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -107,22 +110,24 @@ final class BrokerLifecycle implements Executor {
     }
   }
 
-  /** Stops or starts a broker. Returns an error message, or an empty string on success. */
-  String startOrStop(Broker broker, BrokerAction action) {
-    AtomicReference<String> error = new AtomicReference<>("");
+  /** Stops or starts a broker. Fails with {@code BROKER_FAILED}. */
+  ServiceResult<Done> startOrStop(Broker broker, BrokerAction action) {
+    AtomicReference<ServiceResult<Done>> result =
+        new AtomicReference<>(ServiceResult.ok(Done.DONE));
     runAndNotify(
         () -> {
           switch (action) {
             case STOP -> broker.stop();
             case CRASH -> broker.crash();
             case START ->
-                error.set(
+                result.set(
                     brokers.contains(broker)
                         ? broker.startManually()
-                        : "the broker is being reassigned");
+                        : ServiceResult.rejected(
+                            ErrorCode.BROKER_FAILED, "the broker is being reassigned"));
           }
         });
-    return error.get();
+    return result.get();
   }
 
   /** Schedules the cleanup of a failed broker. May be called from any thread. */

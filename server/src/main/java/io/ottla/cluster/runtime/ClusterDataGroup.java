@@ -114,9 +114,9 @@ public abstract class ClusterDataGroup implements DataGroup {
         .leadership()
         .flatMap(leader -> broker(leader.brokerId()))
         .flatMap(Broker::raft)
-        .map(raft -> raft.status(number).stalled())
-        .filter(stallReason -> !stallReason.isEmpty())
-        .map(stallReason -> " is stalled: " + stallReason);
+        .map(raft -> raft.status(number))
+        .filter(ReplicaStatus::isStalled)
+        .map(status -> " is stalled: " + String.join(", ", status.stalledOperations()));
   }
 
   /**

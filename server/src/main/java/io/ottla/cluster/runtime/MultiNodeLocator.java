@@ -13,6 +13,8 @@ import io.ottla.cluster.placement.BrokerAssignment;
 import io.ottla.cluster.placement.BrokerName;
 import io.ottla.cluster.placement.Reassignment;
 import io.ottla.cluster.placement.Topology;
+import io.ottla.platform.result.Done;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.state.partition.DataGroupStateMachine;
 import io.ottla.state.partition.SegmentSource;
@@ -144,7 +146,7 @@ final class MultiNodeLocator extends BrokerLocator {
   }
 
   @Override
-  public String startOrStop(Broker broker, BrokerAction action) {
+  public ServiceResult<Done> startOrStop(Broker broker, BrokerAction action) {
     return isLocal(broker)
         ? lifecycle.startOrStop(broker, action)
         : nodes.remoteBrokers().startOrStop(nodeOf(broker.id()), clusterId, broker.id(), action);

@@ -5,6 +5,8 @@ import io.ottla.cluster.listener.ServerAddress;
 import io.ottla.cluster.membership.BrokerControl.BrokerAction;
 import io.ottla.cluster.membership.NodeAddress;
 import io.ottla.cluster.membership.ReplicaLogInfoSource.ReplicaLogInfo;
+import io.ottla.platform.result.Done;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.partition.DataGroupStateMachine;
 import io.ottla.state.partition.SegmentSource;
 import java.util.List;
@@ -88,7 +90,7 @@ final class SingleNodeLocator extends BrokerLocator {
   }
 
   @Override
-  public String startOrStop(Broker broker, BrokerAction action) {
+  public ServiceResult<Done> startOrStop(Broker broker, BrokerAction action) {
     return lifecycle.startOrStop(broker, action);
   }
 

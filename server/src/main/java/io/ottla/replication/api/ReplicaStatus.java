@@ -1,5 +1,7 @@
 package io.ottla.replication.api;
 
+import java.util.List;
+
 /**
  * A snapshot of a replica's status. Immutable.
  *
@@ -11,8 +13,7 @@ package io.ottla.replication.api;
  * @param leaderReady whether the replica is the leader and accepts proposals
  * @param upToDate whether a leader has contacted the replica since startup and the replica has
  *     applied everything committed at that point. Until then, its state may be stale
- * @param stalled the comma-separated names of stalled operations, for example on a hung disk; empty
- *     if there are none
+ * @param stalledOperations the names of the operations that are stalled, for example on a hung disk
  */
 public record ReplicaStatus(
     boolean running,
@@ -21,8 +22,14 @@ public record ReplicaStatus(
     long term,
     boolean leaderReady,
     boolean upToDate,
-    String stalled) {
+    List<String> stalledOperations) {
 
   /** The status of a replica that is not running or cannot be reached. */
-  public static final ReplicaStatus ABSENT = new ReplicaStatus(false, -1, -1, 0, false, false, "");
+  public static final ReplicaStatus ABSENT =
+      new ReplicaStatus(false, -1, -1, 0, false, false, List.of());
+
+  /** Returns whether any operation is stalled. */
+  public boolean isStalled() {
+    return !stalledOperations.isEmpty();
+  }
 }

@@ -535,7 +535,7 @@ public final class ReplicaRebuilds {
     private boolean isResponsive(BrokerLink broker) {
       TimeLimitedSource previous = lastSources.get(broker.brokerId());
       return (previous == null || !previous.hasPendingCall())
-          && broker.status(spec.number()).stalled().isEmpty();
+          && !broker.status(spec.number()).isStalled();
     }
 
     private void onAttemptFailed(ReplicaSource source, String reason, @Nullable Exception cause) {

@@ -7,7 +7,9 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -18,7 +20,7 @@ import java.util.Map;
  * <pre>{@code
  * declines leadership u8 | low on space u8 | count i32, then per replica:
  *   group i32 | running u8 | applied i64 | committed i64 | term i64 | leader u8 | up to date u8
- *   | stalled utf
+ *   | count u8, then per stalled operation: name utf
  * }</pre>
  *
  * @param declinesLeadership whether the broker is shutting down, or its node cannot serve clients
@@ -49,7 +51,10 @@ record BrokerReport(
       out.writeLong(status.term());
       out.writeBoolean(status.leaderReady());
       out.writeBoolean(status.upToDate());
-      out.writeUTF(status.stalled());
+      out.writeByte(status.stalledOperations().size());
+      for (String operation : status.stalledOperations()) {
+        out.writeUTF(operation);
+      }
     }
     return bytes.toByteArray();
   }
@@ -72,8 +77,16 @@ record BrokerReport(
               in.readLong(),
               in.readBoolean(),
               in.readBoolean(),
-              in.readUTF()));
+              readStalledOperations(in)));
     }
     return new BrokerReport(declinesLeadership, lowOnSpace, replicas);
+  }
+
+  private static List<String> readStalledOperations(DataInputStream in) throws IOException {
+    List<String> operations = new ArrayList<>();
+    for (int remaining = in.readUnsignedByte(); remaining > 0; remaining--) {
+      operations.add(in.readUTF());
+    }
+    return List.copyOf(operations);
   }
 }

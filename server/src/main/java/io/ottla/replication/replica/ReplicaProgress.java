@@ -1,5 +1,6 @@
 package io.ottla.replication.replica;
 
+import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListSet;
@@ -105,11 +106,8 @@ public final class ReplicaProgress {
     }
   }
 
-  /**
-   * Returns the comma-separated names of the stalled operations, or an empty string if there are
-   * none.
-   */
-  public String stalledOperations() {
-    return String.join(", ", stalledOperations);
+  /** Returns the names of the stalled operations, in alphabetical order. */
+  public List<String> stalledOperations() {
+    return List.copyOf(stalledOperations);
   }
 }

@@ -101,7 +101,7 @@ final class CandidateSelector {
         .broker(member)
         .filter(broker -> !broker.declinesLeadership())
         .map(broker -> broker.status(spec.number()))
-        .filter(status -> status.running() && status.stalled().isEmpty())
+        .filter(status -> status.running() && !status.isStalled())
         .isPresent();
   }
 

@@ -419,7 +419,7 @@ public final class ClusterNetwork {
     ReplicaStatus status = replica.status();
     return status.running()
         && status.term() >= term
-        && status.stalled().isEmpty()
+        && !status.isStalled()
         && replica.division().getInfo().isLeader();
   }
 

@@ -147,7 +147,7 @@ public final class LeaderBalancer {
   static boolean isCaughtUp(ReplicaStatus target, long repliedCommitIndex, ReplicaStatus leader) {
     return target.running()
         && target.term() == leader.term()
-        && target.stalled().isEmpty()
+        && !target.isStalled()
         && target.upToDate()
         && leader.commitIndex() - Math.max(target.commitIndex(), repliedCommitIndex)
             <= MAX_LAG_ENTRIES

@@ -91,7 +91,7 @@ public final class LeadershipTransfer {
         broker ->
             broker.declinesLeadership()
                 || !broker.status(group).running()
-                || !broker.status(group).stalled().isEmpty());
+                || broker.status(group).isStalled());
     candidates.sort(
         Comparator.comparing((BrokerLink broker) -> !broker.isLowOnSpace())
             .thenComparingLong(broker -> broker.status(group).appliedIndex())

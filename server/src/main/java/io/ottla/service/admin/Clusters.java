@@ -170,14 +170,15 @@ public final class Clusters {
       String cluster, int brokerId, BrokerAction action) {
     return findBroker(cluster, brokerId)
         .then(
-            resolved -> {
-              String error = resolved.cluster.locator().startOrStop(resolved.broker, action);
-              return error.isEmpty()
-                  ? ServiceResult.ok(
-                      ClusterDescriptions.describeBroker(
-                          resolved.cluster, resolved.broker, stateAfter(resolved, action)))
-                  : ServiceResult.rejected(ErrorCode.BROKER_FAILED, error);
-            });
+            resolved ->
+                resolved
+                    .cluster
+                    .locator()
+                    .startOrStop(resolved.broker, action)
+                    .map(
+                        _ ->
+                            ClusterDescriptions.describeBroker(
+                                resolved.cluster, resolved.broker, stateAfter(resolved, action))));
   }
 
   /**

@@ -145,7 +145,7 @@ public final class DeploymentStatsCollector {
               status.commitIndex(),
               status.appliedIndex(),
               Math.max(0, maxCommitIndex - status.appliedIndex()),
-              !status.stalled().isEmpty(),
+              status.isStalled(),
               broker.raft().map(raft -> raft.checkpointAge(group)).orElse(Duration.ZERO)));
     }
     return replicas;

@@ -68,10 +68,10 @@ class DeploymentBootstrapTest {
                 InstantSource.system(),
                 ReplicationSettings.production(),
                 NodeConfig.NodePolicy.DEFAULT);
-        file =
-            new DeploymentBootstrap(config, files(), SingleNodeMigration.open(config))
-                .step(file, statuses)
-                .file();
+        var bootstrap = new DeploymentBootstrap(config, files(), SingleNodeMigration.open(config));
+        if (bootstrap.step(file, statuses) instanceof DeploymentBootstrap.Joined joined) {
+          file = joined.file();
+        }
       }
     }
 

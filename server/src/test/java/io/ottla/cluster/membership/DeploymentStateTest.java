@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.directory.identity.NodeFile;
 import io.ottla.cluster.directory.identity.NodeIncarnations;
+import io.ottla.cluster.membership.DeploymentState.Created;
+import io.ottla.cluster.membership.DeploymentState.Rejected;
 import io.ottla.cluster.membership.DeploymentState.Result;
 import io.ottla.replication.api.Entry;
 import io.ottla.state.metadata.ClusterIdentity;
@@ -50,23 +52,21 @@ class DeploymentStateTest {
   @Test
   void neverReusesClusterNumber() throws IOException {
     ClusterIdentity first = cluster("a");
-    assertThat(
-            apply(DeploymentCommand.create(first, 0, List.of(1))).identity().orElseThrow().number())
-        .isEqualTo(1);
+    assertThat(apply(DeploymentCommand.create(first, 0, List.of(1))))
+        .isEqualTo(new Created(first.withNumber(1)));
     apply(DeploymentCommand.delete(first.clusterId()));
 
     Result second = apply(DeploymentCommand.create(cluster("a"), 0, List.of(1)));
 
-    assertThat(second.error()).isEmpty();
-    assertThat(second.identity().orElseThrow().number()).isEqualTo(2);
+    assertThat(((Created) second).identity().number()).isEqualTo(2);
   }
 
   @Test
   void rejectsDuplicateClusterName() throws IOException {
     apply(DeploymentCommand.create(cluster("a"), 0, List.of(1)));
 
-    assertThat(apply(DeploymentCommand.create(cluster("a"), 0, List.of(1))).error())
-        .contains("already exists");
+    assertThat(apply(DeploymentCommand.create(cluster("a"), 0, List.of(1))))
+        .isEqualTo(new Rejected("cluster a already exists"));
     assertThat(view().clusters()).hasSize(1);
   }
 
@@ -94,8 +94,8 @@ class DeploymentStateTest {
     apply(DeploymentCommand.create(identity, 0, List.of(1)));
     apply(DeploymentCommand.delete(identity.clusterId()));
 
-    assertThat(apply(DeploymentCommand.create(identity, 0, List.of(1))).error())
-        .contains("deleted");
+    assertThat(apply(DeploymentCommand.create(identity, 0, List.of(1))))
+        .isEqualTo(new Rejected("the cluster was deleted concurrently"));
     assertThat(view().clusters()).isEmpty();
     assertThat(view().deletedClusterIds()).containsExactly(identity.clusterId());
   }

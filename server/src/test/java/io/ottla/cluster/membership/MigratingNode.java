@@ -95,7 +95,10 @@ final class MigratingNode {
     if (migration.isEmpty()) {
       return;
     }
-    file = new DeploymentBootstrap(config, files(), migration.get()).step(file, statuses).file();
+    var bootstrap = new DeploymentBootstrap(config, files(), migration.get());
+    if (bootstrap.step(file, statuses) instanceof DeploymentBootstrap.Joined joined) {
+      file = joined.file();
+    }
     if (isMember()) {
       migration = Optional.empty();
       SingleNodeMigration.finish(config, file);

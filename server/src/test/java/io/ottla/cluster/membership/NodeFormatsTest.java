@@ -119,7 +119,8 @@ class NodeFormatsTest {
       ByteBuffer payload =
           ByteBuffer.wrap(NodeJson.write(DeploymentCommand.updateTopology(command)));
       golden.add("entry " + ++index, payload);
-      assertThat(state.apply(new Entry(index, 1, 1_000, payload)).error()).isEmpty();
+      assertThat(state.apply(new Entry(index, 1, 1_000, payload)))
+          .isNotInstanceOf(DeploymentState.Rejected.class);
       if (command instanceof TopologyCommand.BeginHandover
           || command instanceof TopologyCommand.RemoveNode) {
         golden.add("the state after it", state.capture().state());
@@ -129,7 +130,8 @@ class NodeFormatsTest {
     for (DeploymentCommand command : SPLIT_COMMANDS) {
       ByteBuffer payload = ByteBuffer.wrap(NodeJson.write(command));
       golden.add("entry " + ++index, payload);
-      assertThat(state.apply(new Entry(index, 1, 1_000, payload)).error()).isEmpty();
+      assertThat(state.apply(new Entry(index, 1, 1_000, payload)))
+          .isNotInstanceOf(DeploymentState.Rejected.class);
       if (command.identity().isPresent()) {
         golden.add("the state after it", state.capture().state());
         state.restore(Optional.of(state.capture().state()));
@@ -139,7 +141,8 @@ class NodeFormatsTest {
       ByteBuffer payload =
           ByteBuffer.wrap(NodeJson.write(DeploymentCommand.updateTopology(command)));
       golden.add("entry " + ++index, payload);
-      assertThat(state.apply(new Entry(index, 1, 1_000, payload)).error()).isEmpty();
+      assertThat(state.apply(new Entry(index, 1, 1_000, payload)))
+          .isNotInstanceOf(DeploymentState.Rejected.class);
       state.restore(Optional.of(state.capture().state()));
     }
     golden.verify();

@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.result.Done;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.replication.remote.FaultyProxy;
 import io.ottla.replication.rpc.PeerFiles;
@@ -42,6 +45,8 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Tag("soak")
 @Isolated("a command's timeout allows one delayed handshake, but not an election as well")
 class SlowNodesTest {
+  private static final ServiceResult<Done> LATE_RESPONSE =
+      ServiceResult.rejected(ErrorCode.BROKER_FAILED, "a late response");
 
   @TempDir private Path directory;
 
@@ -130,10 +135,15 @@ class SlowNodesTest {
         (_, _, _) -> {
           proxies.forEach(
               proxy -> proxy.delayResponses(Duration.ofSeconds(12), Duration.ofSeconds(12)));
-          return "a late response";
+          return LATE_RESPONSE;
         };
 
-    assertThat(callPeer(unresponsive)).contains("did not respond", "no response from");
+    assertThat(callPeer(unresponsive))
+        .isInstanceOfSatisfying(
+            ServiceResult.Rejected.class,
+            rejected ->
+                assertThat(rejected.error().detail())
+                    .contains("did not respond", "no response from"));
   }
 
   @Test
@@ -141,18 +151,18 @@ class SlowNodesTest {
     bootstrap();
     BrokerControl slow =
         (_, _, _) ->
-            new CompletableFuture<String>()
-                .completeOnTimeout("a late response", 5, TimeUnit.SECONDS)
+            new CompletableFuture<ServiceResult<Done>>()
+                .completeOnTimeout(LATE_RESPONSE, 5, TimeUnit.SECONDS)
                 .join();
 
-    assertThat(callPeer(slow)).isEqualTo("a late response");
+    assertThat(callPeer(slow)).isEqualTo(LATE_RESPONSE);
   }
 
   /**
    * Sends a broker control request to a peer that serves it with the given handler, and returns the
    * result.
    */
-  private String callPeer(BrokerControl control) {
+  private ServiceResult<Done> callPeer(BrokerControl control) {
     Nodes peer = nodes.getLast();
     peer.remoteBrokers().registerHandlers(control, (_, _) -> List.of(), (_, _) -> Optional.empty());
     return nodes

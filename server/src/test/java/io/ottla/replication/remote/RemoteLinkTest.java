@@ -208,13 +208,18 @@ class RemoteLinkTest {
       submitUntilApplied(cluster, RemoteTestCluster.NODE_IDS, "not at the third");
 
       Awaitility.await()
-          .until(() -> follower.status(RemoteTestCluster.GROUP).stalled().contains("catch-up"));
+          .until(
+              () ->
+                  follower
+                      .status(RemoteTestCluster.GROUP)
+                      .stalledOperations()
+                      .contains("catch-up"));
       Awaitility.await()
           .until(
               () -> follower.outOfSyncReason(RemoteTestCluster.GROUP).orElse(""),
               reason -> reason.contains("the leader, broker 1, is at"));
       cluster.proxy(1, 3).setBlocked(false);
-      Awaitility.await().until(() -> follower.status(RemoteTestCluster.GROUP).stalled().isEmpty());
+      Awaitility.await().until(() -> !follower.status(RemoteTestCluster.GROUP).isStalled());
       assertThat(follower.outOfSyncReason(RemoteTestCluster.GROUP)).isEmpty();
     }
   }

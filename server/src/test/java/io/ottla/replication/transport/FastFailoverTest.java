@@ -85,7 +85,7 @@ class FastFailoverTest {
     startFailover();
     assertThat(candidates).containsExactly(3);
 
-    link3.status = new ReplicaStatus(true, 9, 9, 1, false, true, "journal");
+    link3.status = new ReplicaStatus(true, 9, 9, 1, false, true, List.of("journal"));
     startFailover();
     assertThat(candidates).containsExactly(3);
   }

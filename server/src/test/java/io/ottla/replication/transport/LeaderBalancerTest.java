@@ -7,6 +7,7 @@ import io.ottla.replication.TestCluster;
 import io.ottla.replication.api.ReplicaStatus;
 import io.ottla.replication.api.ReplicationSettings;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -37,16 +38,16 @@ class LeaderBalancerTest {
 
   @Test
   void leadershipDoesNotReturnToAReplicaThatIsStillApplyingItsBacklog() {
-    var leader = new ReplicaStatus(true, 5_000, 5_000, 3, true, true, "");
-    var applying = new ReplicaStatus(true, 2_000, 5_000, 3, false, true, "");
+    var leader = new ReplicaStatus(true, 5_000, 5_000, 3, true, true, List.of());
+    var applying = new ReplicaStatus(true, 2_000, 5_000, 3, false, true, List.of());
 
     assertThat(LeaderBalancer.isCaughtUp(applying, 5_000, leader)).isFalse();
   }
 
   @Test
   void followerThatKeepsPaceIsCaughtUpAlthoughItsStatusIsOld() {
-    var leader = new ReplicaStatus(true, 5_000, 5_000, 3, true, true, "");
-    var oldStatus = new ReplicaStatus(true, 4_500, 4_500, 3, false, true, "");
+    var leader = new ReplicaStatus(true, 5_000, 5_000, 3, true, true, List.of());
+    var oldStatus = new ReplicaStatus(true, 4_500, 4_500, 3, false, true, List.of());
 
     assertThat(LeaderBalancer.isCaughtUp(oldStatus, 4_999, leader)).isTrue();
     assertThat(LeaderBalancer.isCaughtUp(oldStatus, 4_600, leader)).isFalse();
@@ -55,14 +56,14 @@ class LeaderBalancerTest {
   /** A transfer to the dead broker would block the group for a second, right after the election. */
   @Test
   void staleStatusOfKilledLeaderDoesNotTriggerTransferBack() {
-    var newLeader = new ReplicaStatus(true, 11, 11, 3, true, true, "");
+    var newLeader = new ReplicaStatus(true, 11, 11, 3, true, true, List.of());
     assertThat(
             LeaderBalancer.isCaughtUp(
-                new ReplicaStatus(true, 10, 10, 2, true, true, ""), 10, newLeader))
+                new ReplicaStatus(true, 10, 10, 2, true, true, List.of()), 10, newLeader))
         .isFalse();
     assertThat(
             LeaderBalancer.isCaughtUp(
-                new ReplicaStatus(true, 10, 10, 3, false, true, ""), 10, newLeader))
+                new ReplicaStatus(true, 10, 10, 3, false, true, List.of()), 10, newLeader))
         .isTrue();
   }
 }

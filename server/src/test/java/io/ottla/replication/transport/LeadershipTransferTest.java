@@ -79,7 +79,7 @@ class LeadershipTransferTest {
   @Test
   void skipsStoppingAbsentAndStalledMembers() {
     broker2.stopping = true;
-    broker3.status = new ReplicaStatus(true, 100, 100, 1, false, true, "journal");
+    broker3.status = new ReplicaStatus(true, 100, 100, 1, false, true, List.of("journal"));
     transfer.transferToAny(leader);
 
     broker3.status = ReplicaStatus.ABSENT;
@@ -102,7 +102,7 @@ class LeadershipTransferTest {
     LeaderBalancer balancer = new LeaderBalancer(network, transfer);
     broker3.caughtUpTo(10);
     balancer.balance(leader);
-    broker3.status = new ReplicaStatus(true, 100, 100, 1, false, false, "");
+    broker3.status = new ReplicaStatus(true, 100, 100, 1, false, false, List.of());
     balancer.balance(leader);
     broker3.caughtUpTo(100).stopping = true;
     balancer.balance(leader);

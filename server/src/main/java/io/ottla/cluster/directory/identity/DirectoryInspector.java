@@ -140,9 +140,7 @@ final class DirectoryInspector {
     }
     return hasData
         ? new DirectoryStatus.Unidentified(
-            dataDirectory,
-            hasMatchingJournals(directory, id),
-            String.join("; ", files.describeDamage(directory)))
+            dataDirectory, hasMatchingJournals(directory, id), files.describeDamage(directory))
         : new DirectoryStatus.Missing(dataDirectory);
   }
 

@@ -2,6 +2,7 @@ package io.ottla.cluster.directory.identity;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 
 /** The result of inspecting a broker directory. Immutable. */
@@ -19,11 +20,13 @@ sealed interface DirectoryStatus {
       case Missing _ -> "its directory " + brokerDirectory + " is missing or empty";
       case Mismatched(Path _, String reason) ->
           brokerDirectory + " is not its current directory: " + reason;
-      case Unidentified(Path _, boolean _, String damage) ->
+      case Unidentified(Path _, boolean _, List<String> damage) ->
           "directory "
               + brokerDirectory
               + " has no valid identity file"
-              + (damage.isEmpty() ? ": its broker.json is missing" : ": " + damage);
+              + (damage.isEmpty()
+                  ? ": its broker.json is missing"
+                  : ": " + String.join("; ", damage));
       case Failed(Path _, IOException cause) ->
           "its directory " + brokerDirectory + " cannot be read: " + cause.getMessage();
       case Valid _ ->
@@ -62,10 +65,9 @@ sealed interface DirectoryStatus {
    * The directory contains data but no valid identity file.
    *
    * @param journalsMatch whether its journals belong to the broker's groups
-   * @param damage a description of the corrupt identity files, or an empty string if they are
-   *     missing
+   * @param damage a description of each corrupt identity file; empty if they are missing
    */
-  record Unidentified(Path dataDirectory, boolean journalsMatch, String damage)
+  record Unidentified(Path dataDirectory, boolean journalsMatch, List<String> damage)
       implements DirectoryStatus {}
 
   /** The directory is unreadable, or its data directory is not configured. */
