@@ -51,7 +51,7 @@ public final class ForwardingReplicationGroup implements ReplicationGroup {
   interface LeadershipCheck {
     /**
      * Returns false if the local leader was neither confirmed since {@code sinceNanos} nor deposed
-     * within the timeout. A negative timeout starts the check without waiting.
+     * within the timeout. The check is started even if the timeout is zero.
      */
     boolean await(long sinceNanos, Duration timeout) throws InterruptedException;
   }
@@ -167,7 +167,7 @@ public final class ForwardingReplicationGroup implements ReplicationGroup {
     Optional<Leadership> before = localLeadership();
     try {
       return before.isPresent()
-          && check.await(sinceNanos, blocking ? LeaderRpc.MAX_WAIT : Duration.ofNanos(-1))
+          && check.await(sinceNanos, blocking ? LeaderRpc.MAX_WAIT : Duration.ZERO)
           && before.equals(localLeadership());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -41,10 +41,10 @@ final class Upstream implements AutoCloseable {
       new ForwardingTarget(OptionalInt::empty, Optional.empty(), OptionalLong.empty());
 
   /**
-   * When the target was first seen to resolve to a different node, or 0 if it does not. Accessed
-   * only by the monitor thread.
+   * When the target was first seen to resolve to a different node, or empty if it does not.
+   * Accessed only by the monitor thread.
    */
-  private long staleSinceNanos;
+  private OptionalLong staleSinceNanos = OptionalLong.empty();
 
   private Upstream(int node, PeerConnection connection, ClientInfo client) throws IOException {
     this.node = node;
@@ -78,8 +78,9 @@ final class Upstream implements AutoCloseable {
   boolean isStale() {
     long now = System.nanoTime();
     boolean targetChanged = target.node().get().orElse(node) != node;
-    staleSinceNanos = !targetChanged ? 0 : staleSinceNanos == 0 ? now : staleSinceNanos;
-    return targetChanged && now - staleSinceNanos > GRACE_NANOS;
+    staleSinceNanos =
+        targetChanged ? OptionalLong.of(staleSinceNanos.orElse(now)) : OptionalLong.empty();
+    return now - staleSinceNanos.orElse(now) > GRACE_NANOS;
   }
 
   int node() {

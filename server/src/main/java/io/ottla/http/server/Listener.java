@@ -10,6 +10,7 @@ import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
+import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
 import org.slf4j.Logger;
@@ -44,10 +45,10 @@ final class Listener implements AutoCloseable {
   private volatile boolean closed;
 
   /**
-   * When the listener was first found to be down, or 0 while it is up. Accessed only by the monitor
-   * thread.
+   * When the listener was first found to be down, or empty while it is up. Accessed only by the
+   * monitor thread.
    */
-  private long downSinceNanos;
+  private OptionalLong downSinceNanos = OptionalLong.empty();
 
   private Listener(
       String host,
@@ -105,7 +106,7 @@ final class Listener implements AutoCloseable {
     }
     try {
       if (!isConnectionRefused()) {
-        downSinceNanos = 0;
+        downSinceNanos = OptionalLong.empty();
       } else if (!closed) {
         restart();
       }
@@ -130,10 +131,10 @@ final class Listener implements AutoCloseable {
   private void restart() {
     idleTracker.markActive();
     long nowNanos = System.nanoTime();
-    if (downSinceNanos == 0) {
+    if (downSinceNanos.isEmpty()) {
       LOG.error("listener stopped unexpectedly, restarting: port={}", port);
-      downSinceNanos = nowNanos;
-    } else if (nowNanos - downSinceNanos > rebindTimeout.toNanos()) {
+      downSinceNanos = OptionalLong.of(nowNanos);
+    } else if (nowNanos - downSinceNanos.getAsLong() > rebindTimeout.toNanos()) {
       LOG.error("giving up restarting the listener: port={}", port);
       onFailure.run();
       closed = true;

@@ -107,7 +107,7 @@ public final class LocalReplicationGroup implements ReplicationGroup {
           unconfirmed.add(current);
         }
       }
-      if (unconfirmed.isEmpty() || System.nanoTime() - startNanos > timeout.toNanos()) {
+      if (unconfirmed.isEmpty() || System.nanoTime() - startNanos >= timeout.toNanos()) {
         return unconfirmed.isEmpty();
       }
       for (Leader pending : unconfirmed) {

@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -216,38 +217,38 @@ public final class FetchBatches {
       if (!(locations.get(i) instanceof PartitionLocation.Local local)) {
         return true;
       }
-      long partitionBytes = availableBytes(local, requests.get(i), limits.minBytes());
-      if (partitionBytes < 0) {
+      OptionalLong partitionBytes = availableBytes(local, requests.get(i), limits.minBytes());
+      if (partitionBytes.isEmpty()) {
         return true;
       }
-      bytes += partitionBytes;
+      bytes += partitionBytes.getAsLong();
     }
     return bytes >= limits.minBytes();
   }
 
   /**
-   * Returns the bytes available from the fetch offset, or -1 if the partition has an error. If
+   * Returns the bytes available from the fetch offset, or empty if the partition has an error. If
    * {@code minBytes} is at most 1, skips the size lookup and reports any data as 1 byte.
    */
-  private static long availableBytes(
+  private static OptionalLong availableBytes(
       PartitionLocation.Local local, PartitionFetch request, int minBytes) {
     PartitionReader reader = local.reader();
     Optional<LogOffsets> offsets = reader.offsets(local.id().topicId(), local.id().partition());
     if (offsets.isEmpty() || !offsets.get().isValidPosition(request.offset())) {
-      return -1;
+      return OptionalLong.empty();
     }
     if (request.offset() >= request.partition().readLimit(offsets.get())) {
-      return 0;
+      return OptionalLong.of(0);
     }
     if (minBytes <= 1) {
-      return 1;
+      return OptionalLong.of(1);
     }
     try {
       long bytes =
           reader.sizeBytesFrom(local.id().topicId(), local.id().partition(), request.offset());
-      return Math.min(bytes, Math.max(1, request.maxBytes()));
+      return OptionalLong.of(Math.min(bytes, Math.max(1, request.maxBytes())));
     } catch (IOException e) {
-      return -1; // the subsequent read reports the error
+      return OptionalLong.empty(); // the subsequent read reports the error
     }
   }
 }

@@ -25,16 +25,18 @@ public final class PageRoutes {
   private static final String INTRO =
       "This is Ottla: a replicated, partitioned log with an HTTP API.";
 
-  /** The paths listed on the landing page, with descriptions. None of them requires parameters. */
-  private static final String[][] PATHS = {
-    {"/console", "web console"},
-    {"/docs", "interactive API reference"},
-    {"/openapi.yaml", "OpenAPI 3.1 specification"},
-    {"/cluster", "clusters and their brokers"},
-    {"/topic", "topics, their partitions and replicas"},
-    {"/group", "consumer groups"},
-    {"/health/ready", "readiness check"},
-  };
+  private record ListedPath(String path, String description) {}
+
+  /** The paths listed on the landing page. None of them requires parameters. */
+  private static final List<ListedPath> PATHS =
+      List.of(
+          new ListedPath("/console", "web console"),
+          new ListedPath("/docs", "interactive API reference"),
+          new ListedPath("/openapi.yaml", "OpenAPI 3.1 specification"),
+          new ListedPath("/cluster", "clusters and their brokers"),
+          new ListedPath("/topic", "topics, their partitions and replicas"),
+          new ListedPath("/group", "consumer groups"),
+          new ListedPath("/health/ready", "readiness check"));
 
   private static final String FOOTER =
       "Read with GET /events?topic=NAME&partition=0 and publish with POST /events. See /docs.";
@@ -88,8 +90,8 @@ public final class PageRoutes {
 
   private static String renderIndex(String statusLine) {
     StringBuilder text = new StringBuilder(INTRO + "\n" + statusLine + "\n\n");
-    for (String[] path : PATHS) {
-      text.append("  %-15s%s%n".formatted(path[0], path[1]));
+    for (ListedPath listed : PATHS) {
+      text.append("  %-15s%s%n".formatted(listed.path(), listed.description()));
     }
     return text.append("\n").append(FOOTER).append("\n").toString();
   }

@@ -11,6 +11,7 @@ import io.ottla.state.group.model.Member.Subscription;
 import io.ottla.state.group.model.TopicPartition;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -51,10 +52,10 @@ final class StreamAutoCommitter {
   private long candidateSinceNanos;
 
   /**
-   * When the candidate was last found to be due but not yet read by the client, or 0 if it never
-   * was.
+   * When the candidate was last found to be due but not yet read by the client, or empty if it
+   * never was.
    */
-  private long lastReadCheckNanos;
+  private OptionalLong lastReadCheckNanos = OptionalLong.empty();
 
   /** The member's assignment. Null until it is known, and nothing is committed until then. */
   private @Nullable Membership membership;
@@ -115,7 +116,7 @@ final class StreamAutoCommitter {
   private void startInterval() {
     candidate = lastSent;
     candidateSinceNanos = System.nanoTime();
-    lastReadCheckNanos = 0;
+    lastReadCheckNanos = OptionalLong.empty();
   }
 
   /** Returns the maximum time that the caller may wait before calling {@link #commitIfDue}. */
@@ -125,9 +126,9 @@ final class StreamAutoCommitter {
     }
     long nowNanos = System.nanoTime();
     long remainingNanos =
-        lastReadCheckNanos == 0
+        lastReadCheckNanos.isEmpty()
             ? settings.interval().toNanos() - (nowNanos - candidateSinceNanos)
-            : READ_CHECK_INTERVAL.toNanos() - (nowNanos - lastReadCheckNanos);
+            : READ_CHECK_INTERVAL.toNanos() - (nowNanos - lastReadCheckNanos.getAsLong());
     // Back off while a commit is in flight, which can take seconds if there is no leader.
     long minNanos = commitInFlight.get() ? IN_FLIGHT_BACKOFF.toNanos() : 0;
     return Duration.ofNanos(Math.max(minNanos, remainingNanos));
@@ -143,7 +144,7 @@ final class StreamAutoCommitter {
       return;
     }
     if (!reader.hasRead(sent.bytes())) {
-      lastReadCheckNanos = System.nanoTime();
+      lastReadCheckNanos = OptionalLong.of(System.nanoTime());
       return;
     }
     if (!commitInFlight.compareAndSet(false, true)) {
