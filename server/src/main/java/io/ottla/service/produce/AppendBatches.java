@@ -204,12 +204,14 @@ public final class AppendBatches {
     BatchValidationResult result = BatchValidator.validate(bytes, rules);
     if (result instanceof BatchValidationResult.Valid valid && !valid.delays().isEmpty()) {
       Delay latest = Collections.max(valid.delays(), Comparator.comparingLong(Delay::dueMs));
-      ServiceError error =
+      Optional<ServiceError> error =
           EventRules.validateDelay(
               topic, latest.dueMs() - cluster.clock().millis(), DueTime.HEADER);
-      if (error != null) {
+      if (error.isPresent()) {
         return new BatchValidationResult.Invalid(
-            BatchValidationResult.Reason.INVALID_DUE_TIME, List.of(latest.first()), error.detail());
+            BatchValidationResult.Reason.INVALID_DUE_TIME,
+            List.of(latest.first()),
+            error.get().detail());
       }
     }
     return result instanceof BatchValidationResult.Valid valid
@@ -275,9 +277,9 @@ public final class AppendBatches {
     for (Batch batch : batches) {
       Accumulator accumulator = dataGroupOf(cluster, batch).accumulator();
       long producerId = batch.header().producerId();
-      NotAppended rejection = checkDiskSpace(dataGroupOf(cluster, batch));
+      Optional<NotAppended> rejection = checkDiskSpace(dataGroupOf(cluster, batch));
       PendingAppend pending = accumulator.prepare(toAppend(batch, producerId >= 0, deadlineNanos));
-      if (rejection == null && !pending.isDone()) {
+      if (rejection.isEmpty() && !pending.isDone()) {
         byGroup.computeIfAbsent(accumulator, _ -> new ArrayList<>()).add(pending);
       }
       entries.add(new QueuedBatches.QueuedBatch(batch, pending, rejection));
@@ -307,12 +309,9 @@ public final class AppendBatches {
         deadlineNanos);
   }
 
-  /** Returns the rejection if the group has no disk space, or null if a batch can be queued. */
-  private static @Nullable NotAppended checkDiskSpace(DataGroup group) {
-    return group
-        .diskFullReason()
-        .map(reason -> new NotAppended(Reason.DISK_FULL, reason))
-        .orElse(null);
+  /** Returns the rejection if the group has no disk space, or empty if a batch can be queued. */
+  private static Optional<NotAppended> checkDiskSpace(DataGroup group) {
+    return group.diskFullReason().map(reason -> new NotAppended(Reason.DISK_FULL, reason));
   }
 
   /** The batches of one request, each either queued or rejected. Not thread-safe. */
@@ -323,19 +322,19 @@ public final class AppendBatches {
     /**
      * A batch and its pending append.
      *
-     * @param rejection the reason why the batch was rejected, or null if it was queued
+     * @param rejection the reason why the batch was rejected, or empty if it was queued
      */
     private record QueuedBatch(
-        Batch batch, PendingAppend pending, @Nullable NotAppended rejection) {}
+        Batch batch, PendingAppend pending, Optional<NotAppended> rejection) {}
 
     @Override
     public List<CommandResult> await() {
       List<CommandResult> outcomes = new ArrayList<>(entries.size());
       for (QueuedBatch entry : entries) {
         CommandResult outcome =
-            entry.rejection() == null
+            entry.rejection().isEmpty()
                 ? orDiskFull(entry.batch(), entry.pending().await())
-                : entry.rejection();
+                : entry.rejection().get();
         if (outcome instanceof CommandResult.Appended) {
           BatchValidationResult.Valid validation = entry.batch().validation();
           metrics

@@ -12,7 +12,6 @@ import io.ottla.storage.record.DueTime;
 import io.ottla.storage.record.TimestampRange;
 import java.time.InstantSource;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /** Validation and compression rules for events written to a topic. Stateless. */
 final class EventRules {
@@ -30,89 +29,96 @@ final class EventRules {
   }
 
   /**
-   * Validates an event against the topic's configuration. Returns the error, or null if the event
+   * Validates an event against the topic's configuration. Returns the error, or empty if the event
    * is valid.
    */
-  static @Nullable ServiceError validateEvent(
+  static Optional<ServiceError> validateEvent(
       Topic topic, Event event, Optional<ProducerSequence> producer, GuardedClock clock) {
     if (event.id() != null && producer.isPresent()) {
-      return ServiceError.invalid(
-              "id",
-              "event ids cannot be combined with producer_id and sequence: send one or the"
-                  + " other")
-          .notAppended();
+      return Optional.of(
+          ServiceError.invalid(
+                  "id",
+                  "event ids cannot be combined with producer_id and sequence: send one or the"
+                      + " other")
+              .notAppended());
     }
     TopicConfig config = topic.config();
     Integer partition = event.partition();
     if (partition != null && !topic.hasPartition(partition)) {
-      return ServiceError.partitionOutOfRange(topic.name(), topic.partitions(), partition)
-          .notAppended();
+      return Optional.of(
+          ServiceError.partitionOutOfRange(topic.name(), topic.partitions(), partition)
+              .notAppended());
     }
     if (event.key() == null && config.compacted()) {
-      return ServiceError.of(
-              ErrorCode.KEY_REQUIRED,
-              "topic " + topic.name() + " is compacted: every event needs a key")
-          .inField("key")
-          .notAppended();
+      return Optional.of(
+          ServiceError.of(
+                  ErrorCode.KEY_REQUIRED,
+                  "topic " + topic.name() + " is compacted: every event needs a key")
+              .inField("key")
+              .notAppended());
     }
-    ServiceError tooLarge = validateSize(topic, event);
-    if (tooLarge != null) {
+    Optional<ServiceError> tooLarge = validateSize(topic, event);
+    if (tooLarge.isPresent()) {
       return tooLarge;
     }
     if (event.timestampMs() >= 0) {
       TimestampRange timestamps = config.acceptedTimestamps(clock.wallClock());
       if (!timestamps.contains(event.timestampMs())) {
-        return ServiceError.invalid("timestamp", timestamps.describeViolation(event.timestampMs()))
-            .notAppended();
+        return Optional.of(
+            ServiceError.invalid("timestamp", timestamps.describeViolation(event.timestampMs()))
+                .notAppended());
       }
     }
     return validateDueTime(topic, event, clock);
   }
 
-  /** Returns an error if the event is too large for the topic, and otherwise null. */
-  static @Nullable ServiceError validateSize(Topic topic, Event event) {
+  /** Returns an error if the event is too large for the topic, and otherwise empty. */
+  static Optional<ServiceError> validateSize(Topic topic, Event event) {
     TopicConfig config = topic.config();
     long sizeBytes = event.sizeBytes();
     int limitBytes = Math.min(config.maxRecordBytes(), config.maxDecompressedBytes());
     if (sizeBytes > limitBytes) {
-      return ServiceError.of(
-              ErrorCode.RECORD_TOO_LARGE,
-              "the event is %d bytes, but topic %s allows at most %d"
-                  .formatted(sizeBytes, topic.name(), limitBytes))
-          .notAppended();
+      return Optional.of(
+          ServiceError.of(
+                  ErrorCode.RECORD_TOO_LARGE,
+                  "the event is %d bytes, but topic %s allows at most %d"
+                      .formatted(sizeBytes, topic.name(), limitBytes))
+              .notAppended());
     }
-    return null;
+    return Optional.empty();
   }
 
-  private static @Nullable ServiceError validateDueTime(
+  private static Optional<ServiceError> validateDueTime(
       Topic topic, Event event, InstantSource clock) {
     if (event.delayMs() > 0) {
       return validateDelay(topic, event.delayMs(), "delay_ms");
     }
     long dueMs = DueTime.of(event.headers());
     if (dueMs == DueTime.MALFORMED) {
-      return ServiceError.invalid("headers", DueTime.FORMAT_RULE).notAppended();
+      return Optional.of(ServiceError.invalid("headers", DueTime.FORMAT_RULE).notAppended());
     }
-    return dueMs == DueTime.NONE ? null : validateDelay(topic, dueMs - clock.millis(), "due_at_ms");
+    return dueMs == DueTime.NONE
+        ? Optional.empty()
+        : validateDelay(topic, dueMs - clock.millis(), "due_at_ms");
   }
 
   /**
-   * Returns an error if an event cannot be scheduled this far ahead, and otherwise null.
+   * Returns an error if an event cannot be scheduled this far ahead, and otherwise empty.
    *
    * @param delayMs the time until the event is due; negative if that time has passed
    * @param field the request field that the error refers to
    */
-  static @Nullable ServiceError validateDelay(Topic topic, long delayMs, String field) {
+  static Optional<ServiceError> validateDelay(Topic topic, long delayMs, String field) {
     if (delayMs > Event.MAX_DELAY_MS) {
-      return ServiceError.invalid(
-              field,
-              "the event is due in %d ms, but the maximum delay is %d ms (30 days)"
-                  .formatted(delayMs, Event.MAX_DELAY_MS))
-          .notAppended();
+      return Optional.of(
+          ServiceError.invalid(
+                  field,
+                  "the event is due in %d ms, but the maximum delay is %d ms (30 days)"
+                      .formatted(delayMs, Event.MAX_DELAY_MS))
+              .notAppended());
     }
     return QueueConstraints.checkDelay(topic, /* ageMs= */ 0, delayMs)
-        .map(error -> error.inField(field).notAppended())
-        .orElse(null);
+        .map(error -> error.inField(field).notAppended());
   }
 
   /**

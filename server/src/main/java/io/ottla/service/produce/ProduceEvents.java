@@ -189,11 +189,11 @@ public final class ProduceEvents {
   private static Optional<ServiceError> validateEvents(TopicRef topicRef, ProduceRequest request) {
     List<Event> events = request.events();
     for (int i = 0; i < events.size(); i++) {
-      ServiceError error =
+      Optional<ServiceError> error =
           EventRules.validateEvent(
               topicRef.topic(), events.get(i), request.producer(), topicRef.cluster().clock());
-      if (error != null) {
-        return Optional.of(error.atIndex(i));
+      if (error.isPresent()) {
+        return Optional.of(error.get().atIndex(i));
       }
     }
     return Optional.empty();

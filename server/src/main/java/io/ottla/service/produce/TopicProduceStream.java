@@ -76,10 +76,10 @@ final class TopicProduceStream implements ProduceStream {
 
   @Override
   public ServiceResult<Event> validate(Event event) {
-    ServiceError error =
+    Optional<ServiceError> error =
         EventRules.validateEvent(
             topicRef.topic(), event, request.producer(), topicRef.cluster().clock());
-    return error == null ? ServiceResult.ok(event) : ServiceResult.rejected(error);
+    return error.isEmpty() ? ServiceResult.ok(event) : ServiceResult.rejected(error.get());
   }
 
   @Override

@@ -419,10 +419,10 @@ final class ValueValidator {
 
   private ServiceResult<Event> withValue(Event event, ByteBuffer value) {
     Event encoded = event.withEncodedValue(value);
-    ServiceError tooLarge = EventRules.validateSize(ref.topic(), encoded);
-    return tooLarge == null
+    Optional<ServiceError> tooLarge = EventRules.validateSize(ref.topic(), encoded);
+    return tooLarge.isEmpty()
         ? ServiceResult.ok(encoded)
-        : ServiceResult.rejected(tooLarge.withContext("after encoding"));
+        : ServiceResult.rejected(tooLarge.get().withContext("after encoding"));
   }
 
   private static <T> ServiceResult<T> violation(Selected version, SchemaViolationException cause) {

@@ -30,7 +30,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Validates dedup tokens against the producer state of a data group's partitions, and maintains
@@ -103,42 +102,44 @@ final class DataGroupProducers {
    * Validates a batch against its dedup token.
    *
    * @param nowMs the append time of the entry
-   * @return null if the batch may be appended, otherwise the result to return instead
+   * @return empty if the batch may be appended, otherwise the result to return instead
    */
-  @Nullable CommandResult checkAppend(
+  Optional<CommandResult> checkAppend(
       PartitionReplica replica, Optional<DedupToken> token, RecordBatch batch, long nowMs) {
     return switch (token.orElse(null)) {
-      case null -> null;
+      case null -> Optional.empty();
       case IdDedupToken idToken ->
-          idToken.events().size() == batch.recordCount() ? null : CommandResult.INVALID_BATCH;
+          idToken.events().size() == batch.recordCount()
+              ? Optional.empty()
+              : Optional.of(CommandResult.INVALID_BATCH);
       case SequenceDedupToken sequenceToken ->
           expired.http().contains(sequenceToken.producer().producerId())
-              ? CommandResult.PRODUCER_EXPIRED
+              ? Optional.of(CommandResult.PRODUCER_EXPIRED)
               : replica.producers().checkAppend(sequenceToken, nowMs);
       case DedupToken.OfBatch batchToken ->
           BatchSequence.isPresentIn(batch)
               ? checkAppend(replica, BatchSequence.of(batch), batchToken)
-              : CommandResult.INVALID_BATCH;
+              : Optional.of(CommandResult.INVALID_BATCH);
     };
   }
 
-  private @Nullable CommandResult checkAppend(
+  private Optional<CommandResult> checkAppend(
       PartitionReplica replica, BatchSequence sequence, DedupToken.OfBatch token) {
     boolean isOldest = token.isOldest();
     if (token.transactionNumber() != 0
         && !replica.kafkaProducers().contains(sequence.producerId())
         && !replica.log().transactions().isOpen(sequence.producerId())) {
       // The first batch of a transaction cannot be a duplicate, so the sequence may resume there.
-      return isOldest || sequence.first() == 0 ? null : SEQUENCE_UNKNOWN;
+      return isOldest || sequence.first() == 0 ? Optional.empty() : Optional.of(SEQUENCE_UNKNOWN);
     }
     return switch (replica.kafkaProducers().checkSequence(sequence, isOldest, expired.kafka())) {
-      case SequenceCheckResult.InOrder() -> null;
+      case SequenceCheckResult.InOrder() -> Optional.empty();
       case SequenceCheckResult.Duplicate(long baseOffset) ->
-          new CommandResult.Duplicate(baseOffset);
-      case SequenceCheckResult.OldDuplicate() -> CommandResult.APPENDED_BEFORE;
-      case SequenceCheckResult.Gap() -> CommandResult.SEQUENCE_GAP;
-      case SequenceCheckResult.Fenced() -> CommandResult.PRODUCER_FENCED;
-      case SequenceCheckResult.Expired() -> CommandResult.PRODUCER_EXPIRED;
+          Optional.of(new CommandResult.Duplicate(baseOffset));
+      case SequenceCheckResult.OldDuplicate() -> Optional.of(CommandResult.APPENDED_BEFORE);
+      case SequenceCheckResult.Gap() -> Optional.of(CommandResult.SEQUENCE_GAP);
+      case SequenceCheckResult.Fenced() -> Optional.of(CommandResult.PRODUCER_FENCED);
+      case SequenceCheckResult.Expired() -> Optional.of(CommandResult.PRODUCER_EXPIRED);
     };
   }
 

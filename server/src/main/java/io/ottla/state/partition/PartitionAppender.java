@@ -29,9 +29,9 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Applies the commands that append to a partition: deduplicates each batch, writes it to the log,
@@ -63,9 +63,9 @@ final class PartitionAppender {
   /**
    * Appends a batch, unless it is a duplicate or is rejected.
    *
-   * @param overLimit the result for a batch that is not a duplicate, or null to append it
+   * @param overLimit the result for a batch that is not a duplicate, or empty to append it
    */
-  private CommandResult append(Append append, Entry entry, @Nullable CommandResult overLimit)
+  private CommandResult append(Append append, Entry entry, Optional<CommandResult> overLimit)
       throws IOException {
     PartitionReplica replica = state.find(append.topicId(), append.partition());
     if (replica == null) {
@@ -77,26 +77,25 @@ final class PartitionAppender {
     } catch (CorruptBatchException e) {
       return CommandResult.INVALID_BATCH;
     }
-    CommandResult error =
+    Optional<CommandResult> error =
         producers.checkAppend(replica, append.dedupToken(), batch, entry.appendTimeMs());
-    if (error == null && !(append.dedupToken().orElse(null) instanceof IdDedupToken)) {
+    if (error.isEmpty() && !(append.dedupToken().orElse(null) instanceof IdDedupToken)) {
       error = overLimit;
     }
-    if (error == null && append.dedupToken().isPresent()) {
+    if (error.isEmpty() && append.dedupToken().isPresent()) {
       error =
           producers
               .checkLimit(replica, append.dedupToken().get(), batch)
-              .map(CommandResult.OverLimit::new)
-              .orElse(null);
+              .map(CommandResult.OverLimit::new);
     }
-    if (error == null
+    if (error.isEmpty()
         && append.dedupToken().orElse(null)
             instanceof DedupToken.OfBatch(_, long transactionNumber, var owner)
         && transactionNumber != 0) {
       error = state.transactions().addToTransaction(replica, batch, owner, transactionNumber);
     }
-    if (error != null) {
-      return error;
+    if (error.isPresent()) {
+      return error.get();
     }
     if (!(append.dedupToken().orElse(null) instanceof IdDedupToken token)) {
       return write(replica, append, batch, entry);
@@ -108,8 +107,8 @@ final class PartitionAppender {
       if (token.partitionCount() < state.partitionCountFence(partition)) {
         return CommandResult.STALE_PARTITION_COUNT;
       }
-      if (overLimit != null) {
-        return overLimit;
+      if (overLimit.isPresent()) {
+        return overLimit.get();
       }
       appended = write(replica, append, batch, entry);
       eventIds.recordAppend(partition, token, appended, entry.appendTimeMs());
@@ -120,16 +119,15 @@ final class PartitionAppender {
 
   /** Appends a committed transaction's batch, which a limit can no longer reject. */
   CommandResult appendCommitted(Append append, Entry entry) throws IOException {
-    return append(append, entry, null);
+    return append(append, entry, Optional.empty());
   }
 
   /** Returns the error if the events that are due after the given time do not fit in the index. */
-  private @Nullable CommandResult checkSchedule(UUID topicId, List<Delay> delays, long afterMs) {
+  private Optional<CommandResult> checkSchedule(UUID topicId, List<Delay> delays, long afterMs) {
     return state
         .queues()
         .checkSchedule(topicId, QueueTable.countDueAfter(delays, afterMs))
-        .map(CommandResult.OverLimit::new)
-        .orElse(null);
+        .map(CommandResult.OverLimit::new);
   }
 
   private CommandResult.Appended write(
@@ -235,9 +233,10 @@ final class PartitionAppender {
       return CommandResult.offsetGap(replica.endOffset());
     }
     if (replica.endOffset() == append.baseOffset()) {
-      CommandResult overLimit = checkSchedule(append.topicId(), append.delays(), Long.MIN_VALUE);
-      if (overLimit != null) {
-        return overLimit;
+      Optional<CommandResult> overLimit =
+          checkSchedule(append.topicId(), append.delays(), Long.MIN_VALUE);
+      if (overLimit.isPresent()) {
+        return overLimit.get();
       }
       state.changes().beforeChange(replica.metadata().id());
       replica.log().append(append.batch(), (int) entry.term(), entry.appendTimeMs());

@@ -23,7 +23,6 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the sequence numbers of one partition's HTTP producers, to deduplicate retries.
@@ -96,23 +95,25 @@ public final class PartitionProducers {
    * Validates a batch's token, and updates the producer's last-used time.
    *
    * @param nowMs the append time of the entry
-   * @return null if the batch must be appended, otherwise the result to return instead
+   * @return empty if the batch must be appended, otherwise the result to return instead
    */
-  @Nullable CommandResult checkAppend(SequenceDedupToken token, long nowMs) {
+  Optional<CommandResult> checkAppend(SequenceDedupToken token, long nowMs) {
     SequenceWindow window = windows.get(token.producer());
     if (window == null) {
-      return token.before().equals(Mark.START) ? null : CommandResult.SEQUENCE_TOO_OLD;
+      return token.before().equals(Mark.START)
+          ? Optional.empty()
+          : Optional.of(CommandResult.SEQUENCE_TOO_OLD);
     }
     window.touch(nowMs);
     SequenceProgress progress = window.find(token.sequence());
     if (progress != null) {
       return progress.mark().equals(token.before())
-          ? null
-          : new CommandResult.SequenceExists(progress);
+          ? Optional.empty()
+          : Optional.of(new CommandResult.SequenceExists(progress));
     }
     return window.isEvicted(token.sequence()) || !token.before().equals(Mark.START)
-        ? CommandResult.SEQUENCE_TOO_OLD
-        : null;
+        ? Optional.of(CommandResult.SEQUENCE_TOO_OLD)
+        : Optional.empty();
   }
 
   /** Returns what the partition contains of a sequence, or empty if nothing is recorded. */

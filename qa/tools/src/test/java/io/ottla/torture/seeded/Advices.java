@@ -89,10 +89,10 @@ final class Advices {
 
   static final class NeverReject {
     @Advice.OnMethodExit
-    static void exit(@Advice.Return(readOnly = false, typing = Typing.DYNAMIC) Object error) {
-      if (error != null) {
+    static void exit(@Advice.Return(readOnly = false, typing = Typing.DYNAMIC) Optional<?> error) {
+      if (error.isPresent()) {
         Mutations.markFired();
-        error = null;
+        error = Optional.empty();
       }
     }
   }

@@ -12,7 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
 
 /**
  * Splits an upload's body into lines, parses them into events and passes the events to the
@@ -83,13 +83,14 @@ final class LineReader implements Runnable {
 
   @Override
   public void run() {
-    Problem problem =
-        new Problem(
-            500,
-            "internal_error",
-            false,
-            "Internal server error. See the server log for details.",
-            Map.of());
+    Optional<Problem> problem =
+        Optional.of(
+            new Problem(
+                500,
+                "internal_error",
+                false,
+                "Internal server error. See the server log for details.",
+                Map.of()));
     try {
       problem = readAll();
       flushEvents();
@@ -100,8 +101,8 @@ final class LineReader implements Runnable {
     }
   }
 
-  /** Reads the body. Returns the error that stopped the reader, or null if there was none. */
-  private @Nullable Problem readAll() throws InterruptedException {
+  /** Reads the body. Returns the error that stopped the reader, or empty if there was none. */
+  private Optional<Problem> readAll() throws InterruptedException {
     try {
       int bytesRead = 0;
       while (bytesRead >= 0 && !body.isAbandoned()) {
@@ -116,11 +117,11 @@ final class LineReader implements Runnable {
       if (lineStart < limit) {
         parseLine(limit);
       }
-      return null;
+      return Optional.empty();
     } catch (ProblemException e) {
-      return e.problem();
+      return Optional.of(e.problem());
     } catch (InvalidJsonException e) {
-      return Problem.of(e.error()).with("line", lineIndex + 1);
+      return Optional.of(Problem.of(e.error()).with("line", lineIndex + 1));
     }
   }
 

@@ -149,8 +149,7 @@ public final class PostEventLines implements StreamingRequestHandler {
           }
           chunks.markCommitted(chunk);
         } else if (chunks.isDrained()) {
-          Problem problem = chunks.problem();
-          return problem != null ? Optional.of(problem) : stream.finish().map(Problem::of);
+          return chunks.problem().or(() -> stream.finish().map(Problem::of));
         } else if (body.isIdleTimedOut()) {
           return Optional.of(
               Problem.of(

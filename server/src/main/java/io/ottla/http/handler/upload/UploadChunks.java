@@ -6,6 +6,7 @@ import io.ottla.service.produce.ProduceStream.NumberedEvent;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
@@ -37,7 +38,7 @@ final class UploadChunks {
   private boolean committing;
   private boolean inputEnded;
   private boolean stopped;
-  private @Nullable Problem problem;
+  private Optional<Problem> problem = Optional.empty();
 
   /**
    * Events that are committed together.
@@ -129,7 +130,7 @@ final class UploadChunks {
    *
    * @param failure the error that stopped the reader, or null at the end of the body
    */
-  void endInput(@Nullable Problem failure) {
+  void endInput(Optional<Problem> failure) {
     lock.lock();
     try {
       problem = failure;
@@ -192,10 +193,10 @@ final class UploadChunks {
   }
 
   /**
-   * Returns the error that stopped the reader, or null if it read the entire body. Valid only after
-   * {@link #endInput}.
+   * Returns the error that stopped the reader, or empty if it read the entire body. Valid only
+   * after {@link #endInput}.
    */
-  @Nullable Problem problem() {
+  Optional<Problem> problem() {
     lock.lock();
     try {
       return problem;

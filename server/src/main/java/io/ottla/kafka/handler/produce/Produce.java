@@ -17,7 +17,6 @@ import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ProduceResponse;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Handles Produce, appending each batch as received. All batches are validated before any is
@@ -51,7 +50,7 @@ final class Produce implements Handler<ProduceRequestData> {
                 Math.clamp(request.timeoutMs(), MIN_TIMEOUT_MS, MAX_TIMEOUT_MS));
     ProduceResponses response = new ProduceResponses(call);
     ProduceValidator validator = new ProduceValidator(call);
-    Errors requestError = validateAcks(request);
+    boolean hasValidAcks = request.acks() >= -1 && request.acks() <= 1;
     List<Batch> batches = new ArrayList<>();
     for (TopicProduceData topic : request.topicData()) {
       response.beginTopic(topic);
@@ -59,7 +58,9 @@ final class Produce implements Handler<ProduceRequestData> {
       for (PartitionProduceData partition : topic.partitionData()) {
         var name =
             new OldestBatchTracker.PartitionName(topic.name(), topic.topicId(), partition.index());
-        switch (requestError == null ? validator.validate(partition) : reject(requestError)) {
+        switch (hasValidAcks
+            ? validator.validate(partition)
+            : reject(Errors.INVALID_REQUIRED_ACKS)) {
           case ProduceValidation.Valid(Batch batch) ->
               batches.add(prepareBatch(call, name, batch, response));
           case ProduceValidation.Rejected rejection -> {
@@ -109,10 +110,5 @@ final class Produce implements Handler<ProduceRequestData> {
 
   private static ProduceValidation.Rejected reject(Errors error) {
     return new ProduceValidation.Rejected(error, error.message());
-  }
-
-  /** Returns the error for all batches if {@code acks} is invalid, and otherwise null. */
-  private static @Nullable Errors validateAcks(ProduceRequestData request) {
-    return request.acks() < -1 || request.acks() > 1 ? Errors.INVALID_REQUIRED_ACKS : null;
   }
 }

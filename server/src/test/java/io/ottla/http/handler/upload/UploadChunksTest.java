@@ -12,6 +12,7 @@ import io.ottla.testkit.HangTimeout;
 import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
@@ -84,7 +85,7 @@ class UploadChunksTest {
   @Test
   void pendingEventsAreDrainedAfterEnd() throws InterruptedException {
     chunks.put(events(2), 1, 0);
-    chunks.endInput(null);
+    chunks.endInput(Optional.empty());
 
     assertThat(chunks.isDrained()).isFalse();
     assertThat(chunks.take(HangTimeout.DURATION).events()).hasSize(2);
