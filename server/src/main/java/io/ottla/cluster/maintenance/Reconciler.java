@@ -274,12 +274,13 @@ public final class Reconciler implements AutoCloseable {
         nextSplitCommand(group.number(), leader.get().splitCheckpoints())
             .map(List::of)
             .orElse(commands);
-    if (leader.get().queues().hasElapsedDelays(cluster.clock().millis())) {
+    if (leader.get().queues().schedules().hasElapsedDelays(cluster.clock().millis())) {
       group.accumulator().submitAndAwait(List.of());
     }
     leader
         .get()
         .queues()
+        .schedules()
         .nextFreeableMs(nowMs)
         .ifPresent(
             dueMs ->

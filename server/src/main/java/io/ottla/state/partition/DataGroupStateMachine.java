@@ -498,7 +498,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     PartitionReplica replica = findForUpdate(topicId, partition);
     if (replica != null) {
       replica.log().endTransaction(end.producerId(), end.commit());
-      queues.table().endTransaction(topicId, partition, end.producerId(), end.commit());
+      queues.table().schedules().endTransaction(topicId, partition, end.producerId(), end.commit());
       listener.onAppend(topicId, partition, replica.endOffset());
     }
   }

@@ -13,7 +13,7 @@ import io.ottla.state.partition.DataCommand.RestoreIds;
 import io.ottla.state.producer.DedupToken;
 import io.ottla.state.producer.IdDedupToken;
 import io.ottla.state.producer.IdWindow;
-import io.ottla.state.queue.QueueTable;
+import io.ottla.state.queue.ScheduleTable;
 import io.ottla.state.transaction.OpenTransactions.PendingOffsets;
 import io.ottla.storage.record.BatchPatch;
 import io.ottla.storage.record.Compression;
@@ -126,7 +126,8 @@ final class PartitionAppender {
   private Optional<CommandResult> checkSchedule(UUID topicId, List<Delay> delays, long afterMs) {
     return state
         .queues()
-        .checkSchedule(topicId, QueueTable.countDueAfter(delays, afterMs))
+        .schedules()
+        .checkSchedule(topicId, ScheduleTable.countDueAfter(delays, afterMs))
         .map(CommandResult.OverLimit::new);
   }
 
@@ -141,10 +142,14 @@ final class PartitionAppender {
     long baseOffset = replica.log().append(bytes, (int) entry.term(), entry.appendTimeMs());
     producers.recordAppend(replica, append.dedupToken(), batch, baseOffset, entry.appendTimeMs());
     if (!append.delays().isEmpty()) {
-      state.queues().schedule(append.topicId(), append.partition(), baseOffset, append.delays());
+      state
+          .queues()
+          .schedules()
+          .schedule(append.topicId(), append.partition(), baseOffset, append.delays());
       if (batch.isTransactional()) {
         state
             .queues()
+            .schedules()
             .markUncommitted(
                 append.topicId(),
                 append.partition(),
@@ -242,6 +247,7 @@ final class PartitionAppender {
       replica.log().append(append.batch(), (int) entry.term(), entry.appendTimeMs());
       state
           .queues()
+          .schedules()
           .scheduleRestored(
               append.topicId(), append.partition(), append.baseOffset(), append.delays());
       listener.onAppend(append.topicId(), append.partition(), replica.endOffset());

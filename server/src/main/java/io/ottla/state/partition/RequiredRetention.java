@@ -24,6 +24,7 @@ public record RequiredRetention(long ageMs, long newerBytes) {
     long[] latestDueMs = new long[segments.size()];
     leader
         .queues()
+        .schedules()
         .forEachScheduled(
             id.topicId(),
             id.partition(),

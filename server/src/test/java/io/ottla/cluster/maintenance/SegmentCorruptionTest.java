@@ -295,7 +295,12 @@ class SegmentCorruptionTest {
       var broker = cluster.dataGroup(1).replicas().getLast();
       var dueLater = List.of(new Delay(0, 1, System.currentTimeMillis() + 3_600_000));
 
-      broker.stateMachine(1).orElseThrow().queues().schedule(new UUID(1, 2), 0, 0, dueLater);
+      broker
+          .stateMachine(1)
+          .orElseThrow()
+          .queues()
+          .schedules()
+          .schedule(new UUID(1, 2), 0, 0, dueLater);
 
       ClusterCheck check =
           await().until(() -> value(checker.check(request)), ClusterCheck::complete);

@@ -107,7 +107,9 @@ final class ScannedPartition {
   void schedule(String key, long dueMs) {
     for (QueueTable table : List.of(leader, follower)) {
       table.advanceTo(nowMs);
-      table.schedule(ID.topicId(), ID.partition(), log.size(), List.of(new Delay(0, 1, dueMs)));
+      table
+          .schedules()
+          .schedule(ID.topicId(), ID.partition(), log.size(), List.of(new Delay(0, 1, dueMs)));
     }
     log.add(new Event(key, dueMs));
   }

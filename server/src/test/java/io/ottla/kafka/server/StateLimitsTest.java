@@ -98,8 +98,10 @@ class StateLimitsTest {
         server.servingCluster().dataGroup(topic, 0).localLeader().orElseThrow().queues();
     long offset = 0;
     for (int events = 1 << 16; events > 0; events /= 2) {
-      while (table.checkSchedule(topic.id(), events).isEmpty()) {
-        table.schedule(topic.id(), 0, offset, List.of(new Delay(0, events, Long.MAX_VALUE)));
+      while (table.schedules().checkSchedule(topic.id(), events).isEmpty()) {
+        table
+            .schedules()
+            .schedule(topic.id(), 0, offset, List.of(new Delay(0, events, Long.MAX_VALUE)));
         offset += events;
       }
     }

@@ -406,7 +406,11 @@ class TransactionLimitsTest {
 
     for (RestartableReplica replica : List.of(reference, restarting)) {
       List<Long> offsets = new ArrayList<>();
-      replica.stateMachine.queues().forEachScheduled(TOPIC, 0, (offset, _) -> offsets.add(offset));
+      replica
+          .stateMachine
+          .queues()
+          .schedules()
+          .forEachScheduled(TOPIC, 0, (offset, _) -> offsets.add(offset));
       assertThat(offsets).containsExactly(1L);
       assertThat(replica.stateMachine.queues().heapBytes()).isEqualTo(10);
     }

@@ -79,7 +79,7 @@ final class JobFixture {
   long publish(long dueMs) {
     List<Delay> delays = List.of(new Delay(0, 1, dueMs));
     List.of(table, replica)
-        .forEach(queues -> queues.schedule(key.topicId(), 0, endOffset(), delays));
+        .forEach(queues -> queues.schedules().schedule(key.topicId(), 0, endOffset(), delays));
     publishedDueTimes.add(dueMs);
     return endOffset() - 1;
   }

@@ -136,7 +136,7 @@ public final class QueueModel implements Runnable {
     int count = random.nextInt(1, 4);
     long delayMs = random.nextInt(4) == 0 ? random.nextInt(1, 8) * 1500L : 0;
     List<Delay> delays = List.of(new Delay(0, count, nowMs + delayMs));
-    forEachReplica(queues -> queues.schedule(KEY.topicId(), 0, events.size(), delays));
+    forEachReplica(queues -> queues.schedules().schedule(KEY.topicId(), 0, events.size(), delays));
     for (int i = 0; i < count; i++) {
       events.add(new EventState());
       events.getLast().dueMs = nowMs + delayMs;

@@ -122,7 +122,7 @@ class QueueStateTest {
   @ValueSource(booleans = {true, false})
   void takeStopsAtLastStableOffsetBeforeScheduledEvent(boolean ordered) {
     rules = new QueueRules(1000, RetryPolicy.DEFAULT, ordered, 0);
-    table.schedule(TOPIC, 0, 5, List.of(new Delay(0, 1, nowMs + 1)));
+    table.schedules().schedule(TOPIC, 0, 5, List.of(new Delay(0, 1, nowMs + 1)));
     endOffset = 2;
 
     assertThat(worker.take(10)).extracting(DeliveryRange::end).containsExactly(2L);
@@ -159,11 +159,11 @@ class QueueStateTest {
     }
     schedule(2 * DAY_MS);
     assertThat(worker.take(1)).isEmpty();
-    assertThat(table.checkSchedule(TOPIC, 100)).isPresent();
+    assertThat(table.schedules().checkSchedule(TOPIC, 100)).isPresent();
 
     advance(DAY_MS);
 
-    assertThat(table.checkSchedule(TOPIC, 100)).isEmpty();
+    assertThat(table.schedules().checkSchedule(TOPIC, 100)).isEmpty();
     worker.process(10, _ -> AckType.ACCEPT);
     assertThat(worker.counts())
         .isEqualTo(new QueueCounts(0, 0, 1, 0, 0, 100, 0, 0, 0, 0, 0, Optional.empty()));
@@ -181,11 +181,11 @@ class QueueStateTest {
     }
 
     assertThat(table.heapBytes()).isEqualTo(DueIndex.ENTRY_BYTES);
-    assertThat(table.nextFreeableMs(nowMs)).isEmpty();
+    assertThat(table.schedules().nextFreeableMs(nowMs)).isEmpty();
     worker.process(10, _ -> AckType.ACCEPT);
     assertThat(worker.counts().accepted()).isEqualTo(101);
-    assertThat(table.nextFreeableMs(nowMs)).isPresent();
-    assertThat(table.hasElapsedDelays(nowMs + HOUR_MS)).isTrue();
+    assertThat(table.schedules().nextFreeableMs(nowMs)).isPresent();
+    assertThat(table.schedules().hasElapsedDelays(nowMs + HOUR_MS)).isTrue();
   }
 
   @ParameterizedTest
@@ -193,8 +193,10 @@ class QueueStateTest {
   void queueThatStartsAfterRestoredEventsReceivesTheScheduledOnes(boolean ordered) {
     rules = new QueueRules(1000, RetryPolicy.DEFAULT, ordered, 0);
     var open = new QueueCommand.Open(10, true, nowMs, 1);
-    table.scheduleRestored(
-        TOPIC, 0, 0, List.of(new Delay(2, 3, nowMs + 1), new Delay(5, 6, nowMs + DAY_MS)));
+    table
+        .schedules()
+        .scheduleRestored(
+            TOPIC, 0, 0, List.of(new Delay(2, 3, nowMs + 1), new Delay(5, 6, nowMs + DAY_MS)));
     endOffset = 10;
     advance(HOUR_MS);
 
@@ -350,13 +352,13 @@ class QueueStateTest {
 
     for (int i = 0; i < 9; i++) {
       UUID other = new UUID(9, i);
-      for (int offset = 0; table.checkSchedule(other, 1).isEmpty(); offset++) {
-        table.schedule(other, 0, offset, List.of(new Delay(0, 1, nowMs + HOUR_MS)));
+      for (int offset = 0; table.schedules().checkSchedule(other, 1).isEmpty(); offset++) {
+        table.schedules().schedule(other, 0, offset, List.of(new Delay(0, 1, nowMs + HOUR_MS)));
       }
     }
 
-    assertThat(table.checkSchedule(TOPIC, 10)).isEmpty();
-    assertThat(table.checkSchedule(TOPIC, 11)).isPresent();
+    assertThat(table.schedules().checkSchedule(TOPIC, 10)).isEmpty();
+    assertThat(table.schedules().checkSchedule(TOPIC, 11)).isPresent();
   }
 
   @Test
@@ -420,7 +422,7 @@ class QueueStateTest {
   }
 
   private void schedule(long delayMs) {
-    table.schedule(TOPIC, 0, endOffset++, List.of(new Delay(0, 1, nowMs + delayMs)));
+    table.schedules().schedule(TOPIC, 0, endOffset++, List.of(new Delay(0, 1, nowMs + delayMs)));
   }
 
   /** The only worker of a queue that starts at offset 0. */

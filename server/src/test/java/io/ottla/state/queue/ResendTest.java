@@ -29,7 +29,7 @@ class ResendTest {
   @Test
   void returnsOnlyAcceptedAndDeadEvents() {
     open(0);
-    table.schedule(KEY.topicId(), 0, 0, List.of(new Delay(0, 1, 60_000)));
+    table.schedules().schedule(KEY.topicId(), 0, 0, List.of(new Delay(0, 1, 60_000)));
     apply(Takes.of(RULES, LEASE, 5, List.of()));
     long offset = 1;
     for (AckType type : List.of(AckType.ACCEPT, AckType.REJECT, AckType.RELEASE, AckType.RETURN)) {
