@@ -8,59 +8,40 @@ import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
-import io.ottla.cluster.append.AccumulatorLimits;
 import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Owner;
 import io.ottla.service.consumer.offset.CommitOffsets;
-import io.ottla.service.consumer.offset.CommitOffsets.PlannedCommit;
 import io.ottla.service.consumer.offset.CommitRequest;
 import io.ottla.service.consumer.offset.CommitResult;
-import io.ottla.service.coordinator.ConsumerLookup.ConsumerRef;
-import io.ottla.service.coordinator.CoordinatorRuntime;
-import io.ottla.service.coordinator.CoordinatorRuntime.DecisionContext;
-import io.ottla.service.coordinator.CoordinatorRuntime.GrantedValue;
 import io.ottla.service.produce.ProduceEvents;
 import io.ottla.service.produce.ProducerSequence;
 import io.ottla.service.produce.TransactionEvents;
 import io.ottla.service.produce.TransactionEvents.TopicEvent;
 import io.ottla.service.queue.Lease;
-import io.ottla.service.queue.QueuePartition;
 import io.ottla.service.queue.ServedQueue;
-import io.ottla.state.group.GroupReply;
-import io.ottla.state.group.decision.Decision;
+import io.ottla.service.transaction.TransactionInput.CoordinatorOutcome;
 import io.ottla.state.limit.LimitExceeded;
-import io.ottla.state.partition.DataCommand.OfQueue;
-import io.ottla.state.partition.DataEntryCodec;
 import io.ottla.state.partition.DataGroupTransactions;
 import io.ottla.state.producer.IdDedupToken;
 import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceDedupToken.Mark;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
-import io.ottla.state.queue.QueueCommand.Ack;
-import io.ottla.state.queue.QueueCommand.AckAndTake;
-import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.transaction.CommitReceipt;
 import io.ottla.state.transaction.TransactionCommand.CommitTransaction;
 import io.ottla.state.transaction.TransactionOutbox;
 import io.ottla.state.transaction.TransactionOutbox.TransactionPart;
-import io.ottla.state.transaction.TransactionResult;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.function.BiFunction;
-import java.util.function.Function;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Implements HTTP transactions: atomically publishes events to any topics of a cluster and,
@@ -68,15 +49,10 @@ import java.util.stream.Stream;
  *
  * <p>The coordinator is the data group that can detect a duplicate request: the group that stores
  * the consumer, the leased events, the producer or the idempotency key. The request is handled on
- * the node of that group's leader.
+ * the node of that group's leader. The steps that depend on what was consumed belong to a {@link
+ * TransactionInput}.
  */
 public final class PublishAndCommit {
-
-  /** An upper bound on the size of an offset commit record, excluding its metadata. */
-  private static final int MAX_OFFSET_RECORD_BYTES = 1500;
-
-  /** An upper bound on the size of one metadata character after JSON escaping. */
-  private static final int MAX_BYTES_PER_CHAR = 6;
 
   private static final ServiceError ALREADY_COMMITTED =
       ServiceError.of(
@@ -145,25 +121,6 @@ public final class PublishAndCommit {
       Optional<CommitResult> commit,
       OptionalLong keyWindowMs) {}
 
-  private record CoordinatorOutcome(TransactionResult result, Optional<CommitResult> commit) {}
-
-  /**
-   * The steps that differ between publishing only, accepting leases and committing offsets.
-   *
-   * @param inputFingerprint identifies the consumed events, and is empty if there are none
-   * @param isInputUnique whether the fingerprint identifies one delivery, as a lease does. Offsets
-   *     do not, because they can be replayed
-   * @param coordinator selects the coordinator for the transaction's parts, which it needs only if
-   *     the transaction has no input, key or sequence
-   * @param decide proposes the transaction to that coordinator
-   */
-  private record CommitStrategy(
-      String inputFingerprint,
-      boolean isInputUnique,
-      Function<List<TransactionPart>, TransactionCoordinator> coordinator,
-      BiFunction<TransactionCoordinator, CommitTransaction, ServiceResult<CoordinatorOutcome>>
-          decide) {}
-
   /**
    * Atomically publishes the request's events, of which there must be at least one. Blocks until
    * they are readable or the request's timeout elapses.
@@ -171,33 +128,9 @@ public final class PublishAndCommit {
   public ServiceResult<CommittedTransaction> publish(TransactionRequest request) {
     return resolver
         .topic(request.cluster(), request.events().getFirst().topic())
-        .then(topicRef -> publish(topicRef.cluster(), request));
-  }
-
-  private ServiceResult<CommittedTransaction> publish(
-      ServingCluster cluster, TransactionRequest request) {
-    var strategy =
-        new CommitStrategy(
-            "",
-            false,
-            parts -> selectCoordinator(cluster, request, parts),
-            PublishAndCommit::submit);
-    return execute(cluster, request, strategy);
-  }
-
-  private TransactionCoordinator selectCoordinator(
-      ServingCluster cluster, TransactionRequest request, List<TransactionPart> parts) {
-    if (request.coordinatorName().isPresent()) {
-      return coordinators.coordinatorFor(cluster, request.coordinatorName().get());
-    }
-    return coordinators.coordinatorFor(
-        cluster,
-        Stream.concat(
-                parts.stream().map(part -> cluster.dataGroup(part.group())),
-                cluster.dataGroups().stream())
-            .filter(group -> group.localLeader().isPresent())
-            .findFirst()
-            .orElse(cluster.dataGroup(parts.getFirst().group())));
+        .then(
+            topicRef ->
+                execute(request, new NoInput(topicRef.cluster(), request.coordinatorName())));
   }
 
   /**
@@ -208,63 +141,8 @@ public final class PublishAndCommit {
    */
   public ServiceResult<CommittedTransaction> accept(
       TransactionRequest request, ServedQueue queue, List<Lease> leases) {
-    long partitionHash = leases.getFirst().partitionHash();
-    QueuePartition partition =
-        queue.partitions().stream()
-            .filter(candidate -> Lease.partitionHashOf(candidate.key()) == partitionHash)
-            .findAny()
-            .orElse(null);
-    if (leases.stream().anyMatch(lease -> lease.partitionHash() != partitionHash)) {
-      return ServiceResult.rejected(
-          ServiceError.invalid(
-              "accept", "accept must contain leases returned by a single take from this queue"));
-    }
-    if (partition == null) {
-      return ServiceResult.rejected(
-          ErrorCode.LEASE_LOST,
-          "the lease is for another queue, or for a topic that was deleted or removed from this"
-              + " queue: take the next events");
-    }
-    List<Ack> acks = new ArrayList<>();
-    for (Lease lease : leases) {
-      lease
-          .ranges()
-          .forEach((first, end) -> acks.add(new Ack(AckType.ACCEPT, lease.id(), first, end)));
-    }
-    ByteBuffer ackEntry =
-        DataEntryCodec.encode(
-            List.of(new OfQueue(partition.key(), AckAndTake.ofAcks(partition.rules(), acks))));
-    String inputFingerprint =
-        leases.stream()
-            .map(lease -> partitionHash + "/" + lease.id() + lease.ranges())
-            .collect(Collectors.joining());
-    var strategy =
-        new CommitStrategy(
-            inputFingerprint,
-            true,
-            _ -> coordinators.coordinatorFor(queue.cluster(), partition.group()),
-            (coordinator, transaction) ->
-                decideWithLeases(coordinator, transaction, partition, ackEntry));
-    return execute(queue.cluster(), request, strategy);
-  }
-
-  private ServiceResult<CoordinatorOutcome> decideWithLeases(
-      TransactionCoordinator coordinator,
-      CommitTransaction transaction,
-      QueuePartition partition,
-      ByteBuffer ackEntry) {
-    var ackPart =
-        new TransactionPart(
-            resolver.authorization().owner(),
-            coordinator.group().number(),
-            TransactionPart.ANY_GROUP_COUNT,
-            ackEntry);
-    ServiceResult<CoordinatorOutcome> result =
-        submit(
-            coordinator,
-            transaction.merge(new CommitTransaction(Optional.empty(), List.of(ackPart))));
-    partition.wakeWorkers();
-    return result;
+    return LeaseInput.of(queue, leases, resolver.authorization().owner())
+        .then(input -> execute(request, input));
   }
 
   /**
@@ -276,46 +154,12 @@ public final class PublishAndCommit {
    */
   public ServiceResult<CommittedTransaction> commit(
       TransactionRequest request, CommitRequest.ByConsumer commitRequest) {
-    String inputFingerprint =
-        switch (commitRequest) {
-          case CommitRequest.UpToCursor upTo -> upTo.cursor();
-          case CommitRequest.Offsets explicit ->
-              explicit.offsets().stream()
-                  .map(
-                      offset ->
-                          offset.topic().orElse("")
-                              + "/"
-                              + offset.partition()
-                              + "@"
-                              + offset.offset()
-                              + ":"
-                              + offset.metadata().orElse(""))
-                  .collect(Collectors.joining(","));
-          case CommitRequest.Position _ ->
-              throw new IllegalArgumentException("a commit by position cannot be deduplicated");
-        };
-    return commit.plan(commitRequest).then(plan -> commit(request, plan, inputFingerprint));
-  }
-
-  private ServiceResult<CommittedTransaction> commit(
-      TransactionRequest request, PlannedCommit plan, String inputFingerprint) {
-    ServingCluster cluster = plan.consumerRef().cluster();
-    String group = plan.consumerRef().consumer().group();
-    long commitBytes =
-        (long) plan.partitionCount() * MAX_OFFSET_RECORD_BYTES
-            + (long) inputFingerprint.length() * MAX_BYTES_PER_CHAR;
-    var strategy =
-        new CommitStrategy(
-            group + "\n" + inputFingerprint,
-            false,
-            _ -> coordinators.coordinatorFor(cluster, group),
-            (coordinator, transaction) ->
-                decideWithOffsets(coordinator, transaction, plan, commitBytes));
-    return execute(cluster, request, strategy);
+    return OffsetInput.of(commit, commitRequest).then(input -> execute(request, input));
   }
 
   private ServiceResult<CommittedTransaction> execute(
-      ServingCluster cluster, TransactionRequest request, CommitStrategy strategy) {
+      TransactionRequest request, TransactionInput input) {
+    ServingCluster cluster = input.cluster();
     long startNanos = System.nanoTime();
     if (request.cluster().filter(name -> !name.equals(cluster.name())).isPresent()) {
       return ServiceResult.rejected(
@@ -327,12 +171,7 @@ public final class PublishAndCommit {
         .map(
             events ->
                 new PreparedTransaction(
-                    cluster,
-                    resolver.authorization().owner(),
-                    request,
-                    strategy,
-                    events,
-                    startNanos))
+                    cluster, resolver.authorization().owner(), request, input, events, startNanos))
         .then(prepared -> LeaderRetry.call(cluster, () -> attempt(prepared)));
   }
 
@@ -341,7 +180,7 @@ public final class PublishAndCommit {
       ServingCluster cluster,
       Owner owner,
       TransactionRequest request,
-      CommitStrategy strategy,
+      TransactionInput input,
       TransactionEvents events,
       long startNanos) {
     CommitTransaction toCommand(List<TransactionPart> parts) {
@@ -351,8 +190,7 @@ public final class PublishAndCommit {
     /** Returns the receipt, unless a sequence or nothing at all identifies a retry. */
     Optional<CommitReceipt> receipt() {
       Optional<String> key = request.idempotencyKey();
-      if (request.producer().isPresent()
-          || (key.isEmpty() && strategy.inputFingerprint().isEmpty())) {
+      if (request.producer().isPresent() || (key.isEmpty() && input.fingerprint().isEmpty())) {
         return Optional.empty();
       }
       long checksum = checksum();
@@ -363,7 +201,7 @@ public final class PublishAndCommit {
     }
 
     private long checksum() {
-      return hash(events.mark().checksum() + "/" + strategy.inputFingerprint());
+      return hash(events.mark().checksum() + "/" + input.fingerprint());
     }
 
     private static long hash(String text) {
@@ -409,7 +247,7 @@ public final class PublishAndCommit {
   private ServiceResult<CommittedTransaction> findEarlierCommit(
       PreparedTransaction prepared, ServiceError error) {
     boolean isStaleCursor = error.code() == ErrorCode.STALE_CURSOR;
-    boolean mayBeReplay = !isStaleCursor && !prepared.strategy().isInputUnique();
+    boolean mayBeReplay = !isStaleCursor && !prepared.input().isUnique();
     boolean needsLookup =
         !mayBeReplay
             || prepared.request().coordinatorName().isPresent()
@@ -417,7 +255,8 @@ public final class PublishAndCommit {
     if (error.mayHaveAppended() || !needsLookup) {
       return ServiceResult.rejected(error);
     }
-    TransactionCoordinator coordinator = prepared.strategy().coordinator().apply(List.of());
+    TransactionCoordinator coordinator =
+        prepared.input().selectCoordinator(coordinators, List.of());
     ServiceResult<DataGroupTransactions> leader = coordinator.state();
     if (leader instanceof ServiceResult.Rejected<?>(ServiceError noLeader)
         && !noLeader.requiresForwarding()) {
@@ -445,12 +284,12 @@ public final class PublishAndCommit {
 
   private ServiceResult<CommittedTransaction> commitParts(
       PreparedTransaction prepared, List<TransactionPart> parts) {
-    TransactionCoordinator coordinator = prepared.strategy().coordinator().apply(parts);
+    TransactionCoordinator coordinator = prepared.input().selectCoordinator(coordinators, parts);
     CommitTransaction transaction = prepared.toCommand(parts);
     return coordinator
         .state()
         .then(state -> checkAdmission(prepared.cluster(), coordinator, state, transaction))
-        .then(admitted -> prepared.strategy().decide().apply(coordinator, admitted))
+        .then(admitted -> prepared.input().propose(coordinator, admitted))
         .then(PublishAndCommit::toServiceResult)
         .map(outcome -> awaitDelivery(prepared, coordinator, parts, outcome));
   }
@@ -523,111 +362,6 @@ public final class PublishAndCommit {
     return error.isPresent() ? ServiceResult.rejected(error.get()) : ServiceResult.ok(transaction);
   }
 
-  private static ServiceResult<CoordinatorOutcome> submit(
-      TransactionCoordinator coordinator, CommitTransaction command) {
-    return command.sizeBytes() > AccumulatorLimits.MAX_APPEND_BYTES
-        ? tooLarge()
-        : coordinator
-            .submit(command)
-            .map(outcome -> new CoordinatorOutcome(outcome.result(), Optional.empty()));
-  }
-
-  private static ServiceResult<CoordinatorOutcome> decideWithOffsets(
-      TransactionCoordinator coordinator,
-      CommitTransaction transaction,
-      PlannedCommit plan,
-      long commitBytes) {
-    if (transaction.sizeBytes() + commitBytes > AccumulatorLimits.MAX_APPEND_BYTES
-        || commitBytes > CoordinatorRuntime.MAX_RECORD_BYTES) {
-      return tooLarge();
-    }
-    ServiceResult<GrantedValue<CoordinatorOutcome>> result =
-        coordinator
-            .state()
-            .then(state -> proposeWithOffsets(coordinator, state, transaction, plan));
-    if (result instanceof ServiceResult.Rejected<?>(ServiceError error)
-        && error.code() == ErrorCode.COORDINATOR_CHANGED) {
-      return ServiceResult.rejected(error.possiblyAppended());
-    }
-    return result.map(GrantedValue::value);
-  }
-
-  private static ServiceResult<GrantedValue<CoordinatorOutcome>> proposeWithOffsets(
-      TransactionCoordinator coordinator,
-      DataGroupTransactions state,
-      CommitTransaction transaction,
-      PlannedCommit plan) {
-    if (usesAutoCommit(coordinator, plan.consumerRef())) {
-      return ServiceResult.rejected(
-          ServiceError.invalid(
-              "consumer_id",
-              "this consumer auto-commits its offsets outside the transaction: create it with"
-                  + " auto_commit=false"));
-    }
-    // Apply enforces the limit, but a rejection there would fail the other requests of the batch.
-    Optional<LimitExceeded> exceeded = state.checkOutbox(transaction.parts());
-    if (exceeded.isPresent()) {
-      return ServiceResult.rejected(
-          plan.consumerRef().cluster().reject(exceeded.get()).retrySoon());
-    }
-    return plan.runtime()
-        .decideWithTransaction(
-            transaction, context -> decideCommit(state, transaction, plan, context));
-  }
-
-  private static boolean usesAutoCommit(TransactionCoordinator coordinator, ConsumerRef consumer) {
-    return coordinator
-        .group()
-        .localLeader()
-        .flatMap(leader -> leader.groups().group(consumer.consumer().group()))
-        .flatMap(group -> group.member(consumer.memberId()))
-        .filter(member -> member.subscription().autoCommit())
-        .isPresent();
-  }
-
-  /**
-   * Decides the offset commit. A stale cursor is granted without records rather than denied, so
-   * that the result waits for any pending proposal, which may contain an earlier attempt.
-   */
-  private static Decision<CoordinatorOutcome> decideCommit(
-      DataGroupTransactions state,
-      CommitTransaction transaction,
-      PlannedCommit plan,
-      DecisionContext context) {
-    TransactionResult dedupResult = state.checkCommit(transaction, context.nowMs());
-    if (dedupResult != DONE) {
-      return withoutRecords(dedupResult, 0);
-    }
-    boolean hasEvents = !transaction.parts().isEmpty();
-    if (hasEvents && plan.cursorCommit().isPresent()) {
-      Decision<Boolean> overlap =
-          context.http().overlapsCommitted(plan.cursorCommit().get(), context.bounds());
-      if (overlap.outcome() instanceof Decision.Granted<Boolean>(Boolean overlaps) && overlaps) {
-        return withoutRecords(STALE_CURSOR, overlap.sequence());
-      }
-    }
-    Decision<GroupReply.Committed> decision = plan.operation().apply(context);
-    return switch (decision.outcome()) {
-      case Decision.Denied<GroupReply.Committed>(var error) -> Decision.denied(error);
-      case Decision.Granted<GroupReply.Committed>(var reply) ->
-          new Decision<>(
-              decision.records(),
-              decision.sequence(),
-              new Decision.Granted<>(
-                  new CoordinatorOutcome(
-                      hasEvents && decision.records().isEmpty() ? STALE_CURSOR : DONE,
-                      Optional.of(plan.result(reply)))));
-    };
-  }
-
-  private static Decision<CoordinatorOutcome> withoutRecords(
-      TransactionResult result, long sequence) {
-    return new Decision<>(
-        List.of(),
-        sequence,
-        new Decision.Granted<>(new CoordinatorOutcome(result, Optional.empty())));
-  }
-
   private static ServiceResult<CoordinatorOutcome> toServiceResult(CoordinatorOutcome outcome) {
     return switch (outcome.result()) {
       case DONE, DUPLICATE -> ServiceResult.ok(outcome);
@@ -665,12 +399,5 @@ public final class PublishAndCommit {
       case NEEDS_PRODUCER_ID, FENCED, UNKNOWN_ID, NOT_OPEN ->
           throw new IllegalStateException("unexpected result for an HTTP transaction: " + outcome);
     };
-  }
-
-  private static <T> ServiceResult<T> tooLarge() {
-    return ServiceResult.rejected(
-        ErrorCode.BATCH_TOO_LARGE,
-        "a transaction must not exceed 3.5 MiB, including its compressed events and offset"
-            + " commits");
   }
 }
