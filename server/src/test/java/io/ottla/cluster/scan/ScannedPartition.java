@@ -17,8 +17,9 @@ import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckAndTake;
 import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.QueueRules;
+import io.ottla.state.queue.QueueResult;
+import io.ottla.state.queue.QueueResult.AckAndTakeResult;
 import io.ottla.state.queue.QueueState;
-import io.ottla.state.queue.QueueState.AckAndTakeResult;
 import io.ottla.state.queue.QueueState.QueueCounts;
 import io.ottla.state.queue.QueueTable;
 import io.ottla.state.queue.QueueTable.QueueKey;
@@ -26,6 +27,7 @@ import io.ottla.state.queue.QueueView;
 import io.ottla.state.queue.RetryPolicy;
 import io.ottla.state.queue.Scan;
 import io.ottla.state.queue.ScanRules;
+import io.ottla.state.queue.Takes;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.Delay;
@@ -49,7 +51,7 @@ final class ScannedPartition {
   private static final PartitionId ID = new PartitionId(new UUID(1, 2), 0);
   private static final QueueKey PARTITION_KEY = new QueueKey(ID.topicId(), ID.partition(), 0);
   private static final QueueRules RULES =
-      new QueueRules(1000, new RetryPolicy(1000, 100, 1000), false);
+      new QueueRules(1000, new RetryPolicy(1000, 100, 1000), false, 0);
   private static final long LEASE = 1;
 
   final List<Event> log = new ArrayList<>();
@@ -105,7 +107,9 @@ final class ScannedPartition {
   void schedule(String key, long dueMs) {
     for (QueueTable table : List.of(leader, follower)) {
       table.advanceTo(nowMs);
-      table.schedule(ID.topicId(), ID.partition(), log.size(), List.of(new Delay(0, 1, dueMs)));
+      table
+          .schedules()
+          .schedule(ID.topicId(), ID.partition(), log.size(), List.of(new Delay(0, 1, dueMs)));
     }
     log.add(new Event(key, dueMs));
   }
@@ -116,12 +120,12 @@ final class ScannedPartition {
     apply(queue, new QueueCommand.Open(0, false, QueueState.NEVER, owner, rules));
   }
 
-  Optional<AckAndTakeResult> apply(long queue, QueueCommand command) throws IOException {
+  Optional<QueueResult> apply(long queue, QueueCommand command) throws IOException {
     QueueKey key = PARTITION_KEY.withSource(queue);
     QueueCommand decoded = QueueCommand.read(ByteBuffer.wrap(command.toBytes()));
     leader.advanceTo(nowMs);
     follower.advanceTo(nowMs);
-    Optional<AckAndTakeResult> result = leader.apply(key, command, startOffset, log.size());
+    Optional<QueueResult> result = leader.apply(key, command, startOffset, log.size());
     assertThat(follower.apply(key, decoded, startOffset, log.size())).isEqualTo(result);
     leader.scans().takeChanged().forEach(changed -> signalled.add(changed.sourceId()));
     return result;
@@ -142,8 +146,8 @@ final class ScannedPartition {
   }
 
   List<Long> take(long queue, int maxEvents) throws IOException {
-    var command = new AckAndTake(RULES, LEASE, maxEvents, false, List.of());
-    return offsetsOf(apply(queue, command).orElseThrow().delivered());
+    var command = Takes.of(RULES, LEASE, maxEvents, List.of());
+    return offsetsOf(((AckAndTakeResult) apply(queue, command).orElseThrow()).delivered());
   }
 
   static List<Long> offsetsOf(List<DeliveryRange> ranges) {
@@ -155,8 +159,8 @@ final class ScannedPartition {
   /** Acknowledges one event, and returns whether that had an effect. */
   boolean ack(long queue, AckType type, long offset) throws IOException {
     var ack = new Ack(type, LEASE, offset, offset + 1, Ack.BACK_OFF, "");
-    var result = apply(queue, new AckAndTake(RULES, 0, 0, false, List.of(ack)));
-    return result.orElseThrow().settledCounts().getFirst() > 0;
+    var result = apply(queue, AckAndTake.ofAcks(RULES, List.of(ack)));
+    return ((AckAndTakeResult) result.orElseThrow()).settledEvents() > 0;
   }
 
   /** Scans, takes and accepts until nothing is due, and returns the offsets in delivery order. */

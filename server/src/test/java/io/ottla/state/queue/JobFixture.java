@@ -9,7 +9,9 @@ import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckAndTake;
 import io.ottla.state.queue.QueueCommand.ChangeJob;
 import io.ottla.state.queue.QueueCommand.QueueRules;
-import io.ottla.state.queue.QueueState.AckAndTakeResult;
+import io.ottla.state.queue.QueueResult.AckAndTakeResult;
+import io.ottla.state.queue.QueueResult.ChangeJobResult;
+import io.ottla.state.queue.QueueResult.ResendResult;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.storage.record.Delay;
 import java.io.IOException;
@@ -30,7 +32,7 @@ final class JobFixture {
   /** The queue that the methods use. Its source id is also its owner. */
   QueueKey key = new QueueKey(new UUID(1, 2), 0, 7);
 
-  QueueRules rules = new QueueRules(1000, new RetryPolicy(1000, 0, 0), false, 0, true);
+  QueueRules rules = new QueueRules(1000, new RetryPolicy(1000, 0, 0), false, 0);
   long nowMs = 6_000_000;
 
   private final StateLimits limits;
@@ -77,7 +79,7 @@ final class JobFixture {
   long publish(long dueMs) {
     List<Delay> delays = List.of(new Delay(0, 1, dueMs));
     List.of(table, replica)
-        .forEach(queues -> queues.schedule(key.topicId(), 0, endOffset(), delays));
+        .forEach(queues -> queues.schedules().schedule(key.topicId(), 0, endOffset(), delays));
     publishedDueTimes.add(dueMs);
     return endOffset() - 1;
   }
@@ -105,22 +107,25 @@ final class JobFixture {
     var command = new ChangeJob(offset, dueMs, publishedDueMs(offset));
     var exceeded = table.checkChange(key, command, endOffset());
     assertThat(replica.checkChange(key, command, endOffset())).isEqualTo(exceeded);
-    return exceeded.isEmpty() && apply(key, command).orElseThrow().settledCounts().getFirst() == 1;
+    return exceeded.isEmpty() && ((ChangeJobResult) apply(key, command).orElseThrow()).isChanged();
   }
 
   /** Returns false if the job is unfinished. */
   boolean resend(long offset) {
-    return apply(key, new Resend(List.of(offset))).orElseThrow().settledCounts().getFirst() == 1;
+    return ((ResendResult) apply(key, new Resend(List.of(offset))).orElseThrow()).returned() == 1;
   }
 
   /** Takes events under a new lease. Leases are numbered from 1. */
   AckAndTakeResult take(int maxEvents) {
-    return apply(key, new AckAndTake(rules, ++lastLease, maxEvents, false, List.of()))
-        .orElseThrow();
+    return ackAndTake(Takes.of(rules, ++lastLease, maxEvents, List.of()));
   }
 
   AckAndTakeResult ack(Ack ack) {
-    return apply(key, new AckAndTake(rules, 0, 0, false, List.of(ack))).orElseThrow();
+    return ackAndTake(AckAndTake.ofAcks(rules, List.of(ack)));
+  }
+
+  AckAndTakeResult ackAndTake(AckAndTake command) {
+    return (AckAndTakeResult) apply(key, command).orElseThrow();
   }
 
   /** Returns the offsets on all pages of a listing. */
@@ -165,8 +170,8 @@ final class JobFixture {
     assertThat(replica.heapBytes()).isEqualTo(table.heapBytes());
   }
 
-  Optional<AckAndTakeResult> apply(QueueKey target, QueueCommand command) {
-    Optional<AckAndTakeResult> result = table.apply(target, command, 0, endOffset());
+  Optional<QueueResult> apply(QueueKey target, QueueCommand command) {
+    Optional<QueueResult> result = table.apply(target, command, 0, endOffset());
     try {
       QueueCommand decoded = QueueCommand.read(ByteBuffer.wrap(command.toBytes()));
       assertThat(replica.apply(target, decoded, 0, endOffset())).isEqualTo(result);
