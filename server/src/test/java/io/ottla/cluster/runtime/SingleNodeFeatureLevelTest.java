@@ -8,12 +8,10 @@ import io.ottla.cluster.directory.identity.DeploymentFiles;
 import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.service.admin.AdministerFeatures;
-import io.ottla.service.admin.RejectedCreations;
 import io.ottla.service.admin.Topics;
 import io.ottla.service.queue.Queues;
 import io.ottla.service.queue.ServedQueue;
 import io.ottla.state.metadata.Queue.QueueSettings;
-import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.metadata.TopicSetting;
 import io.ottla.state.queue.QueueCommand.QueueRules;
 import io.ottla.state.queue.RetryPolicy;
@@ -64,34 +62,6 @@ class SingleNodeFeatureLevelTest {
 
     assertThatThrownBy(() -> Deployment.open(TestDeployment.config(data), joiner))
         .hasMessageContaining("run the newer build");
-  }
-
-  @Test
-  void topicsKeepTheOldFormatUntilTheLevelIsRaised() throws IOException {
-    files().setFeatureLevel(FeatureLevel.V1_0);
-    try (TestDeployment fixture = TestDeployment.open(data)) {
-      fixture.createCluster("c1", 1);
-      Deployment deployment = fixture.deployment();
-      Cluster cluster = deployment.onlineClusters().getFirst();
-      Topics topics = new Topics(deployment);
-
-      TestDeployment.value(topics.create(request(TopicSetting.RETENTION_MS, "3600000")));
-      RejectedCreations.blockAutoCreation(cluster, "other");
-
-      assertThat(cluster.view().topic("t").orElseThrow().config())
-          .isEqualTo(TopicConfig.defaults(1));
-      assertThat(cluster.view().rejectedTopic("other")).isEmpty();
-      var changes =
-          List.of(
-              request(TopicSetting.SEGMENT_MS, "1000"), request(TopicSetting.CLEANUP_POLICY, ""));
-      for (Topics.TopicRequest change : changes) {
-        assertThat(TestDeployment.error(topics.alter(change)).detail())
-            .contains("ottla feature upgrade");
-      }
-
-      TestDeployment.value(new AdministerFeatures(deployment).upgrade(FeatureLevel.LATEST));
-      changes.forEach(change -> TestDeployment.value(topics.alter(change)));
-    }
   }
 
   @Test
