@@ -250,7 +250,8 @@ final class MetadataRecovery implements AutoCloseable {
     PartitionReplica firstReplica = partitions.getFirst().replica();
     String name = "quarantined-" + id.toString().substring(0, 8) + "-" + firstReplica.topicName();
     TopicConfig config =
-        TopicConfig.defaults(-1)
+        TopicConfig.defaults(members.identity().retentionHours())
+            .withRetentionMs(-1)
             .withCleanupPolicy(CleanupPolicy.COMPACT)
             .withMaxRecordBytes(TopicConfig.MAX_RECORD_BYTES_LIMIT);
     for (StoredPartition partition : partitions) {
@@ -306,17 +307,13 @@ final class MetadataRecovery implements AutoCloseable {
           ? existing.withCleanupPolicy(CleanupPolicy.COMPACT)
           : existing
               .withCleanupPolicy(CleanupPolicy.DELETE)
-              .withRetentionHours(-1)
+              .withRetentionMs(-1)
               .withRetentionBytes(-1);
     }
-    TopicConfig config =
-        existing
-            .withCleanupPolicy(compacts ? CleanupPolicy.COMPACT_AND_DELETE : CleanupPolicy.DELETE)
-            .withRetentionBytes(maxLimit(existing.retentionBytes(), stored.retentionBytes()));
-    long retentionMs = maxLimit(existing.retentionMs(), stored.retentionMs());
-    return retentionMs == existing.retentionMs()
-        ? config
-        : config.withRetentionHours(retentionMs < 0 ? -1 : retentionMs / TopicConfig.MS_PER_HOUR);
+    return existing
+        .withCleanupPolicy(compacts ? CleanupPolicy.COMPACT_AND_DELETE : CleanupPolicy.DELETE)
+        .withRetentionBytes(maxLimit(existing.retentionBytes(), stored.retentionBytes()))
+        .withRetentionMs(maxLimit(existing.retentionMs(), stored.retentionMs()));
   }
 
   /** Returns the larger of two limits, where -1 means unlimited. */

@@ -78,8 +78,8 @@ final class TopicFields {
   static Topics.ConfigChange configChange(Fields fields) throws InvalidJsonException {
     UnaryOperator<TopicConfig> typedFields = typedFields(fields);
     Map<String, Optional<String>> configs = fields.scalars(TopicSettings.FIELD);
-    return (current, defaults) ->
-        applyConfigs(configs, current, defaults)
+    return current ->
+        applyConfigs(configs, current)
             .map(typedFields)
             .then(config -> requireOverrides(configs, config));
   }
@@ -109,7 +109,7 @@ final class TopicFields {
   }
 
   private static ServiceResult<TopicConfig> applyConfigs(
-      Map<String, Optional<String>> configs, TopicConfig current, TopicConfig defaults) {
+      Map<String, Optional<String>> configs, TopicConfig current) {
     ServiceResult<TopicConfig> result = ServiceResult.ok(current);
     for (Map.Entry<String, Optional<String>> entry : configs.entrySet()) {
       String name = entry.getKey();
@@ -119,7 +119,7 @@ final class TopicFields {
               config ->
                   value.isPresent()
                       ? TopicSettings.set(config, name, value.get())
-                      : TopicSettings.find(name).map(setting -> config.without(setting, defaults)));
+                      : TopicSettings.find(name).map(config::without));
     }
     return result;
   }

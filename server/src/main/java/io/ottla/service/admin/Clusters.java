@@ -13,7 +13,6 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.admin.ClusterDescription.BrokerDescription;
 import io.ottla.state.metadata.Names;
-import io.ottla.state.metadata.TopicConfig;
 import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.OptionalInt;
@@ -84,7 +83,7 @@ public final class Clusters {
     }
     Optional<ServiceError> topicDefaultsError =
         TopicRules.validatePartitions(partitions, maxPartitions)
-            .or(() -> TopicRules.validateConfig(TopicConfig.defaults(retentionHours)));
+            .or(() -> TopicRules.validateRetention(retentionHours));
     if (topicDefaultsError.isPresent()) {
       return ServiceResult.rejected(topicDefaultsError.get());
     }

@@ -44,14 +44,20 @@ final class TopicRules {
                 "partitions", "partitions must be between 1 and " + maxPartitions));
   }
 
-  /** Returns an error for the first setting that is out of range, if any. */
+  /** Returns an error if a cluster's default retention time is out of range. */
+  static Optional<ServiceError> validateRetention(double hours) {
+    return TopicConfig.isValidRetention(hours)
+        ? Optional.empty()
+        : Optional.of(
+            ServiceError.invalid(
+                "retention_hours", "retention_hours " + TopicConfig.RETENTION_RULE));
+  }
+
+  /** Returns an error if settings conflict with each other. */
   static Optional<ServiceError> validateConfig(TopicConfig config) {
     return config
         .findViolation()
-        .map(
-            violation ->
-                ServiceError.invalid(
-                    violation.setting(), violation.setting() + " " + violation.rule()));
+        .map(rule -> ServiceError.invalid(TopicSettings.FIELD, TopicSettings.FIELD + " " + rule));
   }
 
   /** Returns an error if a topic declares more replicas than its cluster stores. */

@@ -14,14 +14,4 @@ final class Arguments {
           name + " must be between " + min + " and " + max + ", but was " + value);
     }
   }
-
-  /**
-   * Requires the retention to be -1 (unlimited) or between 0 and {@link
-   * TopicConfig#MAX_RETENTION_HOURS}, inclusive.
-   */
-  static void checkRetentionHours(double hours) {
-    if (hours != -1 && !(hours >= 0 && hours <= TopicConfig.MAX_RETENTION_HOURS)) {
-      throw new IllegalArgumentException("retention hours out of range: " + hours);
-    }
-  }
 }

@@ -1,21 +1,16 @@
 package io.ottla.state.metadata;
 
-import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.List;
 
 /** Determines how a topic's old records are removed, like {@code cleanup.policy} in Kafka. */
 public enum CleanupPolicy {
   /** Records are deleted by time-based and size-based retention. */
-  @JsonProperty("delete")
   DELETE("delete"),
   /** The latest record for each key is retained indefinitely. */
-  @JsonProperty("compact")
   COMPACT("compact"),
   /** The log is compacted, and retention also applies to the records that survive compaction. */
-  @JsonProperty("compact,delete")
   COMPACT_AND_DELETE("compact,delete"),
   /** All records are retained, as with an empty {@code cleanup.policy} in Kafka. */
-  @JsonProperty("none")
   NONE("none");
 
   private final String text;

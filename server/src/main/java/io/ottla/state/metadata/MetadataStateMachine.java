@@ -236,7 +236,7 @@ public final class MetadataStateMachine implements ReplicatedState {
             identity.offsetsTopicId(),
             Names.CONSUMER_OFFSETS,
             allGroups,
-            TopicConfig.ofConsumerOffsets(),
+            TopicConfig.ofConsumerOffsets(identity.retentionHours()),
             nowMs);
     return new Transition(
         view.with(identity).with(offsetsTopic), new MetadataResult.Initialized(identity));

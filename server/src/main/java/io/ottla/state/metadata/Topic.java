@@ -48,7 +48,7 @@ public record Topic(
 
   public Topic {
     Objects.requireNonNull(id, "id");
-    config.requireValid();
+    Objects.requireNonNull(config, "config");
     groupOfPartition = List.copyOf(groupOfPartition);
     origins = List.copyOf(origins);
     expansions = List.copyOf(expansions);

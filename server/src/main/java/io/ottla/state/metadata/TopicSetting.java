@@ -1,96 +1,153 @@
 package io.ottla.state.metadata;
 
-import static io.ottla.state.metadata.SettingType.BOOLEAN;
-import static io.ottla.state.metadata.SettingType.DOUBLE;
-import static io.ottla.state.metadata.SettingType.INT;
+import static io.ottla.state.metadata.SettingFormat.any;
+import static io.ottla.state.metadata.SettingFormat.anyLong;
+import static io.ottla.state.metadata.SettingFormat.bool;
+import static io.ottla.state.metadata.SettingFormat.fraction;
+import static io.ottla.state.metadata.SettingFormat.intBetween;
+import static io.ottla.state.metadata.SettingFormat.intFrom;
+import static io.ottla.state.metadata.SettingFormat.longFrom;
+import static io.ottla.state.metadata.SettingFormat.oneOf;
 import static io.ottla.state.metadata.SettingType.LIST;
-import static io.ottla.state.metadata.SettingType.LONG;
 import static io.ottla.state.metadata.SettingType.STRING;
 import static io.ottla.state.metadata.TopicSetting.Effect.APPLIED;
 import static io.ottla.state.metadata.TopicSetting.Effect.EXCEEDED;
 import static io.ottla.state.metadata.TopicSetting.Effect.NOT_APPLICABLE;
 
 import com.fasterxml.jackson.annotation.JsonValue;
+import io.ottla.storage.record.Compression;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The topic settings of Kafka 4.4, each with its effect in Ottla, type, default and inclusive
- * range. Types and ranges follow Kafka's {@code LogConfig}; {@code docs/topic-settings.md} lists
- * the differences.
+ * The definition of each topic setting: its name, effect, default and format. A format accepts the
+ * texts that {@code LogConfig} of Kafka 4.4 accepts, and converts them to the closest value that
+ * Ottla supports. {@code docs/topic-settings.md} lists the differences. Immutable.
  *
- * <p>The names are persisted, so adding a setting requires a new feature level.
+ * <p>The names are persisted, so a new setting is a change of format.
  */
 public enum TopicSetting {
-  // TopicConfig stores the effective values of these in its own components.
-  CLEANUP_POLICY("cleanup.policy", APPLIED, LIST, "delete"),
-  COMPRESSION_TYPE("compression.type", APPLIED, STRING, "producer"),
-  MAX_MESSAGE_BYTES("max.message.bytes", APPLIED, INT, 1_048_588, 0),
-  RETENTION_BYTES("retention.bytes", APPLIED, LONG, -1),
-  RETENTION_MS("retention.ms", APPLIED, LONG, 604_800_000, -1),
+  CLEANUP_POLICY(
+      "cleanup.policy",
+      APPLIED,
+      "delete",
+      any(LIST)
+          .map(TopicSetting::splitList)
+          .where(
+              Set.of("compact", "delete")::containsAll, "must be delete, compact, both, or empty")
+          .map(CleanupPolicy::of)),
+  COMPRESSION_TYPE(
+      "compression.type",
+      APPLIED,
+      "producer",
+      oneOf(
+          Map.of(
+              // The only codec that all Kafka clients support without a plug-in; see decision 47.
+              "producer", Compression.GZIP,
+              "uncompressed", Compression.NONE,
+              "gzip", Compression.GZIP,
+              "lz4", Compression.LZ4,
+              "snappy", Compression.SNAPPY,
+              "zstd", Compression.ZSTD))),
+  MAX_MESSAGE_BYTES("max.message.bytes", APPLIED, 1_048_588, intFrom(0)),
+  RETENTION_BYTES(
+      "retention.bytes", APPLIED, -1, anyLong().map(bytes -> bytes < 0 ? -1 : Math.max(1, bytes))),
+  RETENTION_MS(
+      "retention.ms",
+      APPLIED,
+      604_800_000,
+      longFrom(-1).map(ms -> ms < 0 || ms > TopicConfig.MAX_RETENTION_MS ? -1 : Math.max(1, ms))),
   SEGMENT_BYTES(
       "segment.bytes",
       APPLIED,
-      INT,
       TopicConfig.DEFAULT_SEGMENT_BYTES,
-      TopicConfig.MIN_SEGMENT_BYTES),
-  MESSAGE_TIMESTAMP_TYPE("message.timestamp.type", APPLIED, STRING, "CreateTime"),
-
-  SEGMENT_MS("segment.ms", APPLIED, LONG, 604_800_000, 1),
-  MIN_COMPACTION_LAG_MS("min.compaction.lag.ms", APPLIED, LONG, 0, 0),
-  MAX_COMPACTION_LAG_MS("max.compaction.lag.ms", APPLIED, LONG, Long.MAX_VALUE, 1),
-  DELETE_RETENTION_MS("delete.retention.ms", APPLIED, LONG, 86_400_000, 0),
-  MIN_CLEANABLE_DIRTY_RATIO("min.cleanable.dirty.ratio", APPLIED, DOUBLE, 0.5, 0, 1),
+      intFrom(TopicConfig.MIN_SEGMENT_BYTES)
+          .map(bytes -> Math.min(bytes, TopicConfig.MAX_SEGMENT_BYTES))),
+  MESSAGE_TIMESTAMP_TYPE(
+      "message.timestamp.type",
+      APPLIED,
+      "CreateTime",
+      oneOf(
+          Map.of(
+              "CreateTime", TimestampType.CREATE_TIME,
+              "LogAppendTime", TimestampType.LOG_APPEND_TIME))),
+  SEGMENT_MS("segment.ms", APPLIED, 604_800_000, longFrom(1)),
+  MIN_COMPACTION_LAG_MS("min.compaction.lag.ms", APPLIED, 0, longFrom(0)),
+  MAX_COMPACTION_LAG_MS("max.compaction.lag.ms", APPLIED, Long.MAX_VALUE, longFrom(1)),
+  DELETE_RETENTION_MS("delete.retention.ms", APPLIED, 86_400_000, longFrom(0)),
+  MIN_CLEANABLE_DIRTY_RATIO("min.cleanable.dirty.ratio", APPLIED, 0.5, fraction()),
   MESSAGE_TIMESTAMP_BEFORE_MAX_MS(
-      "message.timestamp.before.max.ms", APPLIED, LONG, Long.MAX_VALUE, 0),
+      "message.timestamp.before.max.ms", APPLIED, Long.MAX_VALUE, longFrom(0)),
   MESSAGE_TIMESTAMP_AFTER_MAX_MS(
-      "message.timestamp.after.max.ms", APPLIED, LONG, Long.MAX_VALUE, 0),
+      "message.timestamp.after.max.ms", APPLIED, Long.MAX_VALUE, longFrom(0)),
   MAX_DECOMPRESSED_MESSAGE_BYTES(
       "max.decompressed.message.bytes",
       APPLIED,
-      INT,
       TopicConfig.MAX_RECORD_BYTES_LIMIT,
-      1,
-      2_147_483_639),
+      intBetween(1, 2_147_483_639)
+          .map(bytes -> Math.min(bytes, TopicConfig.MAX_RECORD_BYTES_LIMIT))),
 
-  MIN_INSYNC_REPLICAS("min.insync.replicas", EXCEEDED, INT, 1, 1),
-  UNCLEAN_LEADER_ELECTION_ENABLE("unclean.leader.election.enable", EXCEEDED, BOOLEAN, false),
-  FLUSH_MESSAGES("flush.messages", EXCEEDED, LONG, Long.MAX_VALUE, 1),
-  FLUSH_MS("flush.ms", EXCEEDED, LONG, Long.MAX_VALUE, 0),
+  MIN_INSYNC_REPLICAS("min.insync.replicas", EXCEEDED, 1, intFrom(1)),
+  UNCLEAN_LEADER_ELECTION_ENABLE("unclean.leader.election.enable", EXCEEDED, false, bool()),
+  FLUSH_MESSAGES("flush.messages", EXCEEDED, Long.MAX_VALUE, longFrom(1)),
+  FLUSH_MS("flush.ms", EXCEEDED, Long.MAX_VALUE, longFrom(0)),
 
-  COMPRESSION_GZIP_LEVEL("compression.gzip.level", NOT_APPLICABLE, INT, -1, -1, 9),
-  COMPRESSION_LZ4_LEVEL("compression.lz4.level", NOT_APPLICABLE, INT, 9, 1, 17),
-  COMPRESSION_ZSTD_LEVEL("compression.zstd.level", NOT_APPLICABLE, INT, 3, -131_072, 22),
-  SEGMENT_JITTER_MS("segment.jitter.ms", NOT_APPLICABLE, LONG, 0, 0),
-  SEGMENT_INDEX_BYTES("segment.index.bytes", NOT_APPLICABLE, INT, 10_485_760, 4),
-  INDEX_INTERVAL_BYTES("index.interval.bytes", NOT_APPLICABLE, INT, 4096, 0),
-  FILE_DELETE_DELAY_MS("file.delete.delay.ms", NOT_APPLICABLE, LONG, 60_000, 0),
-  PREALLOCATE("preallocate", NOT_APPLICABLE, BOOLEAN, false),
+  COMPRESSION_GZIP_LEVEL(
+      "compression.gzip.level",
+      NOT_APPLICABLE,
+      -1,
+      intBetween(-1, 9).where(level -> level != 0, "must be an integer from 1 to 9, or -1")),
+  COMPRESSION_LZ4_LEVEL("compression.lz4.level", NOT_APPLICABLE, 9, intBetween(1, 17)),
+  COMPRESSION_ZSTD_LEVEL("compression.zstd.level", NOT_APPLICABLE, 3, intBetween(-131_072, 22)),
+  SEGMENT_JITTER_MS("segment.jitter.ms", NOT_APPLICABLE, 0, longFrom(0)),
+  SEGMENT_INDEX_BYTES("segment.index.bytes", NOT_APPLICABLE, 10_485_760, intFrom(4)),
+  INDEX_INTERVAL_BYTES("index.interval.bytes", NOT_APPLICABLE, 4096, intFrom(0)),
+  FILE_DELETE_DELAY_MS("file.delete.delay.ms", NOT_APPLICABLE, 60_000, longFrom(0)),
+  PREALLOCATE("preallocate", NOT_APPLICABLE, false, bool()),
   LEADER_REPLICATION_THROTTLED_REPLICAS(
-      "leader.replication.throttled.replicas", NOT_APPLICABLE, LIST, ""),
+      "leader.replication.throttled.replicas", NOT_APPLICABLE, "", throttledReplicas()),
   FOLLOWER_REPLICATION_THROTTLED_REPLICAS(
-      "follower.replication.throttled.replicas", NOT_APPLICABLE, LIST, ""),
+      "follower.replication.throttled.replicas", NOT_APPLICABLE, "", throttledReplicas()),
   ERRORS_DEADLETTERQUEUE_GROUP_ENABLE(
-      "errors.deadletterqueue.group.enable", NOT_APPLICABLE, BOOLEAN, false),
-  REMOTE_STORAGE_ENABLE("remote.storage.enable", NOT_APPLICABLE, BOOLEAN, false),
-  LOCAL_RETENTION_MS("local.retention.ms", NOT_APPLICABLE, LONG, -2, -2),
-  LOCAL_RETENTION_BYTES("local.retention.bytes", NOT_APPLICABLE, LONG, -2, -2),
-  REMOTE_COPY_LAG_MS("remote.copy.lag.ms", NOT_APPLICABLE, LONG, 0, -1),
-  REMOTE_COPY_LAG_BYTES("remote.copy.lag.bytes", NOT_APPLICABLE, LONG, -1, -1),
-  REMOTE_LOG_COPY_DISABLE("remote.log.copy.disable", NOT_APPLICABLE, BOOLEAN, false),
-  REMOTE_LOG_DELETE_ON_DISABLE("remote.log.delete.on.disable", NOT_APPLICABLE, BOOLEAN, false),
+      "errors.deadletterqueue.group.enable", NOT_APPLICABLE, false, bool()),
+  REMOTE_STORAGE_ENABLE(
+      "remote.storage.enable",
+      NOT_APPLICABLE,
+      false,
+      bool()
+          .where(
+              isEnabled -> !isEnabled,
+              "must be false, because the server setting bucket enables tiered storage for all"
+                  + " topics")),
+  LOCAL_RETENTION_MS("local.retention.ms", NOT_APPLICABLE, -2, longFrom(-2)),
+  LOCAL_RETENTION_BYTES("local.retention.bytes", NOT_APPLICABLE, -2, longFrom(-2)),
+  REMOTE_COPY_LAG_MS("remote.copy.lag.ms", NOT_APPLICABLE, 0, longFrom(-1)),
+  REMOTE_COPY_LAG_BYTES("remote.copy.lag.bytes", NOT_APPLICABLE, -1, longFrom(-1)),
+  REMOTE_LOG_COPY_DISABLE("remote.log.copy.disable", NOT_APPLICABLE, false, bool()),
+  REMOTE_LOG_DELETE_ON_DISABLE("remote.log.delete.on.disable", NOT_APPLICABLE, false, bool()),
 
-  // Removed in Kafka 4, but topics that are copied from older versions may have them.
   MESSAGE_TIMESTAMP_DIFFERENCE_MAX_MS(
-      "message.timestamp.difference.max.ms", APPLIED, LONG, Long.MAX_VALUE, 0),
-  MESSAGE_DOWNCONVERSION_ENABLE("message.downconversion.enable", NOT_APPLICABLE, BOOLEAN, false),
-  MESSAGE_FORMAT_VERSION("message.format.version", NOT_APPLICABLE, STRING, "3.0-IV1"),
+      "message.timestamp.difference.max.ms", APPLIED, Long.MAX_VALUE, longFrom(0), Origin.KAFKA_3),
+  MESSAGE_DOWNCONVERSION_ENABLE(
+      "message.downconversion.enable", NOT_APPLICABLE, false, bool(), Origin.KAFKA_3),
+  MESSAGE_FORMAT_VERSION(
+      "message.format.version", NOT_APPLICABLE, "3.0-IV1", any(STRING), Origin.KAFKA_3),
 
-  // Not a Kafka setting.
-  SCHEMA_VALIDATION("schema.validation", APPLIED, STRING, "off");
+  SCHEMA_VALIDATION(
+      "schema.validation",
+      APPLIED,
+      "off",
+      oneOf(
+          Map.of(
+              "off", SchemaValidation.OFF,
+              "framed", SchemaValidation.FRAMED,
+              "plain", SchemaValidation.PLAIN)),
+      Origin.OTTLA);
 
   /** What a setting does in Ottla. */
   public enum Effect {
@@ -102,40 +159,61 @@ public enum TopicSetting {
     NOT_APPLICABLE
   }
 
+  /** The product that defines a setting. */
+  public enum Origin {
+    KAFKA_4,
+    /** Kafka 4 has removed the setting, but topics that are copied from Kafka 3 may have it. */
+    KAFKA_3,
+    /** No version of Kafka has the setting. */
+    OTTLA
+  }
+
   /** The maximum length of a list, which is Kafka's limit for any value. */
   private static final int MAX_LIST_LENGTH = Short.MAX_VALUE;
 
   private static final int MAX_SCALAR_LENGTH = 64;
-  private static final Pattern THROTTLED_REPLICA = Pattern.compile("([0-9]+:[0-9]+)?");
 
   private final String kafkaName;
   private final Effect effect;
-  private final SettingType type;
-  private final String defaultValue;
-  private final long min;
-  private final long max;
+  private final Origin origin;
+  private final String defaultText;
 
-  TopicSetting(String kafkaName, Effect effect, SettingType type, Object defaultValue) {
-    this(kafkaName, effect, type, defaultValue, Long.MIN_VALUE);
-  }
+  @SuppressWarnings("ImmutableEnumChecker") // Parsers have no state.
+  private final SettingFormat<?> format;
 
-  TopicSetting(String kafkaName, Effect effect, SettingType type, Object defaultValue, long min) {
-    this(kafkaName, effect, type, defaultValue, min, Long.MAX_VALUE);
+  @SuppressWarnings("ImmutableEnumChecker") // a number, boolean, string or enum constant
+  private final Object defaultValue;
+
+  TopicSetting(String kafkaName, Effect effect, Object defaultText, SettingFormat<?> format) {
+    this(kafkaName, effect, defaultText, format, Origin.KAFKA_4);
   }
 
   TopicSetting(
-      String kafkaName, Effect effect, SettingType type, Object defaultValue, long min, long max) {
+      String kafkaName, Effect effect, Object defaultText, SettingFormat<?> format, Origin origin) {
     this.kafkaName = kafkaName;
     this.effect = effect;
-    this.type = type;
-    this.defaultValue = defaultValue.toString();
-    this.min = min;
-    this.max = max;
+    this.origin = origin;
+    this.format = format;
+    this.defaultText = defaultText.toString();
+    this.defaultValue = format.parser().apply(this.defaultText).orElseThrow();
+  }
+
+  private static SettingFormat<String> throttledReplicas() {
+    Predicate<String> isReplica = Pattern.compile("([0-9]+:[0-9]+)?").asMatchPredicate();
+    return any(LIST)
+        .where(
+            text -> text.equals("*") || splitList(text).stream().allMatch(isReplica),
+            "must be * or a list of partition:broker pairs");
   }
 
   /** Returns the setting with this {@link #kafkaName}, if there is one. */
   public static Optional<TopicSetting> named(String kafkaName) {
     return Stream.of(values()).filter(setting -> setting.kafkaName.equals(kafkaName)).findFirst();
+  }
+
+  /** Splits a comma-separated text. A blank text is the empty list. */
+  public static List<String> splitList(String text) {
+    return text.isBlank() ? List.of() : Stream.of(text.split(",", -1)).map(String::strip).toList();
   }
 
   /** Returns the name used by both protocols and on disk. */
@@ -148,92 +226,48 @@ public enum TopicSetting {
     return effect;
   }
 
+  public Origin origin() {
+    return origin;
+  }
+
   public SettingType type() {
-    return type;
+    return format.type();
   }
 
   /** Returns the built-in default. A cluster has its own default retention time. */
-  public String defaultValue() {
+  public String defaultText() {
+    return defaultText;
+  }
+
+  /** Returns the value of {@link #defaultText}. */
+  Object defaultValue() {
     return defaultValue;
   }
 
-  /** Returns whether only versions before Kafka 4 define this setting. */
-  public boolean isObsolete() {
-    return switch (this) {
-      case MESSAGE_TIMESTAMP_DIFFERENCE_MAX_MS,
-          MESSAGE_DOWNCONVERSION_ENABLE,
-          MESSAGE_FORMAT_VERSION ->
-          true;
-      default -> false;
-    };
-  }
-
-  /** Splits a comma-separated value. A blank value is the empty list. */
-  public static List<String> splitList(String value) {
-    return value.isBlank()
-        ? List.of()
-        : Stream.of(value.split(",", -1)).map(String::strip).toList();
+  /**
+   * Validates a text that has no surrounding whitespace.
+   *
+   * @return the violated constraint, phrased to follow the setting's name; empty if the text is
+   *     valid
+   */
+  public Optional<String> findViolation(String text) {
+    int maxLength = type() == LIST ? MAX_LIST_LENGTH : MAX_SCALAR_LENGTH;
+    if (text.length() > maxLength) {
+      return Optional.of("must have at most " + maxLength + " characters");
+    }
+    return format.parser().apply(text).isPresent() ? Optional.empty() : Optional.of(format.rule());
   }
 
   /**
-   * Validates a value that has no surrounding whitespace.
+   * Returns the effective value of a text. Integers of both types are returned as {@link Long}.
    *
-   * @return the violated constraint, phrased to follow the setting's name; empty if the value is
-   *     valid
+   * @throws IllegalArgumentException if {@link #findViolation} rejects the text
    */
-  public Optional<String> findViolation(String value) {
-    int maxLength = type == LIST ? MAX_LIST_LENGTH : MAX_SCALAR_LENGTH;
-    return require(value.length() <= maxLength, "must have at most " + maxLength + " characters")
-        .or(() -> require(type.accepts(value), "must be " + type.description()))
-        .or(() -> checkRange(value))
-        .or(() -> checkChoice(value));
-  }
-
-  private Optional<String> checkRange(String value) {
-    boolean isInRange =
-        switch (type) {
-          case INT, LONG -> Long.parseLong(value) >= min && Long.parseLong(value) <= max;
-          case DOUBLE -> Double.parseDouble(value) >= min && Double.parseDouble(value) <= max;
-          case BOOLEAN, STRING, LIST -> true;
-        };
-    return require(
-        isInRange,
-        max == Long.MAX_VALUE
-            ? "must be at least " + min
-            : "must be between " + min + " and " + max);
-  }
-
-  private Optional<String> checkChoice(String value) {
-    return switch (this) {
-      case CLEANUP_POLICY ->
-          require(
-              Set.of("compact", "delete").containsAll(splitList(value)),
-              "must be delete, compact, both, or empty");
-      case COMPRESSION_TYPE ->
-          requireOneOf(value, "producer", "uncompressed", "gzip", "lz4", "snappy", "zstd");
-      case MESSAGE_TIMESTAMP_TYPE -> requireOneOf(value, "CreateTime", "LogAppendTime");
-      case SCHEMA_VALIDATION -> requireOneOf(value, "off", "framed", "plain");
-      case COMPRESSION_GZIP_LEVEL -> require(Integer.parseInt(value) != 0, "must not be 0");
-      case LEADER_REPLICATION_THROTTLED_REPLICAS, FOLLOWER_REPLICATION_THROTTLED_REPLICAS ->
-          require(
-              value.equals("*")
-                  || splitList(value).stream().allMatch(THROTTLED_REPLICA.asMatchPredicate()),
-              "must be * or a list of partition:broker pairs");
-      case REMOTE_STORAGE_ENABLE ->
-          require(
-              !Boolean.parseBoolean(value),
-              "must be false, because the server setting bucket enables tiered storage for all"
-                  + " topics");
-      default -> Optional.empty();
-    };
-  }
-
-  private static Optional<String> requireOneOf(String value, String... choices) {
-    return require(
-        List.of(choices).contains(value), "must be one of " + String.join(", ", choices));
-  }
-
-  private static Optional<String> require(boolean isValid, String rule) {
-    return isValid ? Optional.empty() : Optional.of(rule);
+  Object parse(String text) {
+    Optional<String> violation = findViolation(text);
+    if (violation.isPresent()) {
+      throw new IllegalArgumentException(kafkaName + " " + violation.get());
+    }
+    return format.parser().apply(text).orElseThrow();
   }
 }

@@ -53,7 +53,7 @@ public record PartitionConfig(
       return of(
           config
               .withCleanupPolicy(CleanupPolicy.DELETE)
-              .withRetentionHours(-1)
+              .withRetentionMs(-1)
               .withRetentionBytes(-1));
     }
     long retentionMs = config.retentionMs();

@@ -1,6 +1,5 @@
 package io.ottla.storage.record;
 
-import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.EnumSet;
@@ -12,15 +11,10 @@ import org.slf4j.LoggerFactory;
 
 /** The compression types of a record batch, with their Kafka ids. */
 public enum Compression {
-  @JsonProperty("none")
   NONE(0),
-  @JsonProperty("gzip")
   GZIP(1),
-  @JsonProperty("snappy")
   SNAPPY(2),
-  @JsonProperty("lz4")
   LZ4(3),
-  @JsonProperty("zstd")
   ZSTD(4);
 
   private final int id;

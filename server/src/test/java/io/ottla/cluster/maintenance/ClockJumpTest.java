@@ -157,7 +157,7 @@ class ClockJumpTest {
     try (var deployment = open()) {
       deployment.createCluster("c1", 1);
       var topicRequest =
-          new Topics.TopicRequest(
+          Topics.TopicRequest.of(
               Optional.empty(),
               "t",
               OptionalInt.of(1),

@@ -123,7 +123,7 @@ class AlterTopicTest {
 
   private static Topics.TopicRequest alterRequest(
       OptionalLong retentionBytes, OptionalInt maxRecordBytes) {
-    return new Topics.TopicRequest(
+    return Topics.TopicRequest.of(
         Optional.empty(),
         "t",
         OptionalInt.empty(),

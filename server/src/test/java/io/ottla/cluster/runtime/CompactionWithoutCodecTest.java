@@ -172,7 +172,7 @@ class CompactionWithoutCodecTest {
     value(
         new Topics(deployment.deployment())
             .create(
-                new Topics.TopicRequest(
+                Topics.TopicRequest.of(
                     Optional.empty(),
                     codec.configName(),
                     OptionalInt.of(GROUPS),

@@ -285,7 +285,7 @@ class CompactorTest {
     value(
         new Topics(deployment.deployment())
             .create(
-                new Topics.TopicRequest(
+                Topics.TopicRequest.of(
                     Optional.empty(),
                     "t",
                     OptionalInt.of(3),
@@ -300,7 +300,7 @@ class CompactorTest {
       TestDeployment deployment, CleanupPolicy policy) {
     return new Topics(deployment.deployment())
         .alter(
-            new Topics.TopicRequest(
+            Topics.TopicRequest.of(
                 Optional.empty(),
                 "t",
                 OptionalInt.empty(),

@@ -73,7 +73,7 @@ class InDoubtTopicTest {
         var request = TestDeployment.topicRequest("t", 1);
         new Topics(fixture.deployment())
             .create(
-                new Topics.TopicRequest(
+                Topics.TopicRequest.of(
                     Optional.of(name), request.name(), request.partitions(), config -> config));
       }
     }

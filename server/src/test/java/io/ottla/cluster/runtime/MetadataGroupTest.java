@@ -8,7 +8,6 @@ import io.ottla.replication.api.Entry;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.security.authorization.Owner;
-import io.ottla.state.metadata.CleanupPolicy;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
 import io.ottla.state.metadata.ClusterView;
@@ -32,7 +31,10 @@ import org.junit.jupiter.api.Test;
 /** Tests the retry rules for metadata commands whose outcome is unknown. */
 class MetadataGroupTest {
   private static final TopicConfig CONFIG =
-      new TopicConfig(-1, -1, 1 << 20, Compression.LZ4, CleanupPolicy.DELETE, 1000);
+      TopicConfig.defaults(-1)
+          .withSegmentBytes(1 << 20)
+          .withCompression(Compression.LZ4)
+          .withMaxRecordBytes(1000);
   private static final ClusterIdentity IDENTITY =
       new ClusterIdentity(
           new UUID(1, 1),

@@ -169,7 +169,7 @@ final class PowerFailureWorkload {
     value(
         new Topics(deployment.deployment())
             .create(
-                new Topics.TopicRequest(
+                Topics.TopicRequest.of(
                     Optional.of(CLUSTER),
                     name,
                     OptionalInt.of(3),

@@ -187,7 +187,7 @@ class ReturningBrokerTest {
     value(
         new Topics(deployment.deployment())
             .create(
-                new Topics.TopicRequest(
+                Topics.TopicRequest.of(
                     Optional.empty(),
                     "t",
                     OptionalInt.of(3),

@@ -99,7 +99,7 @@ class SingleNodeFeatureLevelTest {
   }
 
   private static Topics.TopicRequest request(TopicSetting setting, String value) {
-    return new Topics.TopicRequest(
+    return Topics.TopicRequest.of(
         Optional.empty(),
         "t",
         OptionalInt.of(1),

@@ -214,7 +214,7 @@ public final class TestDeployment implements AutoCloseable {
   }
 
   public static Topics.TopicRequest topicRequest(String name, int partitions) {
-    return new Topics.TopicRequest(
+    return Topics.TopicRequest.of(
         Optional.empty(), name, OptionalInt.of(partitions), config -> config);
   }
 

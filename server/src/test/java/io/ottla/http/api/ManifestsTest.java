@@ -60,6 +60,18 @@ class ManifestsTest {
     assertThat(send("", SHOP).ok(200).toString()).isEqualTo("{\"changes\":[],\"unchanged\":5}");
   }
 
+  @Test
+  void changeAndExportNameEachSettingOnce() {
+    send("", "topics: [{name: once, retention_hours: 2, configs: {segment.bytes: 2147483647}}]")
+        .ok(200);
+
+    JsonNode planned = changes(send("dry_run=true", "topics: [{name: once, retention_hours: 3}]"));
+
+    assertThat(planned.at("/0/fields").findValuesAsString("name"))
+        .containsExactly("retention_hours");
+    assertThat(export("")).contains("segment.bytes").doesNotContain("segment_bytes", "7200000");
+  }
+
   /** Each manifest starts with two lines that would create a topic. A semicolon is a line break. */
   @ParameterizedTest
   @CsvSource(

@@ -105,7 +105,8 @@ class OneOffBackupTest {
   @Test
   void deletedTopicGetsItsDataGroupsAndSettingsBack() throws IOException {
     TopicConfig config =
-        TopicConfig.defaults(1)
+        TopicConfig.defaults(168)
+            .withRetentionHours(1)
             .with(TopicSetting.CLEANUP_POLICY, "")
             .with(TopicSetting.MAX_MESSAGE_BYTES, "10485760")
             .withDeclaredReplicas(1);
@@ -114,7 +115,7 @@ class OneOffBackupTest {
             .services()
             .topics()
             .create(
-                new Topics.TopicRequest(
+                Topics.TopicRequest.of(
                     Optional.empty(), "deleted", OptionalInt.of(1), _ -> config)));
     createTopic("neighbor");
     Topic original = cluster().view().topic("deleted").orElseThrow();

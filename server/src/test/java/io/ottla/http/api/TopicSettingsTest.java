@@ -35,9 +35,12 @@ class TopicSettingsTest {
 
     assertThat(alter("{'retention_hours':2}"))
         .isEqualTo("{'retention.ms':'7200000','segment.ms':'9'}");
-    assertThat(alter("{'retention_hours':3}")).isEqualTo("{'segment.ms':'9'}");
+    assertThat(alter("{'retention_hours':3}"))
+        .isEqualTo("{'retention.ms':'10800000','segment.ms':'9'}");
+    assertThat(alter("{'retention_hours':168}")).isEqualTo("{'segment.ms':'9'}");
+    assertThat(alter("{'retention_hours':3}")).contains("retention.ms");
     assertThat(alter("{'configs':{'segment.ms':null,'preallocate':true}}"))
-        .isEqualTo("{'preallocate':'true'}");
+        .isEqualTo("{'preallocate':'true','retention.ms':'10800000'}");
     JsonNode reset = send("PATCH", "/topic/t", "{'configs':{'retention.ms':null}}", 200);
     assertThat(reset.required("retention_hours").asInt()).isEqualTo(168);
   }

@@ -87,8 +87,11 @@ class ResponseJsonTest {
         ID,
         "liked",
         "c1",
-        new TopicConfig(
-            retentionHours, -1, 1 << 20, Compression.ZSTD, CleanupPolicy.COMPACT_AND_DELETE, 1000),
+        TopicConfig.defaults(retentionHours)
+            .withSegmentBytes(1 << 20)
+            .withCompression(Compression.ZSTD)
+            .withCleanupPolicy(CleanupPolicy.COMPACT_AND_DELETE)
+            .withMaxRecordBytes(1000),
         false,
         CREATED_MS,
         List.of(),
@@ -269,7 +272,8 @@ class ResponseJsonTest {
             "retention_ms":-1,"retention_bytes":-1,"segment_bytes":1048576,"compression":"zstd",\
             "cleanup_policy":"compact,delete","max_record_bytes":1000,\
             "timestamp_type":"create_time","schema_validation":"off",\
-            "replication_factor":null,"configs":{},\
+            "replication_factor":null,"configs":{"cleanup.policy":"compact,delete","compression.type":"zstd",\
+            "max.message.bytes":"1000","segment.bytes":"1048576"},\
             "created_at":"2025-10-09T08:53:20Z","queues":[],\
             "partitions":[{"partition":0,"leader":null,"replicas":[1,2],"start_offset":3,\
             "end_offset":1099511627776,"last_stable_offset":1099511627776,"replica_details":[{"broker":1,\
@@ -281,7 +285,8 @@ class ResponseJsonTest {
             "segment_bytes":1048576,"compression":"zstd","cleanup_policy":"compact,delete",\
             "max_record_bytes":1000,\
             "timestamp_type":"create_time","schema_validation":"off",\
-            "replication_factor":null,"configs":{},\
+            "replication_factor":null,"configs":{"cleanup.policy":"compact,delete","compression.type":"zstd",\
+            "max.message.bytes":"1000","segment.bytes":"1048576"},\
             "created_at":"2025-10-09T08:53:20Z","queues":[],"partitions":[{"partition":0,\
             "leader":1,"replicas":[1,2],"start_offset":3,"end_offset":1099511627776,"last_stable_offset":1099511627776,\
             "replica_details":[{"broker":1,"directory":"c1/broker-1/topics/liked-0","start_offset":3,\
@@ -296,7 +301,8 @@ class ResponseJsonTest {
             "retention_ms":604800000,"retention_bytes":-1,"segment_bytes":1048576,"compression":"zstd",\
             "cleanup_policy":"compact,delete","max_record_bytes":1000,\
             "timestamp_type":"create_time","schema_validation":"off",\
-            "replication_factor":null,"configs":{},\
+            "replication_factor":null,"configs":{"cleanup.policy":"compact,delete","compression.type":"zstd",\
+            "max.message.bytes":"1000","segment.bytes":"1048576"},\
             "created_at":"2025-10-09T08:53:20Z","queues":[],\
             "partitions":[{"partition":0,"leader":1,"replicas":[1,2],"start_offset":3,\
             "end_offset":1099511627776,"last_stable_offset":1099511627776,"replica_details":[{"broker":1,\
@@ -323,7 +329,11 @@ class ResponseJsonTest {
   @Test
   void serializesTopicAndGroupSummaries() throws Exception {
     var config =
-        new TopicConfig(-1, -1, 1 << 20, Compression.ZSTD, CleanupPolicy.COMPACT_AND_DELETE, 1000);
+        TopicConfig.defaults(-1)
+            .withSegmentBytes(1 << 20)
+            .withCompression(Compression.ZSTD)
+            .withCleanupPolicy(CleanupPolicy.COMPACT_AND_DELETE)
+            .withMaxRecordBytes(1000);
     var topic = new Topic(ID, "liked", List.of(1, 2), config, CREATED_MS);
     var measured =
         new TopicSummary(

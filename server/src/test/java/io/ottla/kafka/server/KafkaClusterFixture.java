@@ -53,7 +53,7 @@ final class KafkaClusterFixture implements AutoCloseable {
         services
             .topics()
             .create(
-                new Topics.TopicRequest(
+                Topics.TopicRequest.of(
                     Optional.empty(),
                     TOPIC,
                     OptionalInt.of(3),

@@ -1,8 +1,6 @@
 package io.ottla.platform.json;
 
 import io.ottla.state.group.model.GroupTable;
-import io.ottla.state.metadata.CleanupPolicy;
-import io.ottla.state.metadata.TimestampType;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.storage.record.Compression;
 import java.io.File;
@@ -53,14 +51,11 @@ public final class JsonSamples {
           OptionalLong.of(1),
           ByteBuffer.wrap(new byte[] {'r', 'a', 'w'}),
           new GroupTable(),
-          new TopicConfig(
-              1,
-              1 << 30,
-              1 << 24,
-              Compression.LZ4,
-              CleanupPolicy.DELETE,
-              1 << 16,
-              TimestampType.CREATE_TIME));
+          TopicConfig.defaults(1)
+              .withRetentionBytes(1 << 30)
+              .withSegmentBytes(1 << 24)
+              .withCompression(Compression.LZ4)
+              .withMaxRecordBytes(1 << 16));
 
   private JsonSamples() {}
 

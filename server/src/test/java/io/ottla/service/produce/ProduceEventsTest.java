@@ -52,7 +52,10 @@ class ProduceEventsTest {
       cluster.createTopic(
           "liked",
           4,
-          new TopicConfig(-1, -1, 1 << 20, Compression.LZ4, CleanupPolicy.DELETE, 1000));
+          TopicConfig.defaults(-1)
+              .withSegmentBytes(1 << 20)
+              .withCompression(Compression.LZ4)
+              .withMaxRecordBytes(1000));
   private final ProduceEvents service =
       new ProduceEvents(cluster, InstantSource.fixed(Instant.ofEpochMilli(NOW)));
   private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
@@ -113,7 +116,11 @@ class ProduceEventsTest {
     cluster.createTopic(
         "compacted",
         1,
-        new TopicConfig(-1, -1, 4096, Compression.NONE, CleanupPolicy.COMPACT, 1000));
+        TopicConfig.defaults(-1)
+            .withSegmentBytes(4096)
+            .withCompression(Compression.NONE)
+            .withCleanupPolicy(CleanupPolicy.COMPACT)
+            .withMaxRecordBytes(1000));
     Event valid = event("k", "v");
     Event outOfRange = new Event(4, null, buffer("v"), List.of(), 1);
     Event negative = new Event(-1, null, buffer("v"), List.of(), 1);
@@ -150,7 +157,10 @@ class ProduceEventsTest {
         cluster.createTopic(
             "wide",
             2,
-            new TopicConfig(-1, -1, 1 << 20, Compression.NONE, CleanupPolicy.DELETE, 3 << 20));
+            TopicConfig.defaults(-1)
+                .withSegmentBytes(1 << 20)
+                .withCompression(Compression.NONE)
+                .withMaxRecordBytes(3 << 20));
     assertThat(wideTopicId).isNotEqualTo(topicId);
     byte[] incompressible = new byte[2 << 20];
     new Random(1).nextBytes(incompressible);
@@ -169,7 +179,10 @@ class ProduceEventsTest {
     cluster.createTopic(
         "even",
         1,
-        new TopicConfig(-1, -1, 1 << 20, Compression.LZ4, CleanupPolicy.DELETE, 3 << 20));
+        TopicConfig.defaults(-1)
+            .withSegmentBytes(1 << 20)
+            .withCompression(Compression.LZ4)
+            .withMaxRecordBytes(3 << 20));
     Event large = event("k", "v".repeat(2 << 20));
 
     var future = produceAsync(request("even", List.of(large, large, large)));

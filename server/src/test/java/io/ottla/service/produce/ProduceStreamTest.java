@@ -14,7 +14,6 @@ import io.ottla.service.produce.ProduceEvents.StreamRequest;
 import io.ottla.service.produce.ProduceStream.CommittedRange;
 import io.ottla.service.produce.ProduceStream.NumberedEvent;
 import io.ottla.service.produce.ProduceStream.Progress;
-import io.ottla.state.metadata.CleanupPolicy;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataResult;
 import io.ottla.state.metadata.TopicConfig;
@@ -51,7 +50,10 @@ class ProduceStreamTest {
       cluster.createTopic(
           "liked",
           PARTITIONS,
-          new TopicConfig(-1, -1, 1 << 20, Compression.LZ4, CleanupPolicy.DELETE, 1000));
+          TopicConfig.defaults(-1)
+              .withSegmentBytes(1 << 20)
+              .withCompression(Compression.LZ4)
+              .withMaxRecordBytes(1000));
   private final long producerId =
       ((MetadataResult.ProducerRegistered)
               cluster.applyCommand(new MetadataCommand.RegisterProducer("web-1", Owner.ANONYMOUS)))

@@ -18,7 +18,6 @@ import io.ottla.service.produce.ProduceEvents.ProduceResult.EventResult;
 import io.ottla.service.produce.ProduceEvents.ProduceResult.EventResult.Committed;
 import io.ottla.service.produce.ProduceEvents.StreamRequest;
 import io.ottla.service.produce.ProduceStream.NumberedEvent;
-import io.ottla.state.metadata.CleanupPolicy;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataResult;
 import io.ottla.state.metadata.TopicConfig;
@@ -60,7 +59,10 @@ class SequencedProduceTest {
       cluster.createTopic(
           "liked",
           4,
-          new TopicConfig(-1, -1, 1 << 20, Compression.LZ4, CleanupPolicy.DELETE, 1000));
+          TopicConfig.defaults(-1)
+              .withSegmentBytes(1 << 20)
+              .withCompression(Compression.LZ4)
+              .withMaxRecordBytes(1000));
   private final long producerId =
       ((MetadataResult.ProducerRegistered)
               cluster.applyCommand(new MetadataCommand.RegisterProducer("web-1", Owner.ANONYMOUS)))

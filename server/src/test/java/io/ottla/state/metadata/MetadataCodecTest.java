@@ -28,7 +28,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 class MetadataCodecTest {
   private static final UUID ID = new UUID(1, 2);
   private static final TopicConfig CONFIG =
-      new TopicConfig(0.25, 1 << 20, 4096, Compression.ZSTD, CleanupPolicy.COMPACT, 1000);
+      TopicConfig.defaults(0.25)
+          .withRetentionBytes(1 << 20)
+          .withSegmentBytes(4096)
+          .withCompression(Compression.ZSTD)
+          .withCleanupPolicy(CleanupPolicy.COMPACT)
+          .withMaxRecordBytes(1000);
   private static final Topic TOPIC = new Topic(ID, "liked", List.of(1, 2, 1), CONFIG, 17);
 
   static List<MetadataCommand> commands() {
@@ -100,15 +105,15 @@ class MetadataCodecTest {
             """,
             """
             {"kind":"create_topic","id":"00000000-0000-0001-0000-000000000002","name":"liked","partitions":3,\
-            "config":{"retention_hours":0.25,"retention_bytes":1048576,"segment_bytes":4096,\
-            "compression":"zstd","cleanup_policy":"compact","max_record_bytes":1000,\
-            "timestamp_type":"create_time"},"first_group":2}\
+            "config":{"default_retention_ms":900000,"configs":{"cleanup.policy":"compact",\
+            "compression.type":"zstd","max.message.bytes":"1000","retention.bytes":"1048576","segment.bytes":"4096"},\
+            "replication_factor":0},"first_group":2}\
             """,
             """
             {"kind":"alter_topic","id":"00000000-0000-0001-0000-000000000002",\
-            "config":{"retention_hours":0.25,"retention_bytes":1048576,"segment_bytes":4096,\
-            "compression":"zstd","cleanup_policy":"compact","max_record_bytes":1000,\
-            "timestamp_type":"create_time"},"partitions":4,"first_group":2}\
+            "config":{"default_retention_ms":900000,"configs":{"cleanup.policy":"compact",\
+            "compression.type":"zstd","max.message.bytes":"1000","retention.bytes":"1048576","segment.bytes":"4096"},\
+            "replication_factor":0},"partitions":4,"first_group":2}\
             """,
             "{\"kind\":\"delete_topic\",\"id\":\"00000000-0000-0001-0000-000000000002\"}",
             "{\"kind\":\"register_consumer\",\"group\":null,\"owner\":\"anonymous\"}",
@@ -119,8 +124,9 @@ class MetadataCodecTest {
             "{\"kind\":\"expire_producers\",\"ids\":[12,1099511627776]}",
             """
             {"kind":"put_topics","topics":[{"id":"00000000-0000-0001-0000-000000000002","name":"liked",\
-            "group_of_partition":[1,2,1],"config":{"retention_hours":0.25,"retention_bytes":1048576,"segment_bytes":4096,\
-            "compression":"zstd","cleanup_policy":"compact","max_record_bytes":1000,"timestamp_type":"create_time"},"created_at_ms":17,\
+            "group_of_partition":[1,2,1],"config":{"default_retention_ms":900000,"configs":{"cleanup.policy":"compact",\
+            "compression.type":"zstd","max.message.bytes":"1000","retention.bytes":"1048576","segment.bytes":"4096"},\
+            "replication_factor":0},"created_at_ms":17,\
             "origins":[],"expansions":[]}]}\
             """,
             "{\"kind\":\"skip_ids\",\"consumers\":7,\"producers\":9}",
@@ -141,35 +147,34 @@ class MetadataCodecTest {
   void encodesSettingsWithKafkaNames() {
     assertThat(
             Arrays.stream(Compression.values())
-                .map(value -> encodedSettings(value, CleanupPolicy.DELETE)))
+                .map(value -> encodedSettings(TopicConfig.defaults(1).withCompression(value))))
         .containsExactly(
-            "\"none\",\"cleanup_policy\":\"delete\"",
-            "\"gzip\",\"cleanup_policy\":\"delete\"",
-            "\"snappy\",\"cleanup_policy\":\"delete\"",
-            "\"lz4\",\"cleanup_policy\":\"delete\"",
-            "\"zstd\",\"cleanup_policy\":\"delete\"");
+            "{'compression.type':'uncompressed'}",
+            "{}",
+            "{'compression.type':'snappy'}",
+            "{'compression.type':'lz4'}",
+            "{'compression.type':'zstd'}");
     assertThat(
             Arrays.stream(CleanupPolicy.values())
-                .map(value -> encodedSettings(Compression.NONE, value)))
+                .map(value -> encodedSettings(TopicConfig.defaults(1).withCleanupPolicy(value))))
         .containsExactly(
-            "\"none\",\"cleanup_policy\":\"delete\"",
-            "\"none\",\"cleanup_policy\":\"compact\"",
-            "\"none\",\"cleanup_policy\":\"compact,delete\"",
-            "\"none\",\"cleanup_policy\":\"none\"");
+            "{}",
+            "{'cleanup.policy':'compact'}",
+            "{'cleanup.policy':'compact,delete'}",
+            "{'cleanup.policy':''}");
   }
 
-  private static String encodedSettings(Compression compression, CleanupPolicy policy) {
-    TopicConfig config = new TopicConfig(1, -1, 4096, compression, policy, 1);
+  private static String encodedSettings(TopicConfig config) {
     MetadataCommand command = new MetadataCommand.AlterTopic(ID, config, 1);
     try {
       assertThat(MetadataCodec.decodeCommand(MetadataCodec.encode(command))).isEqualTo(command);
     } catch (IOException e) {
       throw new AssertionError(e);
     }
-    String json = json(command);
-    String prefix = "\"compression\":";
+    String json = json(command).replace('"', '\'');
+    String prefix = "'configs':";
     return json.substring(
-        json.indexOf(prefix) + prefix.length(), json.indexOf(",\"max_record_bytes\""));
+        json.indexOf(prefix) + prefix.length(), json.indexOf(",'replication_factor'"));
   }
 
   @ParameterizedTest

@@ -20,7 +20,12 @@ import org.junit.jupiter.api.Test;
  */
 class MetadataFormatsTest {
   private static final TopicConfig CONFIG =
-      new TopicConfig(0.25, 1 << 20, 4096, Compression.ZSTD, CleanupPolicy.COMPACT, 1000);
+      TopicConfig.defaults(0.25)
+          .withRetentionBytes(1 << 20)
+          .withSegmentBytes(4096)
+          .withCompression(Compression.ZSTD)
+          .withCleanupPolicy(CleanupPolicy.COMPACT)
+          .withMaxRecordBytes(1000);
 
   @Test
   void checkpointMatchesGoldenFile() throws IOException {

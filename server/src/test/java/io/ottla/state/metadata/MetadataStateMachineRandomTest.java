@@ -145,14 +145,14 @@ class MetadataStateMachineRandomTest {
     }
 
     private TopicConfig randomConfig() {
-      return new TopicConfig(
-          random.nextBoolean() ? -1 : random.nextInt(10_000) / 7.0,
-          random.nextInt(100) - 1,
-          1024 + random.nextInt(100),
-          random.nextBoolean() ? Compression.LZ4 : Compression.NONE,
-          random.nextBoolean() ? CleanupPolicy.DELETE : CleanupPolicy.COMPACT,
-          1 + random.nextInt(100),
-          random.nextBoolean() ? TimestampType.CREATE_TIME : TimestampType.LOG_APPEND_TIME);
+      return TopicConfig.defaults(random.nextBoolean() ? -1 : (1 + random.nextInt(10_000)) / 7.0)
+          .withRetentionBytes(random.nextInt(100) - 1)
+          .withSegmentBytes(1024 + random.nextInt(100))
+          .withCompression(random.nextBoolean() ? Compression.LZ4 : Compression.NONE)
+          .withCleanupPolicy(random.nextBoolean() ? CleanupPolicy.DELETE : CleanupPolicy.COMPACT)
+          .withMaxRecordBytes(1 + random.nextInt(100))
+          .withTimestampType(
+              random.nextBoolean() ? TimestampType.CREATE_TIME : TimestampType.LOG_APPEND_TIME);
     }
 
     private MetadataResult applyToModel(MetadataCommand command, long nowMs) {

@@ -164,7 +164,13 @@ class MetadataStateMachineTest {
   void partitionCountCannotDecrease() throws IOException {
     initialize(0, 3);
     Topic before = applyCreate(createCommand("a", 3));
-    TopicConfig newConfig = new TopicConfig(1, 2, 4096, Compression.NONE, CleanupPolicy.COMPACT, 5);
+    TopicConfig newConfig =
+        TopicConfig.defaults(1)
+            .withRetentionBytes(2)
+            .withSegmentBytes(4096)
+            .withCompression(Compression.NONE)
+            .withCleanupPolicy(CleanupPolicy.COMPACT)
+            .withMaxRecordBytes(5);
 
     assertThat(apply(new MetadataCommand.AlterTopic(before.id(), newConfig, 2)))
         .isEqualTo(new MetadataResult.CannotReducePartitions(3));

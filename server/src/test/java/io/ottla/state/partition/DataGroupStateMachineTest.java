@@ -282,9 +282,16 @@ class DataGroupStateMachineTest {
   @Test
   void capsSegmentSizeOfCompactedPartitions() {
     TopicConfig large =
-        new TopicConfig(-1, -1, 128 << 20, Compression.NONE, CleanupPolicy.COMPACT, 1000);
+        TopicConfig.defaults(-1)
+            .withCompression(Compression.NONE)
+            .withCleanupPolicy(CleanupPolicy.COMPACT)
+            .withMaxRecordBytes(1000);
     TopicConfig small =
-        new TopicConfig(-1, -1, 4096, Compression.NONE, CleanupPolicy.COMPACT, 1000);
+        TopicConfig.defaults(-1)
+            .withSegmentBytes(4096)
+            .withCompression(Compression.NONE)
+            .withCleanupPolicy(CleanupPolicy.COMPACT)
+            .withMaxRecordBytes(1000);
 
     assertThat(PartitionConfig.of(large).segmentBytes()).isEqualTo(16 << 20);
     assertThat(PartitionConfig.of(small).segmentBytes()).isEqualTo(4096);

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param timestampType {@code create_time} or {@code log_append_time}
  * @param replicationFactor the replication factor that was declared for Kafka clients, or null if
  *     there is none
- * @param configs the settings that were given under their Kafka names, sorted by name
+ * @param configs the settings that were given, sorted by their Kafka names
  * @param createdAt the creation time, in ISO 8601
  * @param queues the names of the queues and webhooks that consume the topic
  * @param partitions the partitions, sorted by number

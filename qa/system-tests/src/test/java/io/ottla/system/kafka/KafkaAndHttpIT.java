@@ -95,7 +95,8 @@ class KafkaAndHttpIT {
       throws IOException, InterruptedException, ExecutionException {
     int maxRecordBytes = 3 << 20;
     var topic = Api.object().put("name", "from-kafka").put("partitions", 3);
-    cluster.api().post("/topic", topic.put("max_record_bytes", maxRecordBytes)).expect(201);
+    topic.putObject("configs").put("max.message.bytes", 2 * maxRecordBytes);
+    cluster.api().post("/topic", topic).expect(201);
     byte[] binary = {0, (byte) 0xff, 10, 13};
     byte[] largeValue = bytes("\"" + "x".repeat(maxRecordBytes - 2) + "\"");
     List<Header> repeatedHeaders =

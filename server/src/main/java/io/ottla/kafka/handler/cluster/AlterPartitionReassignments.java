@@ -122,7 +122,7 @@ final class AlterPartitionReassignments implements Handler<AlterPartitionReassig
               "the request does not allow changing the replication factor"));
     }
     var change =
-        new Topics.TopicRequest(
+        Topics.TopicRequest.of(
             Optional.of(cluster.name()),
             topic.name(),
             OptionalInt.empty(),

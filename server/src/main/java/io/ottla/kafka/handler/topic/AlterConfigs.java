@@ -36,7 +36,7 @@ final class AlterConfigs implements Handler<AlterConfigsRequestData> {
               resource.resourceType(),
               resource.resourceName(),
               call.body().validateOnly(),
-              (current, defaults) -> replaceConfig(resource, current, defaults));
+              current -> replaceConfig(resource, current));
       response
           .responses()
           .add(
@@ -50,9 +50,8 @@ final class AlterConfigs implements Handler<AlterConfigsRequestData> {
   }
 
   private static ServiceResult<TopicConfig> replaceConfig(
-      AlterConfigsResource resource, TopicConfig current, TopicConfig defaults) {
-    ServiceResult<TopicConfig> config =
-        ServiceResult.ok(defaults.withDeclaredReplicas(current.declaredReplicas()));
+      AlterConfigsResource resource, TopicConfig current) {
+    ServiceResult<TopicConfig> config = ServiceResult.ok(current.withoutOverrides());
     for (AlterableConfig setting : resource.configs()) {
       if (setting.value() != null) {
         config = config.then(before -> TopicSettings.set(before, setting.name(), setting.value()));

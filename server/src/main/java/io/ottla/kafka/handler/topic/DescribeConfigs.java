@@ -182,7 +182,7 @@ final class DescribeConfigs implements Handler<DescribeConfigsRequestData> {
     /** Returns all configs of a broker. */
     static List<BrokerConfig> of(
         ClusterDescription cluster, int brokerId, boolean autoCreateTopics) {
-      TopicConfig defaults = SettingValue.defaultConfig(cluster);
+      TopicConfig defaults = TopicConfig.defaults(cluster.retentionHours());
       int replicas = cluster.replicationFactor();
       return List.of(
           intConfig("broker.id", brokerId),
@@ -191,15 +191,12 @@ final class DescribeConfigs implements Handler<DescribeConfigsRequestData> {
           intConfig("default.replication.factor", replicas),
           intConfig("offsets.topic.replication.factor", replicas),
           intConfig("min.insync.replicas", replicas / 2 + 1),
-          new BrokerConfig(
-              "message.max.bytes", SettingType.INT, defaults.value(TopicSetting.MAX_MESSAGE_BYTES)),
-          intConfig("log.segment.bytes", defaults.segmentBytes()),
-          new BrokerConfig(
-              "log.retention.ms", SettingType.LONG, Long.toString(defaults.retentionMs())),
-          new BrokerConfig(
-              "log.retention.bytes", SettingType.LONG, Long.toString(defaults.retentionBytes())),
-          new BrokerConfig("log.cleanup.policy", SettingType.LIST, defaults.cleanupPolicy().text()),
-          new BrokerConfig("log.message.timestamp.type", SettingType.STRING, "CreateTime"),
+          topicDefault("message.max.bytes", TopicSetting.MAX_MESSAGE_BYTES, defaults),
+          topicDefault("log.segment.bytes", TopicSetting.SEGMENT_BYTES, defaults),
+          topicDefault("log.retention.ms", TopicSetting.RETENTION_MS, defaults),
+          topicDefault("log.retention.bytes", TopicSetting.RETENTION_BYTES, defaults),
+          topicDefault("log.cleanup.policy", TopicSetting.CLEANUP_POLICY, defaults),
+          topicDefault("log.message.timestamp.type", TopicSetting.MESSAGE_TIMESTAMP_TYPE, defaults),
           new BrokerConfig(
               "auto.create.topics.enable", SettingType.BOOLEAN, Boolean.toString(autoCreateTopics)),
           new BrokerConfig("delete.topic.enable", SettingType.BOOLEAN, "true"),
@@ -207,6 +204,11 @@ final class DescribeConfigs implements Handler<DescribeConfigsRequestData> {
           intConfig("group.min.session.timeout.ms", 6_000),
           intConfig("group.max.session.timeout.ms", 1_800_000),
           intConfig("group.max.size", 1_000));
+    }
+
+    private static BrokerConfig topicDefault(
+        String name, TopicSetting setting, TopicConfig defaults) {
+      return new BrokerConfig(name, setting.type(), defaults.text(setting));
     }
 
     private static BrokerConfig intConfig(String name, long value) {

@@ -51,7 +51,7 @@ final class IncrementalAlterConfigs implements Handler<IncrementalAlterConfigsRe
                   resource.resourceType(),
                   resource.resourceName(),
                   call.body().validateOnly(),
-                  (current, defaults) -> applyChanges(resource, current, defaults));
+                  current -> applyChanges(resource, current));
       response
           .responses()
           .add(
@@ -74,7 +74,7 @@ final class IncrementalAlterConfigs implements Handler<IncrementalAlterConfigsRe
   }
 
   private static ServiceResult<TopicConfig> applyChanges(
-      AlterConfigsResource resource, TopicConfig current, TopicConfig defaults) {
+      AlterConfigsResource resource, TopicConfig current) {
     ServiceResult<TopicConfig> config = ServiceResult.ok(current);
     Set<String> names = new HashSet<>();
     for (AlterableConfig change : resource.configs()) {
@@ -85,22 +85,22 @@ final class IncrementalAlterConfigs implements Handler<IncrementalAlterConfigsRe
           && TopicSettings.find(change.name()) instanceof ServiceResult.Rejected) {
         continue; // unknown config; MirrorMaker deletes all configs not set on its source
       }
-      config = config.then(before -> applySetting(change, before, defaults));
+      config = config.then(before -> applySetting(change, before));
     }
     return config;
   }
 
   private static ServiceResult<TopicConfig> applySetting(
-      AlterableConfig setting, TopicConfig before, TopicConfig defaults) {
+      AlterableConfig setting, TopicConfig before) {
     return TopicSettings.find(setting.name())
-        .then(definition -> applyChange(definition, setting, before, defaults));
+        .then(definition -> applyChange(definition, setting, before));
   }
 
   private static ServiceResult<TopicConfig> applyChange(
-      TopicSetting setting, AlterableConfig change, TopicConfig before, TopicConfig defaults) {
+      TopicSetting setting, AlterableConfig change, TopicConfig before) {
     byte operation = change.configOperation();
     if (operation == DELETE) {
-      return ServiceResult.ok(before.without(setting, defaults));
+      return ServiceResult.ok(before.without(setting));
     }
     String name = setting.kafkaName();
     String value = change.value();
@@ -115,7 +115,7 @@ final class IncrementalAlterConfigs implements Handler<IncrementalAlterConfigsRe
       return TopicSettings.invalid(
           name, "is not a list, so it does not support APPEND or SUBTRACT");
     }
-    Set<String> values = new LinkedHashSet<>(TopicSetting.splitList(before.value(setting)));
+    Set<String> values = new LinkedHashSet<>(TopicSetting.splitList(before.text(setting)));
     if (operation == APPEND) {
       values.addAll(TopicSetting.splitList(value));
     } else {

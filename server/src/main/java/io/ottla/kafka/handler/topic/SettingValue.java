@@ -32,20 +32,18 @@ record SettingValue(TopicSetting setting, String value, String defaultValue, byt
    * they are set.
    */
   static List<SettingValue> of(TopicConfig config, ClusterDescription cluster) {
-    TopicConfig defaults = defaultConfig(cluster);
     List<SettingValue> values = new ArrayList<>();
     for (TopicSetting setting : TopicSetting.values()) {
-      String value = config.value(setting);
       String defaultValue =
           setting == TopicSetting.MIN_INSYNC_REPLICAS
               ? Integer.toString(defaultMinInSync(config, cluster.replicationFactor()))
-              : defaults.value(setting);
-      // The typed fields of the HTTP API change a value without storing an override.
-      if (config.overrides().containsKey(setting) || !value.equals(defaults.value(setting))) {
-        values.add(new SettingValue(setting, value, defaultValue, DYNAMIC_TOPIC_CONFIG));
-      } else if (!setting.isObsolete() && setting != TopicSetting.SCHEMA_VALIDATION) {
+              : config.defaultText(setting);
+      String text = config.text(setting);
+      if (config.overrides().containsKey(setting)) {
+        values.add(new SettingValue(setting, text, defaultValue, DYNAMIC_TOPIC_CONFIG));
+      } else if (setting.origin() == TopicSetting.Origin.KAFKA_4) {
         byte source =
-            value.equals(setting.defaultValue()) ? DEFAULT_CONFIG : DYNAMIC_DEFAULT_BROKER_CONFIG;
+            text.equals(setting.defaultText()) ? DEFAULT_CONFIG : DYNAMIC_DEFAULT_BROKER_CONFIG;
         values.add(new SettingValue(setting, defaultValue, defaultValue, source));
       }
     }
@@ -55,11 +53,6 @@ record SettingValue(TopicSetting setting, String value, String defaultValue, byt
   /** A write needs a majority, but of a subset of the replicas it needs only the leader. */
   private static int defaultMinInSync(TopicConfig config, int replicas) {
     return config.replicationFactor(replicas) == replicas ? replicas / 2 + 1 : 1;
-  }
-
-  /** Returns the cluster's default topic config. */
-  static TopicConfig defaultConfig(ClusterDescription cluster) {
-    return TopicConfig.defaults(cluster.retentionHours());
   }
 
   /** Describes the config's effect in Ottla. */
@@ -79,7 +72,7 @@ record SettingValue(TopicSetting setting, String value, String defaultValue, byt
    * which would reject the topic.
    */
   boolean isReadOnly() {
-    return setting.isObsolete()
+    return setting.origin() == TopicSetting.Origin.KAFKA_3
         || (setting == TopicSetting.SEGMENT_BYTES
             && Long.parseLong(value) < KAFKA_MIN_SEGMENT_BYTES);
   }

@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 
 /**
  * Converts resources to the fields of a manifest, in display order. Stateless.
@@ -55,8 +56,30 @@ final class ManifestFields {
     fields.put("cleanup_policy", config.cleanupPolicy().text());
     fields.put("max_record_bytes", config.maxRecordBytes());
     fields.put("timestamp_type", config.timestampType().text());
-    fields.put(TopicSettings.FIELD, config.overridesByName());
+    fields.put(TopicSettings.FIELD, overridesWithoutField(config));
     return fields;
+  }
+
+  /**
+   * Returns the overrides that the fields do not reproduce exactly, by name. A retention time stays
+   * an override unless its hours have at most three decimals.
+   */
+  private static Map<String, String> overridesWithoutField(TopicConfig config) {
+    TopicConfig fromFields =
+        config
+            .withoutOverrides()
+            .withRetentionBytes(config.retentionBytes())
+            .withSegmentBytes(config.segmentBytes())
+            .withCompression(config.compression())
+            .withCleanupPolicy(config.cleanupPolicy())
+            .withMaxRecordBytes(config.maxRecordBytes())
+            .withTimestampType(config.timestampType());
+    if (withoutTrailingZeros(config.retentionHours()).scale() <= 3) {
+      fromFields = fromFields.withRetentionHours(config.retentionHours());
+    }
+    Map<String, String> overrides = new TreeMap<>(config.overridesByName());
+    fromFields.overridesByName().forEach(overrides::remove);
+    return overrides;
   }
 
   static Map<String, Object> all(Queue queue) {
@@ -106,8 +129,9 @@ final class ManifestFields {
     defaults.keySet().removeAll(CLUSTER_DEFAULTS);
     Map<String, Object> fields = all(partitions, config);
     defaults.forEach(fields::remove);
+    Map<String, String> overrides = overridesWithoutField(config);
     for (Map.Entry<TopicSetting, String> equivalent : FIELDS_BY_SETTING.entrySet()) {
-      if (config.overrides().containsKey(equivalent.getKey())) {
+      if (overrides.containsKey(equivalent.getKey().kafkaName())) {
         fields.remove(equivalent.getValue());
       }
     }

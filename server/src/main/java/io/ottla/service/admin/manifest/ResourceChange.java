@@ -78,9 +78,7 @@ public record ResourceChange(
     }
     for (TopicSetting setting :
         List.of(TopicSetting.MIN_COMPACTION_LAG_MS, TopicSetting.DELETE_RETENTION_MS)) {
-      if (after.compacted()
-          && isLowered(
-              Long.parseLong(before.value(setting)), Long.parseLong(after.value(setting)))) {
+      if (after.compacted() && isLowered(before.longValue(setting), after.longValue(setting))) {
         fields.add(ManifestFields.nameOf(setting));
       }
     }

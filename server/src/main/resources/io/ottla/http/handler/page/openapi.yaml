@@ -5770,7 +5770,9 @@ components:
           enum: [delete, compact, 'compact,delete', 'delete,compact', none]
           default: delete
         max_record_bytes:
-          description: Maximum combined size of an event's key, value and headers, in bytes
+          description: |
+            Maximum combined size of an event's key, value and headers, in bytes. It is the setting `max.message.bytes`, which limits
+            each compressed batch of a Kafka client.
           type: integer
           minimum: 1
           maximum: 3145728
@@ -5813,7 +5815,7 @@ components:
           type: string
           enum: [delete, compact, 'compact,delete', 'delete,compact', none]
         max_record_bytes:
-          description: "Maximum combined size of an event's key, value and headers, in bytes"
+          description: See `NewTopic`
           type: integer
           minimum: 1
           maximum: 3145728
@@ -5897,7 +5899,7 @@ components:
         schema_validation: {$ref: '#/components/schemas/SchemaValidation'}
         replication_factor: {description: 'The factor that was declared for Kafka clients, if any', type: [integer, 'null']}
         configs:
-          description: The settings that were given under their Kafka names, as given. The other fields show effective values.
+          description: The settings that were given, under their Kafka names and in Kafka's notation. The other fields show effective values.
           type: object
           additionalProperties: {type: string}
         created_at: {type: string, format: date-time}

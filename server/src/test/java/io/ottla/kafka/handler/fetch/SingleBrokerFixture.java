@@ -113,7 +113,7 @@ public final class SingleBrokerFixture implements AutoCloseable {
         services
             .topics()
             .create(
-                new Topics.TopicRequest(
+                Topics.TopicRequest.of(
                     Optional.empty(),
                     name,
                     OptionalInt.of(partitions),

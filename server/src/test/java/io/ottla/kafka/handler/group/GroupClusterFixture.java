@@ -77,7 +77,7 @@ final class GroupClusterFixture implements AutoCloseable {
         services
             .topics()
             .create(
-                new Topics.TopicRequest(
+                Topics.TopicRequest.of(
                     Optional.empty(), name, OptionalInt.of(partitions), config -> config)));
   }
 

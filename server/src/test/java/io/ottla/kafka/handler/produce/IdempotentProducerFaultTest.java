@@ -151,7 +151,7 @@ class IdempotentProducerFaultTest {
         services
             .topics()
             .create(
-                new Topics.TopicRequest(
+                Topics.TopicRequest.of(
                     Optional.empty(), "survives", OptionalInt.of(BROKERS), config -> config)));
     ServingCluster cluster = unwrap(deployment.cluster(Optional.of("c1")));
     for (BrokerEndpoint endpoint : awaitEndpoints(cluster)) {

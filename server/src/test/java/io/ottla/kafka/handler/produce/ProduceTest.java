@@ -421,15 +421,7 @@ class ProduceTest {
         .cluster()
         .submit(
             new MetadataCommand.AlterTopic(
-                topic.id(),
-                new TopicConfig(
-                    config.retentionHours(),
-                    config.retentionBytes(),
-                    config.segmentBytes(),
-                    config.compression(),
-                    CleanupPolicy.COMPACT,
-                    config.maxRecordBytes()),
-                1),
+                topic.id(), config.withCleanupPolicy(CleanupPolicy.COMPACT), 1),
             HangTimeout.DURATION);
     byte[] bytes = {1};
 
