@@ -6,8 +6,8 @@ import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.admin.TopicRequest.ConfigChange;
 import io.ottla.service.admin.TopicSettings;
-import io.ottla.service.admin.Topics;
 import io.ottla.state.metadata.CleanupPolicy;
 import io.ottla.state.metadata.SchemaValidation;
 import io.ottla.state.metadata.TimestampType;
@@ -75,7 +75,7 @@ final class TopicFields {
    * Returns the change that a request makes to a topic's configuration. A setting may be given both
    * as a field and in {@code configs}, as in a topic's description, but the values must then agree.
    */
-  static Topics.ConfigChange configChange(Fields fields) throws InvalidJsonException {
+  static ConfigChange configChange(Fields fields) throws InvalidJsonException {
     UnaryOperator<TopicConfig> typedFields = typedFields(fields);
     Map<String, Optional<String>> configs = fields.scalars(TopicSettings.FIELD);
     return current ->

@@ -19,7 +19,7 @@ import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
 import io.ottla.service.admin.RejectedCreations;
 import io.ottla.service.admin.TopicDescription;
-import io.ottla.service.admin.Topics;
+import io.ottla.service.admin.TopicRequest;
 import io.ottla.service.admin.TrimTopic;
 import io.ottla.service.admin.TrimTopic.TrimmedPartition;
 import io.ottla.service.fetch.Volume;
@@ -220,9 +220,9 @@ public final class TopicRoutes {
   }
 
   /** Parses the cluster and the {@link #SETTING_FIELDS} of a request for the named topic. */
-  public static Topics.TopicRequest parseTopicRequest(Fields fields, String name)
+  public static TopicRequest parseTopicRequest(Fields fields, String name)
       throws InvalidJsonException {
-    return new Topics.TopicRequest(
+    return new TopicRequest(
         fields.text("cluster"),
         name,
         TopicFields.partitions(fields),

@@ -9,6 +9,7 @@ import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.time.GuardedClock.TimeSource;
+import io.ottla.service.admin.TopicRequest;
 import io.ottla.service.admin.Topics;
 import io.ottla.service.produce.AppendBatches;
 import io.ottla.service.produce.ProduceEvents;
@@ -157,7 +158,7 @@ class ClockJumpTest {
     try (var deployment = open()) {
       deployment.createCluster("c1", 1);
       var topicRequest =
-          Topics.TopicRequest.of(
+          TopicRequest.of(
               Optional.empty(),
               "t",
               OptionalInt.of(1),

@@ -24,6 +24,7 @@ import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.TopicDescription;
+import io.ottla.service.admin.TopicRequest;
 import io.ottla.service.admin.Topics;
 import io.ottla.service.consumer.ConsumerMembership;
 import io.ottla.service.consumer.ConsumerSettings;
@@ -296,7 +297,7 @@ class StateLimitsEnforcementTest {
   private static ServiceResult<TopicDescription> increasePartitions(
       TestDeployment deployment, int partitions) {
     return new Topics(deployment.deployment())
-        .alter(Topics.TopicRequest.increasePartitions(Optional.empty(), "large", partitions));
+        .alter(TopicRequest.increasePartitions(Optional.empty(), "large", partitions));
   }
 
   private static ServiceResult<ConsumerMembership> createConsumer(Consumers consumerService) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.append.Event;
+import io.ottla.service.admin.TopicRequest;
 import io.ottla.service.admin.Topics;
 import io.ottla.service.produce.ProduceEvents;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
@@ -121,9 +122,9 @@ class AlterTopicTest {
         deployment.deployment().onlineClusters().getFirst().dataGroup(1));
   }
 
-  private static Topics.TopicRequest alterRequest(
+  private static TopicRequest alterRequest(
       OptionalLong retentionBytes, OptionalInt maxRecordBytes) {
-    return Topics.TopicRequest.of(
+    return TopicRequest.of(
         Optional.empty(),
         "t",
         OptionalInt.empty(),

@@ -9,6 +9,7 @@ import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.append.Event;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.service.admin.TopicRequest;
 import io.ottla.service.admin.Topics;
 import io.ottla.service.produce.ProduceEvents;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
@@ -172,7 +173,7 @@ class CompactionWithoutCodecTest {
     value(
         new Topics(deployment.deployment())
             .create(
-                Topics.TopicRequest.of(
+                TopicRequest.of(
                     Optional.empty(),
                     codec.configName(),
                     OptionalInt.of(GROUPS),

@@ -12,6 +12,7 @@ import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Clusters.StopMode;
 import io.ottla.service.admin.TopicDescription;
+import io.ottla.service.admin.TopicRequest;
 import io.ottla.service.admin.Topics;
 import io.ottla.service.fetch.FetchEvents;
 import io.ottla.service.fetch.FetchRequest;
@@ -285,7 +286,7 @@ class CompactorTest {
     value(
         new Topics(deployment.deployment())
             .create(
-                Topics.TopicRequest.of(
+                TopicRequest.of(
                     Optional.empty(),
                     "t",
                     OptionalInt.of(3),
@@ -300,7 +301,7 @@ class CompactorTest {
       TestDeployment deployment, CleanupPolicy policy) {
     return new Topics(deployment.deployment())
         .alter(
-            Topics.TopicRequest.of(
+            TopicRequest.of(
                 Optional.empty(),
                 "t",
                 OptionalInt.empty(),

@@ -22,6 +22,7 @@ import io.ottla.service.admin.ClusterDescription;
 import io.ottla.service.admin.ClusterDescriptions;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Readiness;
+import io.ottla.service.admin.TopicRequest;
 import io.ottla.service.admin.Topics;
 import io.ottla.service.produce.ProduceEvents;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
@@ -319,7 +320,7 @@ class FullDiskTest {
     return ClusterDescriptions.of(cluster(deployment)).brokers().get(broker - 1);
   }
 
-  private static Topics.TopicRequest topicRequest(String name) {
+  private static TopicRequest topicRequest(String name) {
     return TestDeployment.topicRequest(name, 1);
   }
 

@@ -7,6 +7,7 @@ import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.admin.TopicDescription;
+import io.ottla.service.admin.TopicRequest;
 import io.ottla.service.admin.Topics;
 import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
@@ -73,7 +74,7 @@ class InDoubtTopicTest {
         var request = TestDeployment.topicRequest("t", 1);
         new Topics(fixture.deployment())
             .create(
-                Topics.TopicRequest.of(
+                TopicRequest.of(
                     Optional.of(name), request.name(), request.partitions(), config -> config));
       }
     }

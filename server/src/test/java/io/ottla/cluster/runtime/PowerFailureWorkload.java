@@ -16,6 +16,7 @@ import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Clusters.StopMode;
+import io.ottla.service.admin.TopicRequest;
 import io.ottla.service.admin.Topics;
 import io.ottla.service.produce.ProduceEvents;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
@@ -169,7 +170,7 @@ final class PowerFailureWorkload {
     value(
         new Topics(deployment.deployment())
             .create(
-                Topics.TopicRequest.of(
+                TopicRequest.of(
                     Optional.of(CLUSTER),
                     name,
                     OptionalInt.of(3),

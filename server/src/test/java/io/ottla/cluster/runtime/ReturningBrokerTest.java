@@ -8,6 +8,7 @@ import io.ottla.cluster.append.Event;
 import io.ottla.platform.disk.DiskSpace;
 import io.ottla.replication.RaftBroker;
 import io.ottla.replication.api.ReplicaStatus;
+import io.ottla.service.admin.TopicRequest;
 import io.ottla.service.admin.Topics;
 import io.ottla.service.produce.ProduceEvents;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
@@ -187,7 +188,7 @@ class ReturningBrokerTest {
     value(
         new Topics(deployment.deployment())
             .create(
-                Topics.TopicRequest.of(
+                TopicRequest.of(
                     Optional.empty(),
                     "t",
                     OptionalInt.of(3),

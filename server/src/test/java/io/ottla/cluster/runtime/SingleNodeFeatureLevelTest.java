@@ -8,6 +8,7 @@ import io.ottla.cluster.directory.identity.DeploymentFiles;
 import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.service.admin.AdministerFeatures;
+import io.ottla.service.admin.TopicRequest;
 import io.ottla.service.admin.Topics;
 import io.ottla.service.queue.Queues;
 import io.ottla.service.queue.ServedQueue;
@@ -98,8 +99,8 @@ class SingleNodeFeatureLevelTest {
     }
   }
 
-  private static Topics.TopicRequest request(TopicSetting setting, String value) {
-    return Topics.TopicRequest.of(
+  private static TopicRequest request(TopicSetting setting, String value) {
+    return TopicRequest.of(
         Optional.empty(),
         "t",
         OptionalInt.of(1),

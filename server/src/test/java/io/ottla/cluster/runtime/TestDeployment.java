@@ -15,6 +15,7 @@ import io.ottla.service.admin.ClusterDescription;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Readiness;
 import io.ottla.service.admin.TopicDescription;
+import io.ottla.service.admin.TopicRequest;
 import io.ottla.service.admin.Topics;
 import io.ottla.state.partition.LeaderReplica;
 import io.ottla.state.partition.PartitionReader;
@@ -213,9 +214,8 @@ public final class TestDeployment implements AutoCloseable {
     return value(new Topics(deployment).create(topicRequest(name, partitions)));
   }
 
-  public static Topics.TopicRequest topicRequest(String name, int partitions) {
-    return Topics.TopicRequest.of(
-        Optional.empty(), name, OptionalInt.of(partitions), config -> config);
+  public static TopicRequest topicRequest(String name, int partitions) {
+    return TopicRequest.of(Optional.empty(), name, OptionalInt.of(partitions), config -> config);
   }
 
   /** Asserts that the result is a success and returns its value. */

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.security.authorization.Permissions;
-import io.ottla.service.admin.Topics;
+import io.ottla.service.admin.TopicRequest;
 import io.ottla.service.consumer.kafka.GroupOffsets;
 import io.ottla.state.group.classic.ClassicRequest.NamedTopicPartition;
 import io.ottla.state.group.classic.ClassicRequest.RequestingMember;
@@ -114,9 +114,7 @@ class OneOffBackupTest {
         server
             .services()
             .topics()
-            .create(
-                Topics.TopicRequest.of(
-                    Optional.empty(), "deleted", OptionalInt.of(1), _ -> config)));
+            .create(TopicRequest.of(Optional.empty(), "deleted", OptionalInt.of(1), _ -> config)));
     createTopic("neighbor");
     Topic original = cluster().view().topic("deleted").orElseThrow();
     TestBackup backup = TestBackup.create(api, "c1", directory);

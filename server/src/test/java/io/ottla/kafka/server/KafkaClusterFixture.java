@@ -7,7 +7,7 @@ import io.ottla.kafka.request.ListenerBroker;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.Services;
 import io.ottla.service.admin.Clusters;
-import io.ottla.service.admin.Topics;
+import io.ottla.service.admin.TopicRequest;
 import io.ottla.service.webhook.EndpointPolicy;
 import io.ottla.service.webhook.WebhookClient;
 import io.ottla.storage.record.Compression;
@@ -53,7 +53,7 @@ final class KafkaClusterFixture implements AutoCloseable {
         services
             .topics()
             .create(
-                Topics.TopicRequest.of(
+                TopicRequest.of(
                     Optional.empty(),
                     TOPIC,
                     OptionalInt.of(3),

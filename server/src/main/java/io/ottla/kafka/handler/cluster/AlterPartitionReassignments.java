@@ -7,7 +7,7 @@ import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
-import io.ottla.service.admin.Topics;
+import io.ottla.service.admin.TopicRequest;
 import io.ottla.state.metadata.Topic;
 import java.util.HashSet;
 import java.util.List;
@@ -122,7 +122,7 @@ final class AlterPartitionReassignments implements Handler<AlterPartitionReassig
               "the request does not allow changing the replication factor"));
     }
     var change =
-        Topics.TopicRequest.of(
+        TopicRequest.of(
             Optional.of(cluster.name()),
             topic.name(),
             OptionalInt.empty(),

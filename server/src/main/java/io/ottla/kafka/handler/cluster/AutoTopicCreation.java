@@ -10,7 +10,7 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Action;
 import io.ottla.service.admin.TopicDescription;
-import io.ottla.service.admin.Topics;
+import io.ottla.service.admin.TopicRequest;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -89,7 +89,7 @@ public final class AutoTopicCreation {
       return Errors.TOPIC_AUTHORIZATION_FAILED;
     }
     String cluster = call.broker().cluster().name();
-    var request = Topics.TopicRequest.of(Optional.of(cluster), topic);
+    var request = TopicRequest.of(Optional.of(cluster), topic);
     return switch (call.services().topics().create(request)) {
       case ServiceResult.Ok<TopicDescription> _ -> {
         LOG.info(

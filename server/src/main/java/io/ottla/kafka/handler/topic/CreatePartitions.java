@@ -6,6 +6,7 @@ import io.ottla.kafka.request.Response;
 import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.admin.TopicRequest;
 import io.ottla.service.admin.Topics;
 import io.ottla.state.metadata.Topic;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
@@ -66,10 +67,10 @@ final class CreatePartitions implements Handler<CreatePartitionsRequestData> {
       Call<CreatePartitionsRequestData> call, CreatePartitionsTopic topic) {
     Topics topics = call.services().topics();
     var request =
-        Topics.TopicRequest.increasePartitions(
+        TopicRequest.increasePartitions(
             Administration.clusterName(call), topic.name(), topic.count());
     return call.body().validateOnly()
-        ? topics.validateAlter(request)
+        ? topics.planner().validateAlter(request)
         : topics.alter(request).then(altered -> ServiceResult.ok(Done.DONE));
   }
 }

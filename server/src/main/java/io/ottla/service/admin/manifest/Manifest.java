@@ -2,7 +2,7 @@ package io.ottla.service.admin.manifest;
 
 import io.ottla.platform.result.ServiceError;
 import io.ottla.security.authorization.Owner;
-import io.ottla.service.admin.Topics;
+import io.ottla.service.admin.TopicRequest;
 import io.ottla.service.admin.schema.Registration;
 import io.ottla.service.incoming.IncomingWebhookUpdate;
 import io.ottla.service.webhook.WebhookUpdate;
@@ -40,7 +40,7 @@ public record Manifest(
       Registration registration, Optional<Compatibility> compatibility, Location location) {}
 
   /** A declared topic. */
-  public record TopicEntry(Topics.TopicRequest request, Location location) {}
+  public record TopicEntry(TopicRequest request, Location location) {}
 
   /**
    * A declared queue or webhook. An empty component keeps its present value.

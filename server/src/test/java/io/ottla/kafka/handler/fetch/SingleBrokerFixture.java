@@ -23,7 +23,7 @@ import io.ottla.security.authentication.RateLimits;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
 import io.ottla.service.admin.Clusters;
-import io.ottla.service.admin.Topics;
+import io.ottla.service.admin.TopicRequest;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
 import io.ottla.state.metadata.CleanupPolicy;
 import io.ottla.state.metadata.Topic;
@@ -113,7 +113,7 @@ public final class SingleBrokerFixture implements AutoCloseable {
         services
             .topics()
             .create(
-                Topics.TopicRequest.of(
+                TopicRequest.of(
                     Optional.empty(),
                     name,
                     OptionalInt.of(partitions),

@@ -14,7 +14,7 @@ import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Clusters.StopMode;
-import io.ottla.service.admin.Topics;
+import io.ottla.service.admin.TopicRequest;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
 import io.ottla.testkit.HangTimeout;
@@ -77,7 +77,7 @@ final class GroupClusterFixture implements AutoCloseable {
         services
             .topics()
             .create(
-                Topics.TopicRequest.of(
+                TopicRequest.of(
                     Optional.empty(), name, OptionalInt.of(partitions), config -> config)));
   }
 

@@ -17,7 +17,7 @@ import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.Services;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Clusters.StopMode;
-import io.ottla.service.admin.Topics;
+import io.ottla.service.admin.TopicRequest;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.PartitionRead;
 import io.ottla.storage.record.RecordBatch;
@@ -151,7 +151,7 @@ class IdempotentProducerFaultTest {
         services
             .topics()
             .create(
-                Topics.TopicRequest.of(
+                TopicRequest.of(
                     Optional.empty(), "survives", OptionalInt.of(BROKERS), config -> config)));
     ServingCluster cluster = unwrap(deployment.cluster(Optional.of("c1")));
     for (BrokerEndpoint endpoint : awaitEndpoints(cluster)) {
