@@ -3,8 +3,6 @@ package io.ottla.state.metadata;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.schema.SchemaRegistry;
 import java.util.Collection;
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -27,17 +25,10 @@ public final class ClusterView {
               StateLimits.UNLIMITED,
               ClusterPhase.PERMANENT,
               TreePMap.empty(),
-              TreePMap.empty(),
               BackupWriters.NONE,
               SchemaRegistry.EMPTY),
           new Counters(0, 0, 0),
-          new TopicIndex(
-              TreePMap.empty(),
-              TreePMap.empty(),
-              TreePMap.empty(),
-              TreePMap.empty(),
-              0,
-              TopicChanges.startingAt(0)),
+          TopicIndex.EMPTY,
           TreePMap.empty(),
           TreePMap.empty(),
           QueueIndex.EMPTY);
@@ -71,7 +62,6 @@ public final class ClusterView {
       Optional<ClusterIdentity> identity,
       StateLimits limits,
       ClusterPhase phase,
-      TreePMap<String, RejectedTopic> rejected,
       TreePMap<String, IncomingWebhook> incomingWebhooks,
       BackupWriters backupWriters,
       SchemaRegistry schemas) {}
@@ -95,54 +85,6 @@ public final class ClusterView {
 
     Counters plusPartitions(int partitions) {
       return new Counters(consumersRegistered, producersRegistered, partitionsPlaced + partitions);
-    }
-  }
-
-  private record TopicIndex(
-      TreePMap<String, Topic> byName,
-      TreePMap<UUID, Topic> byId,
-      TreePMap<UUID, Topic> restoring,
-      TreePMap<String, DeletedTopic> deleted,
-      long partitionUsage,
-      TopicChanges changes) {
-    TopicIndex with(Topic topic) {
-      return new TopicIndex(
-          byName.plus(topic.name(), topic),
-          byId.plus(topic.id(), topic),
-          restoring,
-          deleted,
-          partitionUsage - usageOf(topic.name()) + topic.partitionUsage(),
-          changes);
-    }
-
-    TopicIndex without(Topic topic) {
-      return new TopicIndex(
-          byName.minus(topic.name()),
-          byId.minus(topic.id()),
-          restoring,
-          deleted,
-          partitionUsage - usageOf(topic.name()),
-          changes);
-    }
-
-    private int usageOf(String name) {
-      Topic topic = byName.get(name);
-      return topic == null ? 0 : topic.partitionUsage();
-    }
-
-    TopicIndex with(TopicChanges newChanges) {
-      return new TopicIndex(byName, byId, restoring, deleted, partitionUsage, newChanges);
-    }
-
-    TopicIndex with(DeletedTopic topic) {
-      TreePMap<String, DeletedTopic> updated = deleted.plus(topic.name(), topic);
-      if (updated.size() > DeletedTopic.MAX_TRACKED_NAMES) {
-        updated =
-            updated.minus(
-                Collections.min(updated.values(), Comparator.comparingLong(DeletedTopic::index))
-                    .name());
-      }
-      return new TopicIndex(byName, byId, restoring, updated, partitionUsage, changes);
     }
   }
 
@@ -192,12 +134,12 @@ public final class ClusterView {
 
   /** Returns the topic with this name, if there is one. */
   public Optional<Topic> topic(String name) {
-    return Optional.ofNullable(topics.byName.get(name));
+    return Optional.ofNullable(topics.byName().get(name));
   }
 
   /** Returns the topic with this id, if there is one. */
   public Optional<Topic> topic(UUID id) {
-    return Optional.ofNullable(topics.byId.get(id));
+    return Optional.ofNullable(topics.byId().get(id));
   }
 
   /**
@@ -211,7 +153,7 @@ public final class ClusterView {
   public int firstGroupOf(String name) {
     return topic(name)
         .map(topic -> topic.groupOfPartition().getFirst())
-        .or(() -> Optional.ofNullable(topics.deleted.get(name)).map(DeletedTopic::firstGroup))
+        .or(() -> Optional.ofNullable(topics.deleted().get(name)).map(DeletedTopic::firstGroup))
         .orElse(Topic.ANY_GROUP);
   }
 
@@ -220,19 +162,19 @@ public final class ClusterView {
    * that the producer may have written to that topic.
    */
   public boolean mayHaveWrittenToDeletedTopic(long producerId, String name) {
-    DeletedTopic deleted = topics.deleted.get(name);
+    DeletedTopic deleted = topics.deleted().get(name);
     return deleted != null
         && identity().orElseThrow().counterOf(producerId) <= deleted.producersRegistered();
   }
 
   /** Returns all topics, including internal ones, sorted by name. */
   public Collection<Topic> topics() {
-    return topics.byName.values();
+    return topics.byName().values();
   }
 
   /** Returns the total {@link Topic#partitionUsage} of {@link #topics}, in constant time. */
   long partitionUsage() {
-    return topics.partitionUsage;
+    return topics.partitionUsage();
   }
 
   /**
@@ -243,7 +185,7 @@ public final class ClusterView {
    *     one, or because a restore has begun or ended
    */
   public Optional<Set<UUID>> topicsChangedSince(long index) {
-    return index > appliedIndex ? Optional.empty() : topics.changes.since(index);
+    return index > appliedIndex ? Optional.empty() : topics.changes().since(index);
   }
 
   /**
@@ -251,17 +193,17 @@ public final class ClusterView {
    * the data groups retain their partitions and committed offsets.
    */
   public Collection<Topic> restoringTopics() {
-    return topics.restoring.values();
+    return topics.restoring().values();
   }
 
   /** Returns the topic with this id if it belongs to the restore in progress. */
   public Optional<Topic> restoringTopic(UUID id) {
-    return Optional.ofNullable(topics.restoring.get(id));
+    return Optional.ofNullable(topics.restoring().get(id));
   }
 
   /** Returns the latest rejected creation of a topic, unless the topic has been created since. */
   public Optional<RejectedTopic> rejectedTopic(String name) {
-    return Optional.ofNullable(settings.rejected.get(name));
+    return Optional.ofNullable(topics.rejected().get(name));
   }
 
   /** Returns the consumer with this id, if there is one. */
@@ -373,9 +315,7 @@ public final class ClusterView {
         webhook.isPresent()
             ? settings.incomingWebhooks.plus(name, webhook.get())
             : settings.incomingWebhooks.minus(name);
-    return with(
-        new Settings(
-            identity(), limits(), phase(), settings.rejected, updated, backupWriters(), schemas()));
+    return with(new Settings(identity(), limits(), phase(), updated, backupWriters(), schemas()));
   }
 
   /** Returns the schema registry. */
@@ -414,7 +354,6 @@ public final class ClusterView {
             Optional.of(newIdentity),
             limits(),
             phase(),
-            settings.rejected,
             settings.incomingWebhooks,
             backupWriters(),
             schemas()));
@@ -423,76 +362,32 @@ public final class ClusterView {
   ClusterView with(StateLimits newLimits) {
     return with(
         new Settings(
-            identity(),
-            newLimits,
-            phase(),
-            settings.rejected,
-            settings.incomingWebhooks,
-            backupWriters(),
-            schemas()));
+            identity(), newLimits, phase(), settings.incomingWebhooks, backupWriters(), schemas()));
   }
 
   ClusterView with(ClusterPhase newPhase) {
     return with(
         new Settings(
-            identity(),
-            limits(),
-            newPhase,
-            settings.rejected,
-            settings.incomingWebhooks,
-            backupWriters(),
-            schemas()));
+            identity(), limits(), newPhase, settings.incomingWebhooks, backupWriters(), schemas()));
   }
 
   ClusterView with(SchemaRegistry newSchemas) {
     return with(
         new Settings(
-            identity(),
-            limits(),
-            phase(),
-            settings.rejected,
-            settings.incomingWebhooks,
-            backupWriters(),
-            newSchemas));
+            identity(), limits(), phase(), settings.incomingWebhooks, backupWriters(), newSchemas));
   }
 
   ClusterView with(BackupWriters writers) {
     return with(
-        new Settings(
-            identity(),
-            limits(),
-            phase(),
-            settings.rejected,
-            settings.incomingWebhooks,
-            writers,
-            schemas()));
+        new Settings(identity(), limits(), phase(), settings.incomingWebhooks, writers, schemas()));
   }
 
   ClusterView with(RejectedTopic topic) {
-    TreePMap<String, RejectedTopic> others = settings.rejected.minus(topic.name());
-    if (others.size() >= RejectedTopic.MAX_TRACKED_NAMES) {
-      others =
-          others.minus(
-              Collections.min(others.values(), Comparator.comparingLong(RejectedTopic::timeMs))
-                  .name());
-    }
-    return withRejected(others.plus(topic.name(), topic));
+    return with(topics.with(topic));
   }
 
   ClusterView withoutRejected(String name) {
-    return withRejected(settings.rejected.minus(name));
-  }
-
-  private ClusterView withRejected(TreePMap<String, RejectedTopic> rejected) {
-    return with(
-        new Settings(
-            identity(),
-            limits(),
-            phase(),
-            rejected,
-            settings.incomingWebhooks,
-            backupWriters(),
-            schemas()));
+    return with(topics.withoutRejected(name));
   }
 
   ClusterView with(Counters newCounters) {
@@ -501,7 +396,7 @@ public final class ClusterView {
   }
 
   ClusterView with(Topic topic) {
-    return with(topics.with(topic).with(topics.changes.plus(appliedIndex, topic.id())));
+    return with(topics.with(topic, appliedIndex));
   }
 
   ClusterView without(Topic topic) {
@@ -511,8 +406,7 @@ public final class ClusterView {
             topic.groupOfPartition().getFirst(),
             counters.producersRegistered,
             appliedIndex);
-    return with(
-        topics.without(topic).with(deleted).with(topics.changes.plus(appliedIndex, topic.id())));
+    return with(topics.without(topic, appliedIndex).with(deleted));
   }
 
   private ClusterView with(TopicIndex newTopics) {
@@ -521,18 +415,7 @@ public final class ClusterView {
   }
 
   ClusterView withRestoring(List<Topic> restoring) {
-    TreePMap<UUID, Topic> byId = TreePMap.empty();
-    for (Topic topic : restoring) {
-      byId = byId.plus(topic.id(), topic);
-    }
-    return with(
-        new TopicIndex(
-            topics.byName,
-            topics.byId,
-            byId,
-            topics.deleted,
-            topics.partitionUsage,
-            TopicChanges.startingAt(appliedIndex + 1)));
+    return with(topics.withRestoring(restoring).with(TopicChanges.startingAt(appliedIndex + 1)));
   }
 
   ClusterView with(Consumer consumer) {
@@ -580,9 +463,9 @@ public final class ClusterView {
         List.copyOf(consumers()),
         List.copyOf(producers()),
         List.copyOf(restoringTopics()),
-        List.copyOf(topics.deleted.values()),
+        List.copyOf(topics.deleted().values()),
         List.copyOf(queues()),
-        List.copyOf(settings.rejected.values()),
+        List.copyOf(topics.rejected().values()),
         Optional.of(phase()).filter(phase -> phase != ClusterPhase.PERMANENT),
         List.copyOf(incomingWebhooks()),
         Optional.of(backupWriters()).filter(writers -> !writers.equals(BackupWriters.NONE)),
@@ -643,7 +526,7 @@ public final class ClusterView {
     return "ClusterView[appliedIndex="
         + appliedIndex
         + ", topics="
-        + topics.byName.size()
+        + topics.byName().size()
         + ", consumers="
         + consumers.size()
         + ", producers="
