@@ -12,6 +12,7 @@ import io.ottla.replication.api.TestReplicationSettings;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Clusters.StopMode;
 import io.ottla.service.admin.TopicDescription;
+import io.ottla.service.admin.TopicRequest;
 import io.ottla.service.admin.Topics;
 import io.ottla.service.fetch.FetchEvents;
 import io.ottla.service.fetch.FetchRequest;
@@ -292,7 +293,7 @@ class CompactorTest {
     value(
         new Topics(deployment.deployment())
             .create(
-                new Topics.TopicRequest(
+                TopicRequest.of(
                     Optional.empty(),
                     "t",
                     OptionalInt.of(3),
@@ -307,7 +308,7 @@ class CompactorTest {
       TestDeployment deployment, CleanupPolicy policy) {
     return new Topics(deployment.deployment())
         .alter(
-            new Topics.TopicRequest(
+            TopicRequest.of(
                 Optional.empty(),
                 "t",
                 OptionalInt.empty(),

@@ -16,7 +16,7 @@ import io.ottla.service.Services;
 import io.ottla.service.TestServices;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Clusters.StopMode;
-import io.ottla.service.admin.Topics;
+import io.ottla.service.admin.TopicRequest;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
 import io.ottla.testkit.HangTimeout;
@@ -78,7 +78,7 @@ final class GroupClusterFixture implements AutoCloseable {
         services
             .topics()
             .create(
-                new Topics.TopicRequest(
+                TopicRequest.of(
                     Optional.empty(), name, OptionalInt.of(partitions), config -> config)));
   }
 

@@ -19,7 +19,7 @@ import io.ottla.service.Services;
 import io.ottla.service.TestServices;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Clusters.StopMode;
-import io.ottla.service.admin.Topics;
+import io.ottla.service.admin.TopicRequest;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.PartitionRead;
 import io.ottla.storage.record.RecordBatch;
@@ -152,7 +152,7 @@ class IdempotentProducerFaultTest {
         services
             .topics()
             .create(
-                new Topics.TopicRequest(
+                TopicRequest.of(
                     Optional.empty(), "survives", OptionalInt.of(BROKERS), config -> config)));
     ServingCluster cluster = unwrap(deployment.cluster(Optional.of("c1")));
     for (BrokerEndpoint endpoint : awaitEndpoints(cluster)) {
