@@ -12,7 +12,7 @@ import { h, useState } from './preact.js';
 import { updateQuery } from './route.js';
 import { RelativeTime } from './ui.js';
 
-/** Fetches a full page, although the server may return short ones. Dead letters have a route that works at every feature level. */
+/** Fetches a full page, although the server may return short ones. */
 async function fetchPage(queue, state, cursor, signal) {
   const rows = [];
   let next = cursor;

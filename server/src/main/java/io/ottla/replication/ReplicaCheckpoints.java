@@ -23,7 +23,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
 import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
@@ -70,7 +69,7 @@ final class ReplicaCheckpoints {
   private final ClusterNetwork network;
   private final ReplicationSettings settings;
   private final JournalAge journalAge;
-  private final BooleanSupplier enforcesErasure;
+  private final boolean enforcesErasure;
   private final Deque<PendingRelease> pendingReleases = new ArrayDeque<>();
   private final List<Long> pinnedIndexes = new ArrayList<>();
   private long takenAtNanos = System.nanoTime();
@@ -200,7 +199,7 @@ final class ReplicaCheckpoints {
 
   /** The age is updated in any case, because {@link #erasureOverdue} reports it. */
   private boolean isErasureDue() {
-    return journalAge.hasExpiredEntry() && enforcesErasure.getAsBoolean();
+    return journalAge.hasExpiredEntry() && enforcesErasure;
   }
 
   /** Returns the current limit, which changes as brokers are assigned to this node or leave it. */

@@ -145,7 +145,7 @@ class ReplicaCheckpointsTest {
             settings,
             true,
             CopyContext.withoutReserve(),
-            () -> enforcesErasure);
+            enforcesErasure);
     return new ReplicaCheckpoints(replica, store, config, files.journal());
   }
 
@@ -277,11 +277,10 @@ class ReplicaCheckpointsTest {
   }
 
   @Test
-  void expiredEntriesAreRetainedForLaggingMemberUntilErasureIsEnforced() throws Exception {
+  void expiredEntriesAreRetainedForLaggingMemberUnlessErasureIsEnforced() throws Exception {
     var deadline = new ErasureDeadline(Duration.ofNanos(16));
-    checkpoints =
-        createCheckpoints(
-            new SystemDisk(), TestCluster.withManualCheckpoints().withErasureDeadline(deadline));
+    var settings = TestCluster.withManualCheckpoints().withErasureDeadline(deadline);
+    checkpoints = createCheckpoints(new SystemDisk(), settings);
     ratis.entryData = new Envelope(1, -1, 0, 0, ByteString.EMPTY).toBytes();
     ratis.peerCommitIndexes.put(2, 5L);
     apply(10);
@@ -291,6 +290,7 @@ class ReplicaCheckpointsTest {
     assertThat(checkpoints.erasureOverdue()).isPositive();
 
     enforcesErasure = true;
+    checkpoints = createCheckpoints(new SystemDisk(), settings);
     checkpoints.takeIfDue();
     assertThat(ratis.journal.firstKey()).isEqualTo(9);
   }

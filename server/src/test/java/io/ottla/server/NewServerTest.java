@@ -3,12 +3,7 @@ package io.ottla.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.cluster.directory.identity.ClusterFiles;
-import io.ottla.cluster.directory.identity.DeploymentFiles;
-import io.ottla.cluster.directory.identity.FeatureLevel;
-import io.ottla.platform.disk.SystemDisk;
 import io.ottla.testkit.FreePorts;
-import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
@@ -21,13 +16,10 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.AlterConfigOp;
-import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.InvalidReplicationFactorException;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
@@ -184,49 +176,6 @@ class NewServerTest {
       assertThat(brokersAt(server.bootstrap())).containsExactly("127.0.0.1:" + port);
       server.api().get("/topic/t").expect(200);
     }
-  }
-
-  @Test
-  @Tag("soak")
-  void featureLevelOneHasNoProvisionalClusterOrUnderscoreTopics() throws Exception {
-    useFeatureLevelOne();
-
-    try (var server = InProcessServer.start(directory, "--dev")) {
-      server.post("/cluster", CLUSTER.formatted("main")).expect(409);
-      assertThat(server.post("/topic", "{'name':'__t'}").expect(400).toString())
-          .contains("ottla feature upgrade");
-    }
-  }
-
-  @Test
-  @Tag("soak")
-  void featureLevelOneAcceptsTheKafkaSettingsThatItsBuildsIgnored() throws Exception {
-    useFeatureLevelOne();
-    var settings = Map.of("retention.ms", "-1", "segment.ms", "1000", "delete.retention.ms", "100");
-    var resource = new ConfigResource(ConfigResource.Type.TOPIC, "t");
-    var change = new AlterConfigOp(new ConfigEntry("segment.ms", "2000"), AlterConfigOp.OpType.SET);
-    var longTombstones =
-        new NewTopic("u", 1, (short) 1).configs(Map.of("delete.retention.ms", "86400001"));
-
-    try (var server = InProcessServer.start(directory, "--dev");
-        Admin admin = InProcessServer.admin(server.bootstrap())) {
-      admin.createTopics(List.of(new NewTopic("t", 1, (short) 1).configs(settings))).all().get();
-      admin.incrementalAlterConfigs(Map.of(resource, List.of(change))).all().get();
-
-      JsonNode topic = server.api().get("/topic/t").expect(200);
-      assertThat(topic.required("retention_policies").asInt()).isEqualTo(-1);
-      assertThat(topic.required("configs")).isEmpty();
-      assertThatThrownBy(() -> admin.createTopics(List.of(longTombstones)).all().get())
-          .hasMessageContaining("ottla feature upgrade");
-      server.post("/topic", "{'name':'u','configs':{'segment.ms':1000}}").expect(400);
-    }
-  }
-
-  private void useFeatureLevelOne() throws IOException {
-    var disk = new SystemDisk();
-    List<Path> directories = List.of(directory.toRealPath());
-    DeploymentFiles.open(disk, directories, new ClusterFiles(disk, directories))
-        .setFeatureLevel(FeatureLevel.V1_0);
   }
 
   @Test

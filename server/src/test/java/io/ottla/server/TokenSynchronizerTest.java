@@ -3,7 +3,6 @@ package io.ottla.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.runtime.FaultInjectingDisk;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.security.authentication.Principal;
@@ -135,18 +134,6 @@ class TokenSynchronizerTest {
         node.syncOnce();
       }
     }
-  }
-
-  @Test
-  void readGrantInAnEditedFileRequiresItsFeatureLevel() throws Exception {
-    var file = new TokenFile(new SystemDisk(), directory.resolve("edited.json"));
-    new Tokens(file, InstantSource.system())
-        .create("page", Permissions.parse("read:orders?mine"), Optional.empty());
-
-    QuorumTokenStore.checkFeatureLevel(file, file.readText(), FeatureLevel.FILTERS);
-    assertThatThrownBy(
-            () -> QuorumTokenStore.checkFeatureLevel(file, file.readText(), FeatureLevel.V1_0))
-        .hasMessageContaining("token page requires feature level 2");
   }
 
   @Test

@@ -14,9 +14,9 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * A request between the nodes of a cluster about its backup. All require feature level 2, and are
- * idempotent. A request with a {@code task} id starts that task once, and is repeated until the
- * response has its outcome. Immutable.
+ * A request between the nodes of a cluster about its backup. All are idempotent. A request with a
+ * {@code task} id starts that task once, and is repeated until the response has its outcome.
+ * Immutable.
  *
  * @param <R> the type of the response
  */

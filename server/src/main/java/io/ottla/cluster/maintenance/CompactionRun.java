@@ -1,6 +1,5 @@
 package io.ottla.cluster.maintenance;
 
-import io.ottla.platform.time.GuardedClock;
 import io.ottla.storage.log.Compaction;
 import io.ottla.storage.log.RetainedOffsets;
 import io.ottla.storage.segment.SegmentSummary;
@@ -10,21 +9,15 @@ import io.ottla.storage.segment.SegmentSummary;
  * remove from them. Not thread-safe.
  *
  * <p>Small segments are merged. A large segment with nothing to remove ends the run and is left
- * unchanged. A segment within the tombstone retention is not merged with much newer ones: the
- * merged segment takes the append time of its newest record, so repeated merging would keep the
- * tombstones from ever expiring at feature level 1. For the same reason, the time span of a run is
- * limited if retention applies.
+ * unchanged. If retention applies, the time span of a run is limited: the merged segment takes the
+ * append time of its newest record, so repeated merging would keep it from ever expiring.
  */
 final class CompactionRun {
-
-  private static final long EXPIRED_BUCKET = Long.MIN_VALUE;
 
   private final long firstBaseOffset;
   private final long maxBytes;
   private final long firstAppendTimeMs;
   private final CompactionPolicy policy;
-  private final GuardedClock clock;
-  private final long ageBucket;
   private final RetainedOffsets.Builder retainedOffsets;
   private long nextOffset;
   private long sizeBytes;
@@ -44,14 +37,12 @@ final class CompactionRun {
    *
    * @param first the segment that will be added first
    */
-  CompactionRun(SegmentSummary first, CompactionPolicy policy, GuardedClock clock) {
+  CompactionRun(SegmentSummary first, CompactionPolicy policy) {
     this.segment = first;
     this.firstBaseOffset = first.baseOffset();
     this.maxBytes = policy.partition().segmentBytes();
     this.firstAppendTimeMs = first.firstAppendTimeMs();
     this.policy = policy;
-    this.clock = clock;
-    this.ageBucket = ageBucketOf(first);
     this.retainedOffsets = new RetainedOffsets.Builder(firstBaseOffset);
     this.nextOffset = firstBaseOffset;
   }
@@ -62,8 +53,7 @@ final class CompactionRun {
         && !full
         && sizeBytes + next.sizeBytes() <= maxBytes
         && endOffset - firstBaseOffset <= Integer.MAX_VALUE
-        && next.lastAppendTimeMs() - firstAppendTimeMs <= policy.maxMergedSpanMs()
-        && ageBucketOf(next) == ageBucket;
+        && next.lastAppendTimeMs() - firstAppendTimeMs <= policy.maxMergedSpanMs();
   }
 
   /**
@@ -120,16 +110,5 @@ final class CompactionRun {
   Compaction build() {
     return new Compaction(
         firstBaseOffset, nextOffset, policy.compression(), retainedOffsets.build());
-  }
-
-  /**
-   * Returns the age bucket of a segment. Only segments in the same bucket are merged. All segments
-   * past the tombstone retention are in one bucket, and each other bucket covers a fixed time span.
-   */
-  private long ageBucketOf(SegmentSummary summary) {
-    if (clock.ageMs(summary.lastAppendTimeMs()) > policy.tombstoneRetentionMs()) {
-      return EXPIRED_BUCKET;
-    }
-    return policy.tombstoneBucket(summary.lastAppendTimeMs());
   }
 }

@@ -2,6 +2,7 @@ package io.ottla.cluster.membership;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.ottla.cluster.membership.DeploymentView.ClusterEntry;
+import io.ottla.cluster.placement.Topology;
 import io.ottla.cluster.placement.TopologyCommand;
 import io.ottla.platform.disk.Disk;
 import io.ottla.state.metadata.ClusterIdentity;
@@ -58,7 +59,7 @@ record BootstrapState(
             List.of(),
             List.of(),
             tokens,
-            Optional.empty(),
+            Topology.INITIAL,
             QuorumHistory.INITIAL));
   }
 

@@ -1,6 +1,5 @@
 package io.ottla.cluster.membership;
 
-import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.ottla.cluster.directory.identity.NodeFile;
 import io.ottla.cluster.listener.KafkaPorts;
@@ -32,8 +31,7 @@ record DeploymentCommand(
     @JsonProperty("node") int node,
     @JsonProperty("tokens") Optional<String> tokens,
     @JsonProperty("kafka_port") OptionalInt kafkaPort,
-    @JsonProperty("topology_command") @JsonInclude(JsonInclude.Include.NON_ABSENT)
-        Optional<TopologyCommand> topologyCommand) {
+    @JsonProperty("topology_command") Optional<TopologyCommand> topologyCommand) {
   /** The kinds of commands. */
   enum CommandKind {
     /** Adds a cluster, with a number that has never been used unless the cluster is restored. */

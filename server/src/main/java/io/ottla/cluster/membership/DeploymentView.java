@@ -1,6 +1,5 @@
 package io.ottla.cluster.membership;
 
-import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.ottla.cluster.directory.identity.NodeFile;
 import io.ottla.cluster.directory.layout.ClusterLayout;
@@ -28,7 +27,6 @@ import java.util.function.UnaryOperator;
  *     the id is listed here, never because the cluster is missing from {@code clusters}
  * @param replacements the replacements of lost nodes, oldest first
  * @param tokens content of the token file that is replicated to all nodes; empty if there is none
- * @param changedTopology the topology, or empty if it has not changed since bootstrap
  * @param history the recoveries of the quorum that this view descends from
  */
 public record DeploymentView(
@@ -38,13 +36,12 @@ public record DeploymentView(
     @JsonProperty("deleted_cluster_ids") List<UUID> deletedClusterIds,
     @JsonProperty("replacements") List<Replacement> replacements,
     @JsonProperty("tokens") String tokens,
-    @JsonProperty("changed_topology") @JsonInclude(JsonInclude.Include.NON_ABSENT)
-        Optional<Topology> changedTopology,
+    @JsonProperty("topology") Topology topology,
     @JsonProperty("history") QuorumHistory history) {
   /** The view before the first entry is applied. */
   public static final DeploymentView EMPTY =
       new DeploymentView(
-          -1, 0, List.of(), List.of(), List.of(), "", Optional.empty(), QuorumHistory.INITIAL);
+          -1, 0, List.of(), List.of(), List.of(), "", Topology.INITIAL, QuorumHistory.INITIAL);
 
   /** Records that the node with id {@code newNodeId} has taken over the number of a lost node. */
   public record Replacement(
@@ -73,11 +70,6 @@ public record DeploymentView(
     }
   }
 
-  /** Returns the current topology, which is {@link Topology#INITIAL} until the first change. */
-  public Topology topology() {
-    return changedTopology.orElse(Topology.INITIAL);
-  }
-
   /** Returns the three voters of the controller quorum, followed by the brokers of all clusters. */
   public List<BrokerName> brokers() {
     List<BrokerName> names = new ArrayList<>();
@@ -92,7 +84,7 @@ public record DeploymentView(
     return names;
   }
 
-  DeploymentView withTopology(Topology topology) {
+  DeploymentView withTopology(Topology newTopology) {
     return new DeploymentView(
         appliedIndex,
         nextClusterNumber,
@@ -100,7 +92,7 @@ public record DeploymentView(
         deletedClusterIds,
         replacements,
         tokens,
-        Optional.of(topology),
+        newTopology,
         history);
   }
 
@@ -115,7 +107,7 @@ public record DeploymentView(
    */
   NodeFile updateNodeFile(NodeFile file) {
     List<UUID> nodes = new ArrayList<>(file.nodes());
-    nodes.addAll(topology().joined().tailMap(nodes.size() + 1).values());
+    nodes.addAll(topology.joined().tailMap(nodes.size() + 1).values());
     if (replacements.size() <= file.replaced().size() && nodes.size() == file.nodes().size()) {
       return file;
     }
@@ -140,7 +132,6 @@ public record DeploymentView(
   }
 
   private List<Object> layout() {
-    Topology topology = topology();
     return List.of(
         clusters.stream().map(ClusterEntry::identity).toList(),
         replacements,
@@ -161,7 +152,7 @@ public record DeploymentView(
         deletedClusterIds,
         replacements,
         tokens,
-        changedTopology,
+        topology,
         newHistory);
   }
 
@@ -173,7 +164,7 @@ public record DeploymentView(
         deletedClusterIds,
         replacements,
         tokens,
-        changedTopology,
+        topology,
         history);
   }
 
@@ -187,7 +178,7 @@ public record DeploymentView(
         deletedClusterIds,
         replacements,
         tokens,
-        changedTopology,
+        topology,
         history);
   }
 
@@ -203,7 +194,7 @@ public record DeploymentView(
         deletedIds,
         replacements,
         tokens,
-        changedTopology.map(topology -> topology.withoutCluster(id)),
+        topology.withoutCluster(id),
         history);
   }
 
@@ -240,7 +231,7 @@ public record DeploymentView(
         deletedClusterIds,
         replacements,
         tokens,
-        changedTopology,
+        topology,
         history);
   }
 
@@ -252,7 +243,7 @@ public record DeploymentView(
         deletedClusterIds,
         replacements,
         newTokens,
-        changedTopology,
+        topology,
         history);
   }
 
@@ -266,7 +257,7 @@ public record DeploymentView(
         deletedClusterIds,
         updated,
         tokens,
-        changedTopology.map(topology -> topology.withReplacedNode(node)),
+        topology.withReplacedNode(node),
         history);
   }
 }

@@ -7,8 +7,7 @@ import java.util.Objects;
 import java.util.UUID;
 
 /**
- * Status that a node reports to its peers: identity, known members, clock and hosted brokers.
- * Immutable.
+ * Status that a node reports to its peers: identity, known members and hosted brokers. Immutable.
  *
  * @param deploymentId the node's deployment, or {@link NodeFile#ZERO_UUID} if it has not joined one
  *     yet
@@ -21,8 +20,6 @@ import java.util.UUID;
  * @param url the URL advertised to clients
  * @param quorum the node's role in the controller quorum, and how current its view is
  * @param migration the node's progress in a migration from one server to three nodes
- * @param nowMs the node's wall-clock time, in milliseconds since the epoch. Set only in the
- *     response to a {@link NodeStatusRequest}; a heartbeat carries the time separately
  * @param brokers the node's brokers, and the groups that they are leaders of
  */
 record NodeStatus(
@@ -37,7 +34,6 @@ record NodeStatus(
     Build build,
     QuorumStatus quorum,
     MigrationStatus migration,
-    long nowMs,
     BrokersStatus brokers) {
   NodeStatus {
     Objects.requireNonNull(incarnations, "incarnations");
@@ -47,24 +43,22 @@ record NodeStatus(
     reachablePeers = List.copyOf(reachablePeers);
   }
 
-  /** Returns a copy with the given time and brokers. */
-  NodeStatus with(long newNowMs, BrokersStatus newBrokers) {
-    return copy(incarnations, newNowMs, newBrokers);
+  /** Returns a copy with the given brokers. */
+  NodeStatus withBrokers(BrokersStatus newBrokers) {
+    return copy(incarnations, newBrokers);
   }
 
   /**
-   * Returns a copy without the values that change all the time: the clock, the counters of the
-   * incarnations, sizes and free space. Only for comparison with another such copy.
+   * Returns a copy without the values that change all the time: the counters of the incarnations,
+   * sizes and free space. Only for comparison with another such copy.
    */
   NodeStatus withoutMeasurements() {
     return copy(
         incarnations.stale() ? incarnations : incarnations.withoutHeartbeats(),
-        0,
         brokers.withoutMeasurements());
   }
 
-  private NodeStatus copy(
-      NodeIncarnations newIncarnations, long newNowMs, BrokersStatus newBrokers) {
+  private NodeStatus copy(NodeIncarnations newIncarnations, BrokersStatus newBrokers) {
     return new NodeStatus(
         uuid,
         deploymentId,
@@ -77,7 +71,6 @@ record NodeStatus(
         build,
         quorum,
         migration,
-        newNowMs,
         newBrokers);
   }
 

@@ -25,7 +25,7 @@ final class NodeStatusCodec {
   /** Returns the parts of a status, which exclude its clock. */
   Map<String, ByteBuffer> encode(NodeStatus status) {
     return Map.ofEntries(
-        node.encode(status.with(0, BrokersStatus.NONE)),
+        node.encode(status.withBrokers(BrokersStatus.NONE)),
         capacity.encode(status.brokers().capacity()),
         brokers.encode(status.brokers().withCapacity(NodeCapacity.UNKNOWN)));
   }
@@ -44,7 +44,8 @@ final class NodeStatusCodec {
         || brokers.differsIn(parts)) {
       decoded = null; // In case only some parts can be parsed.
       status =
-          node.decode(parts).with(0, brokers.decode(parts).withCapacity(capacity.decode(parts)));
+          node.decode(parts)
+              .withBrokers(brokers.decode(parts).withCapacity(capacity.decode(parts)));
       decoded = status;
     }
     return status;

@@ -158,8 +158,7 @@ public final class ReplayedCluster implements LogBounds, AutoCloseable {
 
   /** Returns the ids with which a partition deduplicates events. */
   public List<IdWindow.Snapshot> eventIds(Topic topic, int partition) {
-    return groupOf(topic, partition)
-        .eventIdsBelow(new PartitionId(topic.id(), partition), Long.MAX_VALUE);
+    return groupOf(topic, partition).eventIds(new PartitionId(topic.id(), partition));
   }
 
   @Override

@@ -8,7 +8,6 @@ import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.disk.Disk;
 import io.ottla.storage.segment.SegmentCache;
 import java.util.function.BiFunction;
-import java.util.function.IntSupplier;
 
 /**
  * The dependencies and settings that a cluster receives from its deployment.
@@ -30,5 +29,4 @@ record ClusterContext(
     IdleTracker controlPlaneTracker,
     boolean isMultiNode,
     PeerQueries peers,
-    IntSupplier featureLevel,
     BiFunction<ServingCluster, ClusterComponents, ClusterMode> modeFactory) {}

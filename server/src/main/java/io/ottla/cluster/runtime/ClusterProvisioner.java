@@ -288,13 +288,6 @@ final class ClusterProvisioner {
         new BrokerDirectories(storage, file, ClusterLayout.groups(file.identity())), clusterClock);
   }
 
-  /** Prefers the replicated level, because the file of a new node may have a higher one. */
-  private int featureLevel() {
-    return mode.nodes()
-        .map(nodes -> nodes.quorum().view().topology().featureLevel())
-        .orElseGet(deploymentFiles()::featureLevel);
-  }
-
   /** Creates the runtime of a cluster, without starting its brokers. */
   private Cluster build(ClusterIdentity identity, ClusterStorage clusterStorage) {
     return Cluster.open(
@@ -311,7 +304,6 @@ final class ClusterProvisioner {
             controlPlaneTracker,
             mode.nodes().isPresent(),
             mode.peers(),
-            this::featureLevel,
             mode::newClusterMode),
         scrubThrottler,
         clusterStorage.brokerDirectories());

@@ -41,7 +41,7 @@ public final class HeartbeatClient implements AutoCloseable {
    *
    * @param nodeParts the parts for the node's {@link HeartbeatService.NodePartsHandler}
    * @return all parts of the response; duplicate one before consuming it
-   * @throws CallRejectedException if the node is starting, or its build has no such service
+   * @throws CallRejectedException if the node is starting
    */
   public Map<String, ByteBuffer> exchange(
       Map<String, ByteBuffer> nodeParts, List<? extends HeartbeatParticipant> participants)

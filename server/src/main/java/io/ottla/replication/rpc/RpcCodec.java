@@ -1,7 +1,5 @@
 package io.ottla.replication.rpc;
 
-import com.fasterxml.jackson.annotation.JacksonInject;
-import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.platform.json.JsonMappers;
 import io.ottla.platform.json.JsonWithBuffers;
@@ -12,9 +10,6 @@ import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.ObjectWriter;
 import tools.jackson.databind.PropertyNamingStrategies;
-import tools.jackson.databind.cfg.MapperConfig;
-import tools.jackson.databind.introspect.Annotated;
-import tools.jackson.databind.introspect.JacksonAnnotationIntrospector;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
@@ -28,16 +23,14 @@ import tools.jackson.databind.json.JsonMapper;
  * A value is {@link JsonWithBuffers}; decoded buffers are slices of the input. Fields without an
  * explicit name use their Java name in snake case.
  *
- * <p>A missing field is an error unless it declares a default with {@code @JacksonInject}. An
- * unknown field is an error in a request. In a response it is skipped, unless the request {@link
- * RpcRequest#returnsPersistedState}.
+ * <p>A missing field is an error. An unknown field is an error in a request. In a response it is
+ * skipped, unless the request {@link RpcRequest#returnsPersistedState}.
  */
 public final class RpcCodec {
   private static final byte[] NO_HEADER = {};
 
   private static final JsonMapper JSON =
       JsonMappers.forRecords()
-          .annotationIntrospector(new IncludeRequiredFields())
           .propertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
           .enable(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES)
           .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
@@ -46,18 +39,6 @@ public final class RpcCodec {
           .build();
 
   private RpcCodec() {}
-
-  /** Disk formats omit some empty fields. Messages omit only those that declare a default. */
-  private static final class IncludeRequiredFields extends JacksonAnnotationIntrospector {
-    private static final long serialVersionUID = 1L;
-
-    @Override
-    public JsonInclude.Value findPropertyInclusion(MapperConfig<?> config, Annotated member) {
-      return member.hasAnnotation(JacksonInject.class)
-          ? super.findPropertyInclusion(config, member)
-          : JsonInclude.Value.empty();
-    }
-  }
 
   static String typeId(Class<?> requestType) {
     JsonTypeName name = requestType.getAnnotation(JsonTypeName.class);

@@ -6,7 +6,6 @@ import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.replication.copy.CopyContext;
 import java.nio.file.Path;
 import java.time.InstantSource;
-import java.util.function.BooleanSupplier;
 
 /**
  * The replication configuration of one broker. Immutable.
@@ -22,7 +21,7 @@ import java.util.function.BooleanSupplier;
  *     indicates data loss and triggers a rebuild instead of starting an empty replica
  * @param copies the disk reserve and the counters for rebuilds
  * @param enforcesErasure whether the erasure deadline takes precedence over lagging followers. It
- *     must not while journals cannot be rolled, because their entries expire even if no follower
+ *     must not for journals that are never rolled, because their entries expire even if no follower
  *     lags
  */
 public record RaftBrokerConfig(
@@ -34,7 +33,7 @@ public record RaftBrokerConfig(
     ReplicationSettings settings,
     boolean isExistingMember,
     CopyContext copies,
-    BooleanSupplier enforcesErasure) {
+    boolean enforcesErasure) {
   /**
    * Creates the configuration of a broker whose rebuilds need no disk reserve, because its state is
    * small and contains no records to erase.
@@ -56,7 +55,7 @@ public record RaftBrokerConfig(
         settings,
         isExistingMember,
         CopyContext.withoutReserve(),
-        () -> false);
+        /* enforcesErasure= */ false);
   }
 
   /** Returns the log field that identifies this member: {@code broker=N} or {@code voter=N}. */

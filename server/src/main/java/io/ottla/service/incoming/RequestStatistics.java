@@ -35,7 +35,6 @@ public final class RequestStatistics {
 
   private record Counters(AtomicReference<RequestSummary> summary, AtomicLong loggedAtMs) {}
 
-  /** Sent only if a webhook exists, which implies feature level 2. */
   @JsonTypeName("incoming_webhook_requests")
   private record SummaryQuery(List<UUID> webhookIds, int maxRejections)
       implements NodeQuery<Summaries> {}

@@ -31,8 +31,7 @@ public enum QueueHealth {
   /**
    * Evaluates a queue at a time in epoch milliseconds.
    *
-   * @param lastSeen empty if the feature level does not provide it, which skips the conditions that
-   *     depend on it
+   * @param lastSeen empty to skip the conditions that depend on it
    */
   public static QueueHealth of(
       Queue queue, QueueCounts counts, Optional<LastSeen> lastSeen, boolean isBlocked, long nowMs) {

@@ -242,8 +242,8 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
   }
 
   @Override
-  public List<IdWindow.Snapshot> eventIdsBelow(PartitionId partition, long endOffset) {
-    return eventIds.snapshot(partition, endOffset);
+  public List<IdWindow.Snapshot> eventIds(PartitionId partition) {
+    return eventIds.snapshot(partition);
   }
 
   @Override
@@ -653,7 +653,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
         replica.log().capture(),
         replica.producers().snapshot(),
         replica.kafkaProducers().snapshot(),
-        eventIds.snapshot(replica.metadata().id(), Long.MAX_VALUE));
+        eventIds.snapshot(replica.metadata().id()));
   }
 
   private List<PartitionReplica> partitionsOnDisk() {

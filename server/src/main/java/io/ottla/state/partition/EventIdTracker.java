@@ -215,9 +215,9 @@ final class EventIdTracker {
     return window == null ? WINDOW_MS : Math.clamp(nowMs - window.evictedUpToMs(), 0, WINDOW_MS);
   }
 
-  /** Returns, in chunks, a snapshot of the partition's ids with offsets below {@code endOffset}. */
-  synchronized List<IdWindow.Snapshot> snapshot(PartitionId partition, long endOffset) {
+  /** Returns, in chunks, a snapshot of the partition's ids. */
+  synchronized List<IdWindow.Snapshot> snapshot(PartitionId partition) {
     IdWindow window = windows.get(partition);
-    return window == null ? List.of() : window.snapshot().chunksBelow(endOffset);
+    return window == null ? List.of() : window.snapshot().chunksBelow(Long.MAX_VALUE);
   }
 }

@@ -42,11 +42,8 @@ public interface LeaderReplica {
    */
   LongStream producerIds();
 
-  /**
-   * Returns, in chunks, the event ids in a partition's deduplication window whose offsets are below
-   * {@code endOffset}.
-   */
-  List<IdWindow.Snapshot> eventIdsBelow(PartitionId partition, long endOffset);
+  /** Returns, in chunks, the event ids in a partition's deduplication window. */
+  List<IdWindow.Snapshot> eventIds(PartitionId partition);
 
   /** Returns a partition's compaction history, which is empty if the partition is unknown. */
   CompactionHistory compactionHistory(PartitionId partition);

@@ -5,22 +5,15 @@ import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.producer.SequenceProgress;
 import io.ottla.storage.log.LogCapture;
 import io.ottla.storage.log.LogRepair;
-import io.ottla.storage.log.LogTransactions.TransactionRange;
 import io.ottla.storage.log.PartitionLog;
 import io.ottla.storage.log.RemoteExtent;
-import io.ottla.storage.record.BatchPatch;
-import io.ottla.storage.record.RecordBatch;
-import io.ottla.storage.segment.ReadResult;
-import io.ottla.storage.segment.ReadTarget;
 import io.ottla.storage.segment.SegmentSummary;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.function.Predicate;
 
 /**
  * The local replica of one partition: its log, configuration and producer state. Modified only by
@@ -198,22 +191,6 @@ public final class PartitionReplica {
   /** Returns the log start offset, the last stable offset and the log end offset. */
   public LogOffsets offsets() {
     return LogOffsets.of(log);
-  }
-
-  /**
-   * Reads batches, including those past the last stable offset, treating the given transactions as
-   * aborted and all other open ones as committed.
-   *
-   * @return the batches, or empty if the offset is out of range
-   */
-  public Optional<ByteBuffer> readExcluding(
-      List<TransactionRange> excluded, long offset, int maxBytes) throws IOException {
-    Predicate<RecordBatch> isExcluded =
-        batch -> excluded.stream().anyMatch(range -> range.contains(batch));
-    return log.reader().readWithoutAborted(offset, Long.MAX_VALUE, maxBytes, ReadTarget.HEAP)
-            instanceof ReadResult.Batches(ByteBuffer bytes, _)
-        ? Optional.of(BatchPatch.stripRecords(bytes, isExcluded))
-        : Optional.empty();
   }
 
   long heapBytes() {

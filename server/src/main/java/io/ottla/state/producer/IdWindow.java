@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * The deduplication window of one partition: its recent event ids in append order, indexed by a
  * hash table. Not thread-safe.
  *
- * <h2>Format in checkpoints, journal entries and backups</h2>
+ * <h2>Format in checkpoints and journal entries</h2>
  *
  * <pre>{@code
  * long evictedUpToMs | int count | count × id                                      big-endian

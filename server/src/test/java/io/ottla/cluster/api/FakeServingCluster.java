@@ -1,6 +1,5 @@
 package io.ottla.cluster.api;
 
-import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.Topic;
 import java.time.Duration;
@@ -12,31 +11,6 @@ public interface FakeServingCluster extends ServingCluster {
   @Override
   default QueueSignals queueSignals() {
     return new QueueSignals();
-  }
-
-  @Override
-  default boolean supportsQueueScans() {
-    return true;
-  }
-
-  @Override
-  default boolean supportsJobs() {
-    return true;
-  }
-
-  @Override
-  default int featureLevel() {
-    return FeatureLevel.LATEST;
-  }
-
-  @Override
-  default boolean supportsPartitionInputInCursors() {
-    return true;
-  }
-
-  @Override
-  default boolean alwaysPartitionsByIdempotencyKey() {
-    return true;
   }
 
   @Override
@@ -92,10 +66,5 @@ public interface FakeServingCluster extends ServingCluster {
   @Override
   default boolean hasLocalRestore() {
     return false;
-  }
-
-  @Override
-  default boolean supportsConsumerFilters() {
-    return true;
   }
 }

@@ -5,7 +5,6 @@ import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.GroupCut;
 import io.ottla.cluster.archive.Manifest;
 import io.ottla.cluster.archive.RestorePoint;
-import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.platform.concurrent.ParallelIo;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceResult;
@@ -339,11 +338,6 @@ final class SimulatedCluster {
     @Override
     public boolean awaitCurrentView() {
       return true;
-    }
-
-    @Override
-    public int featureLevel() {
-      return FeatureLevel.BUCKET;
     }
 
     @Override

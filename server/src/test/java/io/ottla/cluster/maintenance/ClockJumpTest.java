@@ -117,7 +117,7 @@ class ClockJumpTest {
   /** Runs several retention sweeps and asserts that no event was deleted. */
   private static void assertAllRetained(TestDeployment deployment) {
     Cluster cluster = deployment.deployment().onlineClusters().getFirst();
-    var sweeper = new RetentionSweeper(cluster, cluster.clock(), cluster.holds());
+    var sweeper = new RetentionSweeper(cluster, cluster.clock());
     for (int i = 0; i < 3; i++) {
       sweeper.sweep();
     }

@@ -60,7 +60,6 @@ class CompactionPassTest {
   private long minLagMs;
   private long maxLagMs = Long.MAX_VALUE;
   private double minDirtyRatio = 0.5;
-  private boolean isLevelOne;
   private int compactCommands;
 
   /** The latest value of each key that has not been deleted. */
@@ -353,24 +352,6 @@ class CompactionPassTest {
   }
 
   @Test
-  void levelOneRecordsNoPassAndCountsFromTheAppend() throws IOException {
-    isLevelOne = true;
-    append("k", "old");
-    append("k", null);
-    roll();
-    nowMs = TOMBSTONE_RETENTION_MS;
-    runPass(AMPLE_MEMORY_BYTES);
-    assertThat(readBelow(2).values()).containsExactly("k=null");
-
-    nowMs++;
-    fillAndRoll();
-    runPass(AMPLE_MEMORY_BYTES);
-
-    assertThat(readBelow(2)).isEmpty();
-    assertThat(recordedPasses()).isZero();
-  }
-
-  @Test
   void minimumLagKeepsRecentRecords() throws IOException {
     minLagMs = 500;
     append("k", "old");
@@ -568,8 +549,7 @@ class CompactionPassTest {
         maxLagMs,
         minDirtyRatio,
         TOMBSTONE_RETENTION_MS,
-        DEFERRAL_MS,
-        isLevelOne);
+        DEFERRAL_MS);
   }
 
   private boolean compact(DataCommand command) {

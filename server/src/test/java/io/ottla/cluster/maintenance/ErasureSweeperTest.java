@@ -1,5 +1,6 @@
 package io.ottla.cluster.maintenance;
 
+import static org.awaitility.Awaitility.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.api.DataGroup;
@@ -46,11 +47,13 @@ class ErasureSweeperTest {
       assertThat(replica.segments()).as("the copy has rolled the segment").hasSize(2);
       assertThat(replica.segments().getFirst().baseOffset()).isZero();
       assertThat(replica.hasErasureCopy()).isFalse();
+      await().until(() -> sweeper.overdue().isPositive());
 
       submit(group, new DataCommand.AdvanceLogStartOffset(topicId, 0, 7));
       sweeper.sweep();
 
       assertThat(replica.segments().getFirst().baseOffset()).isEqualTo(7);
+      assertThat(sweeper.overdue()).isZero();
     }
   }
 
@@ -68,7 +71,6 @@ class ErasureSweeperTest {
             () -> replica.hasErasureCopy() ? Optional.of("the disk is full") : Optional.empty());
     return new ErasureSweeper(
         override(ServingCluster.class, cluster, "dataGroups", () -> List.of(group)),
-        cluster.holds(),
         new ErasureDeadline(Duration.ofMillis(1)));
   }
 

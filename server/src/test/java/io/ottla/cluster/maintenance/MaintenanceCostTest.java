@@ -81,26 +81,19 @@ class MaintenanceCostTest {
 
   @Test
   void retentionReadsOnlyChangedPartitions() {
-    awaitReadsPerAppend(new RetentionSweeper(counting, cluster.clock(), cluster.holds())::sweep, 1);
+    awaitReadsPerAppend(new RetentionSweeper(counting, cluster.clock())::sweep, 1);
   }
 
   @Test
   void erasureReadsOnlyChangedPartitions() {
-    awaitReadsPerAppend(
-        new ErasureSweeper(counting, cluster.holds(), ErasureDeadline.DEFAULT)::sweep, 1);
+    awaitReadsPerAppend(new ErasureSweeper(counting, ErasureDeadline.DEFAULT)::sweep, 1);
   }
 
   @Test
   void compactionReadsOnlyChangedPartitions() {
     try (var compactor =
         new Compactor(
-            counting,
-            cluster.clock(),
-            cluster.holds(),
-            DAY,
-            DAY,
-            ErasureDeadline.DEFAULT,
-            new IdleTracker())) {
+            counting, cluster.clock(), DAY, DAY, ErasureDeadline.DEFAULT, new IdleTracker())) {
       awaitReadsPerAppend(compactor::sweep, 1);
     }
   }

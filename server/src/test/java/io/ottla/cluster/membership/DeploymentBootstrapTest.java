@@ -101,7 +101,6 @@ class DeploymentBootstrapTest {
           Build.CURRENT,
           QuorumStatus.NONE,
           MigrationStatus.NONE,
-          0,
           BrokersStatus.NONE);
     }
   }

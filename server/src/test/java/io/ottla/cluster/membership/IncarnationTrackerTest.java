@@ -69,7 +69,6 @@ class IncarnationTrackerTest {
           Build.CURRENT,
           QuorumStatus.NONE,
           MigrationStatus.NONE,
-          0,
           BrokersStatus.NONE);
     }
 

@@ -171,7 +171,6 @@ final class MigratingNode {
         Build.CURRENT,
         QuorumStatus.NONE,
         migration.map(SingleNodeMigration::status).orElse(MigrationStatus.NONE),
-        0,
         BrokersStatus.NONE);
   }
 

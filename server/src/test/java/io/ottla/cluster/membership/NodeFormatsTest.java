@@ -69,7 +69,6 @@ class NodeFormatsTest {
                   new BrokerAssignment(4, 14),
                   new BrokerAssignment(2, 0),
                   new BrokerAssignment(3, 0))),
-          new TopologyCommand.AbortVoterMove(23, 4),
           new TopologyCommand.FinishVoterMove(23),
           new TopologyCommand.BeginVoterMove(
               VOTER,

@@ -49,7 +49,6 @@ class NodeStatusTest {
         Build.CURRENT,
         QuorumStatus.NONE,
         MigrationStatus.NONE,
-        0,
         BrokersStatus.NONE);
   }
 
@@ -88,7 +87,7 @@ class NodeStatusTest {
   void newMeasurementIsSentWithoutTheOtherPartsAndIsNoChange() throws IOException {
     NodeStatus before = status(DEPLOYMENT, List.of(LOCAL, PEER), List.of());
     NodeStatus after =
-        before.with(0, before.brokers().withCapacity(new NodeCapacity("", 100, 40, 0, 0, 0)));
+        before.withBrokers(before.brokers().withCapacity(new NodeCapacity("", 100, 40, 0, 0, 0)));
     NodeStatusCodec sender = new NodeStatusCodec();
     NodeStatusCodec receiver = new NodeStatusCodec();
 
@@ -133,6 +132,6 @@ class NodeStatusTest {
     byte[] bytes = json.getBytes(UTF_8);
     ByteBuffer response = ByteBuffer.allocate(Integer.BYTES + bytes.length);
     response.putInt(bytes.length).put(bytes).flip();
-    return RpcCodec.decodeResponse(new NodeStatusRequest("", false), response);
+    return RpcCodec.decodeResponse(NodeStatus.class, response);
   }
 }

@@ -1,6 +1,5 @@
 package io.ottla.cluster.membership;
 
-import io.ottla.replication.rpc.HeartbeatService;
 import java.io.IOException;
 
 /** Injects faults into the services that a running node offers to its peers. */
@@ -10,11 +9,6 @@ public final class PeerServices {
   /** Returns the number of requests that a node has received, excluding heartbeats. */
   public static long requestCount(Nodes node) {
     return ((SocketTransport) node.transport()).server().requestCount();
-  }
-
-  /** Makes a node reject heartbeats, as a build of feature level 1 does. */
-  public static void rejectHeartbeats(Nodes node) {
-    ((SocketTransport) node.transport()).server().unregisterAndDisconnect(HeartbeatService.NAME);
   }
 
   /** Makes a service reject every request with the given message. */

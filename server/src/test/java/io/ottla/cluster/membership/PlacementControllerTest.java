@@ -238,7 +238,6 @@ class PlacementControllerTest {
         Build.CURRENT,
         new QuorumStatus(appliedIndex, OptionalLong.of(0), true, 0, Set.of(), FeatureLevel.LATEST),
         MigrationStatus.NONE,
-        0,
         new BrokersStatus(new NodeCapacity("", 1 << 30, 1 << 30, 0, 10, 10), Map.of(), Map.of()));
   }
 }

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.cluster.placement.BrokerName;
 import io.ottla.cluster.placement.NodeCapacity;
-import io.ottla.cluster.placement.TopologyCommand.AbortVoterMove;
 import io.ottla.cluster.placement.TopologyCommand.DrainNode;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.HookedDisk;
@@ -198,23 +197,6 @@ class VoterMoveTest {
     assertThat(voterDirectoryKey(source)).isEqualTo(original);
     lose(source % 3 + 1);
     commitTokens("skipped", "with the resumed voter");
-  }
-
-  @Tag("soak")
-  @Test
-  void abortOfFeatureLevelOneResumesWithTheDirectoryOfTheSource() throws Exception {
-    Object original = voterDirectoryKey(source);
-    drainUntil(Step.COPY);
-    long moveId = nodes.get(source).quorum().view().topology().voterMove().orElseThrow().id();
-    Nodes controller = nodes.get(controller());
-    long index = controller.quorum().latestView().appliedIndex();
-    eventually(() -> nodes.get(source).quorum().view().appliedIndex() >= index);
-    lose(TARGET);
-
-    controller.controllerClient().changeTopology(new AbortVoterMove(moveId, source));
-
-    eventually(() -> nodes.get(source).quorum().hasInSyncVoter(source));
-    assertThat(voterDirectoryKey(source)).isEqualTo(original);
   }
 
   @Tag("soak")

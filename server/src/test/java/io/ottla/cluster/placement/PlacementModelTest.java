@@ -2,12 +2,10 @@ package io.ottla.cluster.placement;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.placement.ObservedDeployment.Health;
 import io.ottla.cluster.placement.ObservedDeployment.Liveness;
 import io.ottla.cluster.placement.ObservedDeployment.ObservedBroker;
 import io.ottla.cluster.placement.ObservedDeployment.ObservedNode;
-import io.ottla.cluster.placement.TopologyCommand.AbortVoterMove;
 import io.ottla.cluster.placement.TopologyCommand.AssignCluster;
 import io.ottla.cluster.placement.TopologyCommand.BeginHandover;
 import io.ottla.cluster.placement.TopologyCommand.BeginReassignment;
@@ -84,9 +82,6 @@ class PlacementModelTest {
     bootstrap(nodeCount, cells);
     int rounds = TestScale.of(16, 40);
     for (int round = 0; round < rounds * Integer.getInteger("ottla.rounds", 1); round++) {
-      if (round == rounds / 2) {
-        apply(new TopologyCommand.RaiseFeatureLevel(FeatureLevel.VOTER_RETURN));
-      }
       for (int step = 0; step < 60; step++) {
         switch (random.nextInt(4)) {
           case 0 -> injectFault(1 + random.nextInt(nodeCount));
@@ -224,7 +219,7 @@ class PlacementModelTest {
               .voterMove()
               .filter(move -> health(move.name()) == Health.IN_SYNC || mayAbort(move))
               .isPresent();
-      case AbortVoterMove _, ReturnVoter _ -> mayAbort(topology.voterMove().orElseThrow());
+      case ReturnVoter _ -> mayAbort(topology.voterMove().orElseThrow());
       default -> true;
     };
   }
@@ -266,10 +261,8 @@ class PlacementModelTest {
                 .filter(move -> !complete.contains(assignedDirectory(move.name())))
                 .isPresent();
     boolean followsFault =
-        command instanceof RebuildBroker
-            || command instanceof AbortVoterMove
-            || command instanceof ReturnVoter
-            || givesUpCopy;
+        command instanceof RebuildBroker || command instanceof ReturnVoter || givesUpCopy;
+
     long minVoters = followsFault ? 2 : votersWithDirectory();
     topology = topology.apply(command, ++index);
     assertThat(votersWithDirectory())

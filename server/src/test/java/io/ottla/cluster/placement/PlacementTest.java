@@ -2,7 +2,6 @@ package io.ottla.cluster.placement;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.placement.ObservedDeployment.Health;
 import io.ottla.cluster.placement.ObservedDeployment.Liveness;
@@ -235,12 +234,11 @@ class PlacementTest {
     assertThat(dueAtMinute(0)).isEmpty();
     assertThat(dueAtMinute(1)).contains(new TopologyCommand.FinishVoterMove(id));
     putNode(4, Liveness.UP, "", 0);
-    assertThat(dueAtMinute(1)).contains(new TopologyCommand.AbortVoterMove(id, 3));
+    assertThat(dueAtMinute(1)).contains(new TopologyCommand.ReturnVoter(id));
   }
 
   @Test
   void voterReturnsToItsSourceAndTheFailedTargetIsDelayed() {
-    apply(new TopologyCommand.RaiseFeatureLevel(FeatureLevel.VOTER_RETURN));
     long id = beginVoterMove();
     backoff.update(topology, nowNanos);
     putNode(4, Liveness.DOWN, "", DISK_BYTES);

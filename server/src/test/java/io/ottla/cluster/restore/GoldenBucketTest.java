@@ -23,14 +23,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Replays backups that earlier builds wrote, one for each feature level. {@code ReplayEqualityTest}
- * creates them. Never replace one: users have such backups too.
+ * Replays saved backups, one for each feature level. {@code ReplayEqualityTest} creates them. Never
+ * replace that of a released level: users have such backups too.
  */
 class GoldenBucketTest {
   @TempDir Path scratch;
 
   static IntStream levels() {
-    return IntStream.rangeClosed(FeatureLevel.BUCKET, FeatureLevel.LATEST);
+    return IntStream.rangeClosed(FeatureLevel.V1_0, FeatureLevel.LATEST);
   }
 
   @ParameterizedTest
@@ -50,10 +50,7 @@ class GoldenBucketTest {
     SelectedBackup backup =
         value(
             SelectedBackup.use(
-                read(FeatureLevel.BUCKET),
-                Optional.empty(),
-                Optional.empty(),
-                selected -> selected));
+                read(FeatureLevel.V1_0), Optional.empty(), Optional.empty(), selected -> selected));
     long neededBytes;
     try (var replay =
         new Replay(

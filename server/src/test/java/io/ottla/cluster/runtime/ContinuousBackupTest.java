@@ -13,16 +13,11 @@ import io.ottla.cluster.archive.Snapshot;
 import io.ottla.cluster.archive.Snapshot.StoredFile;
 import io.ottla.cluster.archive.SnapshotDownload;
 import io.ottla.cluster.backup.BackupNames;
-import io.ottla.cluster.backup.BackupStatus;
-import io.ottla.cluster.directory.identity.ClusterFiles;
-import io.ottla.cluster.directory.identity.DeploymentFiles;
-import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.DiskFile;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.replication.api.Checkpoint;
-import io.ottla.service.admin.AdministerFeatures;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.produce.ProduceEvents;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
@@ -249,26 +244,6 @@ class ContinuousBackupTest {
 
     assertRestorable(
         objects, cluster, ClusterArchive.of(objects, cluster.identity()).newest().orElseThrow());
-  }
-
-  @Test
-  @Tag("soak")
-  void backupFailsVisiblyAtFeatureLevelOneAndStartsAfterTheUpgrade() throws IOException {
-    Disk disk = new SystemDisk();
-    List<Path> data = List.of(Files.createDirectory(directory.resolve("data")));
-    DeploymentFiles.open(disk, data, new ClusterFiles(disk, data))
-        .setFeatureLevel(FeatureLevel.V1_0);
-    try (TestDeployment server = open("data")) {
-      Cluster cluster = createCluster(server);
-      assertThat(error(cluster.backup().backUpNow(false)).detail()).contains("feature upgrade");
-      assertThat(cluster.backup().status().state()).isEqualTo(BackupStatus.State.FAILING);
-      assertThat(cluster.backup().retainedIndex(1)).isEqualTo(Long.MAX_VALUE);
-      assertThat(ClusterArchive.list(objects)).isEmpty();
-
-      value(new AdministerFeatures(server.deployment()).upgrade(FeatureLevel.BUCKET));
-
-      await().until(() -> cluster.backup().status().state() == BackupStatus.State.ACTIVE);
-    }
   }
 
   private static void corruptLastBytes(Path path) throws IOException {

@@ -23,7 +23,6 @@ import io.ottla.state.limit.StateLimits;
 import io.ottla.state.limit.StateUsage;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.Topic;
-import io.ottla.state.producer.IdWindow;
 import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -66,13 +65,12 @@ class LargestMessagesTest {
     add(
         MessageShape.of(),
         """
-        check_added_partitions check_schedule control_broker corrupt_range find_sequence
+        check_schedule control_broker corrupt_range find_sequence
         first_timestamp has_partitions latest_timestamp offset_for_timestamp reconcile_clusters
         refresh_metadata reload_tokens reset_webhook_breaker scheduled_retention size_from_offset
         create_provisional_cluster release_voter_directory state_digest throttle_webhook
         """);
     add(MessageShape.of().withBuffers(MAX_BATCH_BYTES), "read_partition segment_batch");
-    add(MessageShape.of(IdWindow.Snapshot.IDS_PER_CHUNK), "event_ids");
     add(MessageShape.of(), "unreplicated_scan");
     add(MessageShape.of(EVENTS_WITH_IDS), "find_event_ids");
     add(MessageShape.of(Topic.MAX_PARTITIONS), "topic_configs");
@@ -87,11 +85,11 @@ class LargestMessagesTest {
         "incoming_webhook_requests");
     add(MessageShape.of(SchemaRejections.MAX_RECENT), "schema_rejections");
     add(MessageShape.of(SEGMENTS), "list_segments list_segments_in_range segment_layout");
-    add(MessageShape.of(PARTITIONS), "hold_partitions replica_extents traffic_counters");
-    add(MessageShape.of(PARTITIONS), "check_total_added_partitions");
+    add(MessageShape.of(PARTITIONS), "replica_extents traffic_counters");
+    add(MessageShape.of(PARTITIONS), "check_added_partitions");
     add(MessageShape.of(PARTITIONS, EPOCHS), "partition_changes");
     add(MessageShape.of(LIMITS.of(StateKind.PRODUCERS)), "producers_last_used");
-    add(MessageShape.of(NODES, ClusterIdentity.MAX_BROKERS, 3), "node_status limits_after_split");
+    add(MessageShape.of(NODES, ClusterIdentity.MAX_BROKERS, 3), "limits_after_split");
     add(MessageShape.of(1000).withText(1024), "placement_report list_quarantined");
     add(
         MessageShape.of(NODES, ClusterIdentity.MAX_BROKERS, 3).withText(1024),
@@ -117,7 +115,6 @@ class LargestMessagesTest {
     add(MessageShape.of(groupBytes / 512), "members_last_seen");
     add(MessageShape.of(1000).withText(4096), "restore_group");
     add(MessageShape.of(transactions, 3), "describe_transactions");
-    add(MessageShape.of(transactions).withBuffers(MAX_BATCH_BYTES), "read_backup_batches");
     // A queue's partitions in one of three data groups, each with its recent failures.
     add(MessageShape.of(LIMITS.of(StateKind.QUEUE_PARTITIONS) / 3, 5), "query_queue");
   }

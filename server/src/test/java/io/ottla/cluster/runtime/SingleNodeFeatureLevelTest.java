@@ -8,24 +8,14 @@ import io.ottla.cluster.directory.identity.DeploymentFiles;
 import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.service.admin.AdministerFeatures;
-import io.ottla.service.admin.RejectedCreations;
-import io.ottla.service.admin.Topics;
-import io.ottla.service.queue.Queues;
-import io.ottla.service.queue.ServedQueue;
-import io.ottla.state.metadata.Queue.QueueSettings;
-import io.ottla.state.metadata.TopicConfig;
-import io.ottla.state.metadata.TopicSetting;
-import io.ottla.state.queue.QueueCommand.QueueRules;
-import io.ottla.state.queue.RetryPolicy;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
-import java.util.OptionalInt;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class SingleNodeFeatureLevelTest {
+  /** Before the second release, this level exists only in tests. */
   private static final int OLD_LEVEL = FeatureLevel.LATEST - 1;
 
   @TempDir private Path data;
@@ -64,76 +54,6 @@ class SingleNodeFeatureLevelTest {
 
     assertThatThrownBy(() -> Deployment.open(TestDeployment.config(data), joiner))
         .hasMessageContaining("run the newer build");
-  }
-
-  @Test
-  void topicsKeepTheOldFormatUntilTheLevelIsRaised() throws IOException {
-    files().setFeatureLevel(FeatureLevel.V1_0);
-    try (TestDeployment fixture = TestDeployment.open(data)) {
-      fixture.createCluster("c1", 1);
-      Deployment deployment = fixture.deployment();
-      Cluster cluster = deployment.onlineClusters().getFirst();
-      Topics topics = new Topics(deployment);
-
-      TestDeployment.value(topics.create(request(TopicSetting.RETENTION_MS, "3600000")));
-      RejectedCreations.blockAutoCreation(cluster, "other");
-
-      assertThat(cluster.view().topic("t").orElseThrow().config())
-          .isEqualTo(TopicConfig.defaults(1));
-      assertThat(cluster.view().rejectedTopic("other")).isEmpty();
-      var changes =
-          List.of(
-              request(TopicSetting.SEGMENT_MS, "1000"), request(TopicSetting.CLEANUP_POLICY, ""));
-      for (Topics.TopicRequest change : changes) {
-        assertThat(TestDeployment.error(topics.alter(change)).detail())
-            .contains("ottla feature upgrade");
-      }
-
-      TestDeployment.value(new AdministerFeatures(deployment).upgrade(FeatureLevel.LATEST));
-      changes.forEach(change -> TestDeployment.value(topics.alter(change)));
-    }
-  }
-
-  @Test
-  void jobsKeepTheOldFormatUntilTheLevelIsRaised() throws IOException {
-    files().setFeatureLevel(FeatureLevel.V1_0);
-    try (TestDeployment fixture = TestDeployment.open(data)) {
-      fixture.createCluster("c1", 1);
-      Deployment deployment = fixture.deployment();
-      TestDeployment.value(
-          new Topics(deployment).create(request(TopicSetting.RETENTION_MS, "3600000")));
-      Queues queues = new Queues(deployment);
-      ServedQueue queue =
-          TestDeployment.value(
-              queues.create(
-                  Optional.empty(),
-                  "q",
-                  List.of("t"),
-                  QueueSettings.defaults(0),
-                  Optional.empty()));
-      var limited =
-          new QueueSettings(
-              0, 1000, RetryPolicy.DEFAULT, false, false, Optional.empty(), false, 5000);
-
-      assertThat(queue.partitions().getFirst().rules())
-          .isEqualTo(new QueueRules(30_000, RetryPolicy.DEFAULT, false));
-      assertThat(TestDeployment.value(queue.lastSeen())).isEmpty();
-      for (var result :
-          List.of(queue.requireJobs(), queues.alter(queue, current -> current.with(limited)))) {
-        assertThat(TestDeployment.error(result).detail()).contains("ottla feature upgrade");
-      }
-
-      TestDeployment.value(new AdministerFeatures(deployment).upgrade(FeatureLevel.LATEST));
-      TestDeployment.value(queues.alter(queue, current -> current.with(limited)));
-    }
-  }
-
-  private static Topics.TopicRequest request(TopicSetting setting, String value) {
-    return new Topics.TopicRequest(
-        Optional.empty(),
-        "t",
-        OptionalInt.of(1),
-        config -> config.with(setting, value).withDeclaredReplicas(1));
   }
 
   private Deployment open() throws IOException {

@@ -4,15 +4,9 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.cluster.directory.identity.ClusterFiles;
-import io.ottla.cluster.directory.identity.DeploymentFiles;
-import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.membership.Build;
 import io.ottla.cluster.runtime.BrokerSettings;
-import io.ottla.cluster.runtime.TestDeployment;
-import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.api.ReplicationSettings;
-import io.ottla.service.admin.AdministerFeatures;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -91,28 +85,6 @@ class ErasureTest {
                 assertThat(filesContaining(data, MARKER)).isEmpty();
               });
       assertOtherEventsRemain(server.api());
-    }
-  }
-
-  @Test
-  @Tag("soak")
-  void erasureIsReportedAsOverdueUntilTheFeatureLevelIsRaised() throws IOException {
-    SystemDisk disk = new SystemDisk();
-    DeploymentFiles.open(disk, List.of(data), new ClusterFiles(disk, List.of(data)))
-        .setFeatureLevel(FeatureLevel.V1_0);
-    try (var server = EmbeddedDeployment.open(data, settings())) {
-      Api api = server.api();
-      api.post("/cluster", "{\"name\":\"c\",\"num_brokers\":1}").ok(201);
-      publishMarker(api, "trimmed");
-      api.delete("/topic/trimmed/events?partition=0&before=2").ok(200);
-      eventually()
-          .untilAsserted(() -> assertThat(overdueSteps(api)).containsExactly("journal", "segment"));
-
-      TestDeployment.value(
-          new AdministerFeatures(server.deployment()).upgrade(FeatureLevel.TOPIC_SETTINGS));
-
-      awaitErased(data);
-      eventually().untilAsserted(() -> assertThat(overdueSteps(api)).isEmpty());
     }
   }
 
@@ -228,15 +200,6 @@ class ErasureTest {
     return api.get("/events?partition=0&topic=" + topic + "&offset=" + offset)
         .ok(200)
         .findValuesAsString("value");
-  }
-
-  private static List<String> overdueSteps(Api api) {
-    return api.get("/metrics?names=ottla_erasure_overdue_seconds")
-        .text()
-        .lines()
-        .filter(line -> !line.startsWith("#") && !line.endsWith(" 0.0"))
-        .map(line -> line.replaceAll(".*step=\"(\\w+)\".*", "$1"))
-        .toList();
   }
 
   private static void awaitErased(Path directory) {

@@ -68,24 +68,6 @@ class IdleNodesTest {
     return nodes.deployment(node).onlineClusters().getFirst().view().topic("orders").isPresent();
   }
 
-  @Test
-  void nodeThatRejectsHeartbeatsIsPolledAndTakesOverLeadership() throws Exception {
-    PeerServices.rejectHeartbeats(nodes.nodes(2));
-    PeerServices.rejectHeartbeats(nodes.nodes(3));
-    nodes.stop(1);
-    nodes.start(1);
-    await().until(() -> nodes.api(1).get("/health/ready?scope=node").status() == 200);
-    nodes.moveControllerTo(1);
-
-    // A transfer needs the target's report.
-    await()
-        .until(
-            () -> {
-              nodes.nodes(1).quorum().stepDown();
-              return nodes.controllerId() != 1;
-            });
-  }
-
   /** Returns whether a series of heartbeats passes without any other request or status change. */
   private boolean staysSilent() {
     long initialCount = eventCount();

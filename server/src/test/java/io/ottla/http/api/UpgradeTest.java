@@ -7,11 +7,9 @@ import static org.awaitility.Awaitility.await;
 import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.membership.Build;
 import io.ottla.replication.RaftBroker;
-import io.ottla.security.authorization.Permissions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.concurrent.Callable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -23,11 +21,16 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
-/** The steps of a rolling upgrade of three nodes, in order. */
+/**
+ * The steps of a rolling upgrade of three nodes, in order. All nodes run the same code, so formats
+ * are tested by {@code qa/checks/upgrade}.
+ */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("merge")
 class UpgradeTest {
+  /** Before the second release, this level exists only in tests. */
   private static final int OLD_LEVEL = FeatureLevel.LATEST - 1;
+
   private static final Build OLD_BUILD = new Build("old", OLD_LEVEL);
 
   @TempDir private static Path directory;
@@ -145,17 +148,10 @@ class UpgradeTest {
     }
 
     post("/transaction", "{\"events\":[{\"topic\":\"t\",\"value\":1}]}").ok(201);
-    assertThat(
-            post("/consumer", "{\"topics\":[\"t\"],\"filter\":\"true\"}")
-                .invalid("filter")
-                .toString())
-        .contains("ottla feature upgrade");
-    for (String grant : List.of("read:t", "webhook:t")) {
-      assertThat(nodes.services(2).validateGrants(Permissions.parse(grant)).toString())
-          .contains("ottla feature upgrade");
-    }
 
-    assertThat(features(nodes.controllerId()).required("level").asInt()).isEqualTo(OLD_LEVEL);
+    for (int node : nodes.ids()) {
+      assertThat(features(node).required("level").asInt()).isEqualTo(OLD_LEVEL);
+    }
   }
 
   @Test
@@ -169,49 +165,6 @@ class UpgradeTest {
     nodes.stop(1);
     nodes.setBuild(OLD_BUILD);
     assertThatThrownBy(() -> nodes.start(1)).hasMessageContaining("upgrade this node");
-  }
-
-  @Test
-  @Order(1)
-  void webhookUsesNoNewFormatBeforeTheUpgrade() {
-    awaitLevel(OLD_LEVEL);
-    String webhook = "{\"name\":\"hook\",\"topics\":[\"t\"],\"url\":\"http://127.0.0.1:1\"%s}";
-
-    post("/webhook", webhook.formatted(",\"headers\":{\"a\":\"b\"}")).invalid("headers");
-    post("/webhook", webhook.formatted(",\"filter\":\"value > 1\"")).invalid("filter");
-    post("/webhook", webhook.formatted(",\"ordered\":\"key\"")).invalid("ordered");
-    assertThat(post("/webhook", webhook.formatted("")).status()).isIn(201, 409);
-    post("/webhook/hook/test", "{}").ok(200);
-
-    assertThat(post("/webhook/hook/resend", "{\"since\":0}").text()).contains("feature upgrade");
-    assertThat(nodes.api(1).get("/limits").text()).doesNotContain("webhook_attempts");
-    assertThat(FeatureLevel.requiredBy(Permissions.parse("webhook:t"))).isGreaterThan(OLD_LEVEL);
-  }
-
-  @Test
-  @Order(1)
-  void incomingWebhookIsRejectedBeforeTheUpgrade() {
-    awaitLevel(OLD_LEVEL);
-
-    assertThat(post("/incoming-webhook", "{\"name\":\"in\",\"topic\":\"t\"}").text())
-        .contains("feature upgrade");
-    assertThat(nodes.api(1).get("/limits").text()).doesNotContain("incoming_webhooks");
-  }
-
-  @Test
-  @Order(1)
-  void schemasAreRejectedBeforeTheUpgrade() {
-    awaitLevel(OLD_LEVEL);
-    String manifest =
-        "{\"dry_run\":true,\"yaml\":\"schemas: [{subject: s, type: JSON, schema: '{}'}]\"}";
-
-    assertThat(
-            post("/registry/c1/subjects/s/versions", "{\"schemaType\":\"JSON\",\"schema\":\"{}\"}")
-                .text())
-        .contains("feature upgrade");
-    assertThat(post("/manifest", manifest).text()).contains("feature upgrade");
-    assertThat(nodes.api(1).get("/limits").text()).doesNotContain("schemas");
-    assertThat(FeatureLevel.requiredBy(Permissions.parse("register:s"))).isGreaterThan(OLD_LEVEL);
   }
 
   private static RaftBroker raftBroker(int node) {

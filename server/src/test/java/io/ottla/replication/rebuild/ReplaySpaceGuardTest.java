@@ -125,6 +125,6 @@ class ReplaySpaceGuardTest {
         ReplicationSettings.forTests(),
         true,
         new CopyContext(_ -> RESERVE_BYTES),
-        () -> false);
+        /* enforcesErasure= */ false);
   }
 }

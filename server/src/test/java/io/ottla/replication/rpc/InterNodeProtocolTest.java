@@ -5,16 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.QueueQuery;
-import io.ottla.cluster.membership.BrokersStatus.ClusterStatus;
 import io.ottla.cluster.reassignment.FileTransferService;
 import io.ottla.platform.json.JsonSamples;
 import io.ottla.state.group.model.GroupTable;
-import io.ottla.state.queue.DeliveryRange;
-import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.QueueRules;
-import io.ottla.state.queue.QueueState.AckAndTakeResult;
-import io.ottla.state.queue.QueueState.QueueCounts;
-import io.ottla.state.queue.RetryPolicy;
 import io.ottla.testkit.Golden;
 import java.io.IOException;
 import java.lang.reflect.Field;
@@ -25,7 +19,6 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
@@ -77,12 +70,11 @@ class InterNodeProtocolTest {
     for (Class<?> type : requests.values()) {
       addCall((RpcRequest<?>) JsonSamples.sample(type));
     }
-    var levelOneRules =
-        new QueueRules(1, (RetryPolicy) JsonSamples.sample(RetryPolicy.class), true);
+    var rules = (QueueRules) JsonSamples.sample(QueueRules.class);
     for (Class<?> type : QueueQuery.class.getPermittedSubclasses()) {
       addCall(
           new LeaderQuery.QueuePartitionsQuery<>(
-              List.of(), levelOneRules, 1, (QueueQuery<?>) JsonSamples.sample(type)));
+              List.of(), rules, 1, (QueueQuery<?>) JsonSamples.sample(type)));
     }
     for (Class<?> type : Class.forName(LEADER_RPC).getDeclaredClasses()) {
       JsonSamples.collectReachable(JsonSamples.TYPES.constructType(type), reachableTypes);
@@ -90,73 +82,6 @@ class InterNodeProtocolTest {
     }
     addCasesAndConstants();
     golden.verify();
-  }
-
-  private record LevelOneTransactionReport(
-      boolean isUsed,
-      long outboxBytes,
-      List<String> coordinatedIds,
-      Map<Long, String> firstWrites) {}
-
-  private record LevelOneClusterStatus(
-      Optional<String> kafkaAddress,
-      Map<Integer, String> leaders,
-      Map<Integer, String> brokers,
-      Map<Long, Integer> copyProgress) {}
-
-  @Test
-  void extendedResponsesAreCompatibleWithFeatureLevelOne() throws IOException {
-    var oldReport = new LevelOneTransactionReport(true, 1, List.of(), Map.of());
-    var report = new LeaderQuery.TransactionReport(true, 1, 0, List.of(), Map.of());
-    var oldStatus = new LevelOneClusterStatus(Optional.empty(), Map.of(), Map.of(), Map.of());
-    var status =
-        new ClusterStatus(
-            Optional.empty(), Map.of(), Map.of(), Map.of(), List.of(), Optional.empty());
-
-    assertDecodedAs(oldReport, report);
-    assertDecodedAs(report, oldReport);
-    assertDecodedAs(oldStatus, status);
-    assertDecodedAs(status, oldStatus);
-  }
-
-  private record LevelOneRules(int leaseMs, RetryPolicy retry, boolean ordered) {}
-
-  private record LevelOneTakeResult(
-      List<Long> settledCounts, List<Ack> staleAcks, List<DeliveryRange> delivered) {}
-
-  private record LevelOneCounts(
-      long ready,
-      long inFlight,
-      long scheduled,
-      long retrying,
-      long dead,
-      long accepted,
-      long failed,
-      long expired,
-      long aborted,
-      long dropped) {}
-
-  @Test
-  void queueMessagesAreCompatibleWithFeatureLevelOne() throws IOException {
-    var oldRules = new LevelOneRules(1000, RetryPolicy.DEFAULT, true);
-    var rules = new QueueRules(1000, RetryPolicy.DEFAULT, true);
-    var oldResult = new LevelOneTakeResult(List.of(1L), List.of(), List.of());
-    var result = new AckAndTakeResult(List.of(1L), List.of(), List.of());
-    var oldCounts = new LevelOneCounts(0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
-
-    // Rules are sent in requests, where an older node rejects unknown fields.
-    assertThat(RpcCodec.encodeResponse(rules)).isEqualTo(RpcCodec.encodeResponse(oldRules));
-    assertDecodedAs(oldRules, rules);
-    assertDecodedAs(oldResult, result);
-    assertDecodedAs(result, oldResult);
-    assertDecodedAs(oldCounts, QueueCounts.NONE);
-    assertDecodedAs(QueueCounts.NONE, oldCounts);
-  }
-
-  private static void assertDecodedAs(Record sent, Record expected) throws IOException {
-    ByteBuffer bytes = ByteBuffer.wrap(RpcCodec.encodeResponse(sent));
-    assertThat(RpcCodec.decodeResponse(new StubRequest(expected.getClass()), bytes))
-        .isEqualTo(expected);
   }
 
   private void addNumericIds(Class<?> type) throws ReflectiveOperationException {

@@ -4,10 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.fasterxml.jackson.annotation.JacksonInject;
-import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonTypeName;
-import com.fasterxml.jackson.annotation.OptBoolean;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -26,16 +23,7 @@ class RpcCodecTest {
 
   record StateRequest(boolean returnsPersistedState) implements RpcRequest<StateResponse> {}
 
-  record StateResponse(@JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> name) {}
-
-  /** The same request in a later build. */
-  @JsonTypeName("echo")
-  record LaterEchoRequest(
-      ByteBuffer data,
-      @JacksonInject(value = "repeats", useInput = OptBoolean.TRUE)
-          @JsonInclude(JsonInclude.Include.NON_DEFAULT)
-          int repeats)
-      implements RpcRequest<Optional<ByteBuffer>> {}
+  record StateResponse(Optional<String> name) {}
 
   @BeforeEach
   void registerEcho() {
@@ -49,18 +37,6 @@ class RpcCodecTest {
 
     assertThat(request).isEqualTo(message("\4echo", "{\"data\":3}", "raw"));
     assertThat(ByteBuffer.wrap(dispatcher.dispatch(request))).isEqualTo(message("", "3", "raw"));
-  }
-
-  @Test
-  void newFieldIsCompatibleInBothDirectionsWhileItHasItsDefault() throws IOException {
-    ByteBuffer data = UTF_8.encode("raw");
-
-    assertThat(RpcCodec.encodeRequest(new LaterEchoRequest(data, 0)))
-        .isEqualTo(RpcCodec.encodeRequest(new EchoRequest(data)));
-    assertThat(RpcCodec.decodeRequest(LaterEchoRequest.class, message("", "{\"data\":3}", "raw")))
-        .isEqualTo(new LaterEchoRequest(data, 0));
-    ByteBuffer withValue = ByteBuffer.wrap(RpcCodec.encodeRequest(new LaterEchoRequest(data, 2)));
-    assertThatThrownBy(() -> dispatcher.dispatch(withValue)).hasMessageContaining("repeats");
   }
 
   @Test

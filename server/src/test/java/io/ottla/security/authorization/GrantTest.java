@@ -125,9 +125,4 @@ class GrantTest {
     assertThat(reader.readFilters("c2", "orders-1")).contains(List.of());
     assertThat(Permissions.parse("produce:* describe:* webhook:*").allows(Action.READ)).isFalse();
   }
-
-  @Test
-  void storedGrantMayHaveAQuestionMarkInAName() {
-    assertThat(Grant.parseStored("consume:t@why?").group().text()).isEqualTo("why?");
-  }
 }

@@ -26,7 +26,7 @@ class TokenFormatsTest {
     file.update(_ -> List.of(token("operator produce:orders-*")));
     golden.add("tokens.json", Files.readAllBytes(file.path()));
     file.update(_ -> List.of(token("read:orders?mine webhook:orders@shop-*")));
-    golden.add("tokens.json with grants of feature level 2", Files.readAllBytes(file.path()));
+    golden.add("tokens.json with read and webhook grants", Files.readAllBytes(file.path()));
 
     golden.verify();
   }

@@ -29,7 +29,7 @@ class AdministerNodesTest {
             List.of(),
             List.of(),
             "",
-            Optional.of(topology),
+            topology,
             DeploymentView.EMPTY.history());
 
     assertThat(AdministerNodes.describeMoves(view, Map.of()))

@@ -5,12 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.append.Event;
-import io.ottla.cluster.directory.identity.ClusterFiles;
-import io.ottla.cluster.directory.identity.DeploymentFiles;
-import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.TestDeployment;
-import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.produce.AllocateProducerId;
@@ -77,31 +73,6 @@ class RepeatedTransactionTest {
       isBlockedByKey.values().removeIf(isBlocked -> !isBlocked);
       assertThat(isBlockedByKey.keySet())
           .noneMatch(key -> publish(service, key, Duration.ZERO).isReadable());
-    }
-  }
-
-  /** The previous build may have committed the original, and distributes events round-robin. */
-  @Test
-  void retryAtFeatureLevelOneWaitsForAllGroupsOfTheTopic(@TempDir Path data) throws IOException {
-    var disk = new SystemDisk();
-    DeploymentFiles.open(disk, List.of(data), new ClusterFiles(disk, List.of(data)))
-        .setFeatureLevel(FeatureLevel.V1_0);
-    try (var server = TestDeployment.open(data)) {
-      server.createCluster("c1", 3);
-      server.createTopic("t", 3);
-      var produce = new ProduceEvents(server.deployment(), InstantSource.system());
-      ServingCluster cluster = server.deployment().clusters().getFirst();
-
-      var prepared =
-          value(
-              produce.prepareTransaction(
-                  cluster,
-                  EVENTS,
-                  Optional.empty(),
-                  Optional.of("key"),
-                  MemoryReservation.unbounded()));
-
-      assertThat(prepared.groupsOfEarlierAttempt(EVENTS, 0)).containsExactlyInAnyOrder(1, 2, 3);
     }
   }
 

@@ -46,7 +46,7 @@ class OffsetLifecycleTest {
         context
             .poll(HttpGroupTestContext.manualCommit(pollRequest("g", "m", "b")), 2)
             .cursor()
-            .withInput(CursorInput.of(Map.of(context.partition("b", 0), 2L), Set.of()));
+            .withInput(new CursorInput(Map.of(context.partition("b", 0), 2L), Set.of()));
     var request = new GroupRequest.CommitCursor("g", "m", cursor);
     var pending =
         context.propose(context.coordinator.commit(request, context, context, context.nowMs));

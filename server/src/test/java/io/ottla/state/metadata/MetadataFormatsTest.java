@@ -75,7 +75,7 @@ class MetadataFormatsTest {
   }
 
   @Test
-  void formatsOfFeatureLevel2MatchGoldenFile() throws IOException {
+  void topicSettingsMatchGoldenFile() throws IOException {
     TopicConfig config =
         CONFIG
             .with(TopicSetting.SEGMENT_MS, "100")

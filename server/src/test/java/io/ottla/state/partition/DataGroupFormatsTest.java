@@ -44,7 +44,6 @@ import io.ottla.state.transaction.TransactionCommand.ApplyParts;
 import io.ottla.state.transaction.TransactionCommand.ApplyStep;
 import io.ottla.state.transaction.TransactionCommand.CommitTransaction;
 import io.ottla.state.transaction.TransactionCommand.DeleteIds;
-import io.ottla.state.transaction.TransactionCommand.PauseCommits;
 import io.ottla.state.transaction.TransactionCommand.StageOffsets;
 import io.ottla.state.transaction.TransactionOutbox.OutboxEntry;
 import io.ottla.state.transaction.TransactionOutbox.PartSequence;
@@ -291,7 +290,6 @@ class DataGroupFormatsTest {
                         false,
                         new TransactionPart(Owner.ANONYMOUS, 1, 3, append))))),
         OfTransaction.of(new AcknowledgeParts(2, partSequence)),
-        OfTransaction.of(new PauseCommits(20_000)),
         OfTransaction.of(new TransactionCommand.RequestConfirmation("t", 1, 2)),
         OfTransaction.of(new TransactionCommand.ConfirmOpen(8, 1)),
         OfTransaction.of(new DeleteIds("", true, 1)));

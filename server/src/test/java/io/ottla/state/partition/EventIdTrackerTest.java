@@ -195,7 +195,12 @@ class EventIdTrackerTest {
   void snapshotIsImmutableAndRestoreIsIdempotent() throws IOException {
     append(0, 1, 2, 3);
     IdWindow.Snapshot snapshot =
-        reference.stateMachine.eventIdsBelow(new PartitionId(TOPIC, 0), 2).getFirst();
+        reference
+            .stateMachine
+            .eventIds(new PartitionId(TOPIC, 0))
+            .getFirst()
+            .chunksBelow(2)
+            .getFirst();
     append(0, LongStream.range(10, 1_000).toArray());
 
     apply(new DataCommand.RestoreIds(TOPIC, 1, snapshot));
@@ -206,10 +211,7 @@ class EventIdTrackerTest {
   }
 
   private int idCount(int partition) {
-    return reference
-        .stateMachine
-        .eventIdsBelow(new PartitionId(TOPIC, partition), Long.MAX_VALUE)
-        .stream()
+    return reference.stateMachine.eventIds(new PartitionId(TOPIC, partition)).stream()
         .mapToInt(chunk -> chunk.ids().size())
         .sum();
   }

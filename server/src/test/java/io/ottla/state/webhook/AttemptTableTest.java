@@ -2,9 +2,6 @@ package io.ottla.state.webhook;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.state.limit.StateKind;
-import io.ottla.state.limit.StateLimits;
-import io.ottla.state.limit.UsageReport;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import java.io.IOException;
 import java.util.List;
@@ -83,15 +80,6 @@ class AttemptTableTest {
       case 3 -> replica -> replica.splitOff(other -> other.partition() == key.partition());
       default -> replica -> replica.add(key, owner, attempt);
     };
-  }
-
-  @Test
-  void featureLevelOneNeverNamesTheKind() {
-    StateLimits limits = StateLimits.UNLIMITED.with(StateKind.WEBHOOK_ATTEMPTS, 1);
-
-    assertThat(limits.atFeatureLevel(2)).isEqualTo(limits);
-    assertThat(new UsageReport().summarize(StateKind.Scope.DATA_GROUP, limits.atFeatureLevel(1)))
-        .noneMatch(usage -> usage.kind() == StateKind.WEBHOOK_ATTEMPTS);
   }
 
   private static QueueKey key(int partition, long source) {

@@ -14,8 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param owner the owner, such as {@code token:shop}
  * @param topics the topics that the queue reads
  * @param status the queue's health, such as {@code ok}, {@code failing} or {@code no_workers}; see
- *     {@code docs/jobs.md}. A server of an earlier version reports none, which gives {@code
- *     unknown}
+ *     {@code docs/jobs.md}
  * @param filter the CEL expression that selects the queue's events; null for all
  * @param ordered {@code false}, {@code true} for order by partition, or {@code key}
  * @param timeLimitMs the longest duration of one delivery, in milliseconds; 0 for no limit
@@ -138,7 +137,7 @@ public record QueueDescription(
         fields.text("cluster"),
         fields.text("owner"),
         fields.texts("topics"),
-        Objects.requireNonNullElse(fields.optionalText("status"), "unknown"),
+        fields.text("status"),
         fields.optionalText("filter"),
         String.valueOf(fields.members().getOrDefault("ordered", false)),
         fields.count("time_limit_ms"),
@@ -150,8 +149,8 @@ public record QueueDescription(
         fields.number("in_flight"),
         fields.number("scheduled"),
         fields.number("retrying"),
-        fields.count("blocked"),
-        fields.count("unscanned"),
+        fields.number("blocked"),
+        fields.number("unscanned"),
         fields.number("dead"),
         fields.number("expired"),
         fields.number("dropped"),

@@ -15,13 +15,10 @@ import tools.jackson.databind.JsonNode;
 final class AttemptLogCheck {
   private AttemptLogCheck() {}
 
-  /** Returns the attempts that cannot have happened. There are no logs at feature level 1. */
+  /** Returns the attempts that cannot have happened. */
   static List<Violation> verify(FailoverClient client, Ledger ledger)
       throws IOException, InterruptedException {
     List<Violation> violations = new ArrayList<>();
-    if (client.get("/feature").expect(200).required("level").asInt() < 2) {
-      return violations;
-    }
     List<Observation> stored = FinalState.read(client).log();
     for (Subscriber webhook : List.of(Subscriber.HEALTHY_WEBHOOK, Subscriber.DEAD_WEBHOOK)) {
       Set<JsonNode> seen = new HashSet<>();

@@ -77,11 +77,7 @@ final class CombinedWorkload implements AutoCloseable {
       }
     }
     for (int i = 0; i < HTTP_CLIENTS_PER_KIND; i++) {
-      publishers.add(
-          startClient(
-              "http-publisher-" + i,
-              context -> new HttpPublisher(context, deployment::convertsDelaysExactly),
-              () -> isPublishing));
+      publishers.add(startClient("http-publisher-" + i, HttpPublisher::new, () -> isPublishing));
       startClient("http-processor-" + i, HttpProcessor::new, () -> isRunning);
     }
     startReminders();
@@ -120,13 +116,11 @@ final class CombinedWorkload implements AutoCloseable {
 
   private void startQueue(Subscriber queue) throws IOException, InterruptedException {
     ObjectNode settings = settings(queue).put("lease_ms", QueueWorker.LEASE.toMillis());
-    if (queue == Subscriber.KEYED_QUEUE
-        && deployment.newClient().get("/feature").expect(200).required("level").asInt() >= 2) {
+    if (queue == Subscriber.KEYED_QUEUE) {
       settings
           .put("ordered", "key")
           .put("filter", "key.startsWith('key-')")
           .put("retry_backoff_max_ms", 100);
-      ledger.expectKeyOrder();
     }
     deployment.create("/queue", settings);
     for (int i = 0; i < WORKERS_PER_QUEUE; i++) {

@@ -17,7 +17,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import tools.jackson.databind.JsonNode;
 
@@ -38,7 +37,6 @@ final class Deployment implements AutoCloseable {
   private final List<String> serverArguments;
   private final List<NodeUnderTest> nodes = new ArrayList<>();
   private final List<Api> apis = new ArrayList<>();
-  private final Map<Integer, PackagedServer> buildByNode = new ConcurrentHashMap<>();
   private List<Integer> kafkaPorts = List.of();
 
   /**
@@ -75,7 +73,6 @@ final class Deployment implements AutoCloseable {
     for (int id = 1; id <= nodeCount; id++) {
       NodeUnderTest node =
           new NodeUnderTest(id, machines, directory.resolve("node-" + id), jvmOptions);
-      buildByNode.put(id, build);
       node.setBuild(build);
       node.addArguments("--kafka-port=" + kafkaPorts.getFirst());
       serverArguments.forEach(node::addArguments);
@@ -98,16 +95,6 @@ final class Deployment implements AutoCloseable {
   FailoverClient newClient() {
     return new FailoverClient(
         List.copyOf(apis), run.random().nextInt(apis.size()), () -> isReachable);
-  }
-
-  /**
-   * Returns whether each node converts a delay to the correct due time. The build in {@code
-   * qa/checks/upgrade-from} does not if it has peers: its clock lags by their response time at
-   * startup. Thread-safe.
-   */
-  boolean convertsDelaysExactly() {
-    return buildByNode.size() == 1
-        || buildByNode.values().stream().allMatch(ServerUnderTest.packaged()::equals);
   }
 
   String bootstrapServers() {
@@ -163,7 +150,6 @@ final class Deployment implements AutoCloseable {
 
   /** Starts a stopped node with the given build, and waits until all nodes are in sync. */
   void restart(int node, PackagedServer build) throws IOException, InterruptedException {
-    buildByNode.put(node, build);
     nodes.get(node - 1).setBuild(build);
     nodes.get(node - 1).launch();
     awaitReady();

@@ -10,7 +10,7 @@ import tools.jackson.databind.JsonNode;
 /**
  * Reads the jobs with a filter, and checks each result against an unfiltered read of the same
  * offsets. One step is the lifetime of one reader, which is either a consumer or a read of all
- * partitions. Idle below feature level 2.
+ * partitions.
  */
 final class FilteredReader implements Client {
   private static final String EVENTS = "/events?topic=" + Event.JOBS;
@@ -35,9 +35,6 @@ final class FilteredReader implements Client {
   @Override
   public void step() throws IOException, InterruptedException {
     context.think(THINK_TIME);
-    if (context.http.get("/feature").expect(200).required("level").asInt() < 2) {
-      return;
-    }
     nextOffsets.clear();
     String filter = "&filter=" + Api.urlEncode(FILTER);
     if (context.chance(2)) {

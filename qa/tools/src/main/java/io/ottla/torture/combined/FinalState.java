@@ -75,11 +75,9 @@ record FinalState(List<Observation> log, Map<Subscriber, QueueState> queues) {
       String cursor = Api.urlEncode(page.required("cursor").asString());
       page = client.get(path + "/dead?cursor=" + cursor).expect(200);
     }
-    // Older builds do not have these counts.
-    long waitingForScans = status.path("blocked").asLong(0) + status.path("unscanned").asLong(0);
     return new QueueState(
         sum(status, "accepted"),
-        sum(status, "new", "in_flight", "scheduled", "retrying") + waitingForScans,
+        sum(status, "new", "in_flight", "scheduled", "retrying", "blocked", "unscanned"),
         sum(status, "expired", "dropped"),
         deadLetters);
   }

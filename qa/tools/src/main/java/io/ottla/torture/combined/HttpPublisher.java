@@ -7,7 +7,6 @@ import io.ottla.torture.combined.Write.Outcome;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
@@ -20,15 +19,13 @@ final class HttpPublisher implements Client {
   private static final Duration THINK_TIME = Duration.ofMillis(700);
 
   private final ClientContext context;
-  private final BooleanSupplier mayUseDelays;
   private @Nullable Publish toRepeat;
 
   private record Publish(
       Write write, FailoverClient.Request request, Feature whenStored, Feature whenRepeated) {}
 
-  HttpPublisher(ClientContext context, BooleanSupplier mayUseDelays) {
+  HttpPublisher(ClientContext context) {
     this.context = context;
-    this.mayUseDelays = mayUseDelays;
   }
 
   @Override
@@ -54,7 +51,7 @@ final class HttpPublisher implements Client {
   private Publish newEvent() {
     Event job = context.newJob();
     ObjectNode body = job.toJson().put("id", job.name());
-    if (job.isDelayed() && context.chance(2) && mayUseDelays.getAsBoolean()) {
+    if (job.isDelayed() && context.chance(2)) {
       // The server adds the delay to a later time, so the job's due time remains a lower bound.
       body.remove("due_at_ms");
       body.put("delay_ms", Math.max(1, job.dueAtMs() - System.currentTimeMillis()));

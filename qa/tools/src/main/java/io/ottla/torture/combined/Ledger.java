@@ -55,7 +55,6 @@ final class Ledger {
   private Findings rollbackFindings;
 
   private long ticks;
-  private boolean expectsKeyOrder;
 
   /**
    * A key in a partition of the keyed queue or, with an empty key, a partition of the ordered one.
@@ -196,7 +195,7 @@ final class Ledger {
         rollbackFindings.add(Anomaly.DUPLICATE, delivery + " after it was accepted");
       }
       updateCoverage(subscriber, entry.event, counts.size());
-      if (subscriber == Subscriber.KEYED_QUEUE && expectsKeyOrder) {
+      if (subscriber == Subscriber.KEYED_QUEUE) {
         checkOrder(
             entry.event.key(), List.of(Objects.requireNonNull(observed.position())), requestTick);
       }
@@ -221,10 +220,6 @@ final class Ledger {
         case KEYED_QUEUE, DEAD_WEBHOOK, HTTP_GROUP, KAFKA_GROUP -> {}
       }
     }
-  }
-
-  synchronized void expectKeyOrder() {
-    expectsKeyOrder = true;
   }
 
   private void checkOrder(String key, List<Position> batch, long requestTick) {

@@ -9,8 +9,7 @@ import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Publishes reminders to a queue of its own, cancels some, and makes the others due. After each
- * step, only the first reminder, which it never changes, may still be scheduled. It idles below
- * feature level 2.
+ * step, only the first reminder, which it never changes, may still be scheduled.
  */
 final class ReminderClient implements Client {
   /** The name of the topic and of the queue. */
@@ -18,7 +17,6 @@ final class ReminderClient implements Client {
 
   private static final String PATH = "/queue/" + NAME;
   private static final String UNCHANGED = "unchanged";
-  private static final int REQUIRED_LEVEL = 2;
   private static final Duration THINK_TIME = Duration.ofSeconds(1);
 
   /** Bounds the wait for a due job to two minutes in which the queue was available. */
@@ -33,9 +31,6 @@ final class ReminderClient implements Client {
   @Override
   public void step() throws IOException, InterruptedException {
     context.think(THINK_TIME);
-    if (context.http.get("/feature").expect(200).required("level").asInt() < REQUIRED_LEVEL) {
-      return;
-    }
     String cancelled = context.newName();
     String due = context.newName();
     for (String id : List.of(UNCHANGED, cancelled, due)) {

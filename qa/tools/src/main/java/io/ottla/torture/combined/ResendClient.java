@@ -14,13 +14,12 @@ import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Publishes events to a webhook of its own, and resends each one. After every acknowledged resend,
- * the endpoint must receive the event again. It idles below feature level 2.
+ * the endpoint must receive the event again.
  */
 final class ResendClient implements Client {
   /** The name of the topic, which has one partition, of the webhook, and of the endpoint's path. */
   static final String NAME = "resends";
 
-  private static final int REQUIRED_LEVEL = 2;
   private static final Duration THINK_TIME = Duration.ofSeconds(1);
   private static final Duration DELIVERY_TIMEOUT = Duration.ofMinutes(5);
 
@@ -37,9 +36,6 @@ final class ResendClient implements Client {
   @Override
   public void step() throws IOException, InterruptedException {
     context.think(THINK_TIME);
-    if (context.http.get("/feature").expect(200).required("level").asInt() < REQUIRED_LEVEL) {
-      return;
-    }
     ObjectNode event = Api.object().put("topic", NAME).put("id", context.newName()).put("value", 1);
     long offset = context.http.post("/events", event).expect(201).required("offset").asLong();
     awaitRequest(offset, "published");

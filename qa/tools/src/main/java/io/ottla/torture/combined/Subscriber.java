@@ -7,7 +7,7 @@ enum Subscriber {
   /** Its workers accept jobs in transactions. */
   UNORDERED_QUEUE,
   ORDERED_QUEUE,
-  /** Has a filter and is ordered by key, unless the run begins at feature level 1. */
+  /** Has a filter and is ordered by key. */
   KEYED_QUEUE,
   /** Its endpoint rejects poison events and accepts all others. */
   HEALTHY_WEBHOOK,

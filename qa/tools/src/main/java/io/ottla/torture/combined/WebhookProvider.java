@@ -8,14 +8,13 @@ import tools.jackson.databind.JsonNode;
 
 /**
  * Delivers numbered events to an incoming webhook, twice each and after a forged request. Event n
- * must then be at offset n of the webhook's own topic. It idles below feature level 2.
+ * must then be at offset n of the webhook's own topic.
  */
 final class WebhookProvider implements Client {
   /** The name of the topic and of the webhook. */
   static final String NAME = "provider";
 
   private static final String SECRET = "the-secret-of-the-provider";
-  private static final int REQUIRED_LEVEL = 2;
   private static final Duration THINK_TIME = Duration.ofSeconds(1);
 
   private final ClientContext context;
@@ -28,8 +27,8 @@ final class WebhookProvider implements Client {
   @Override
   public void step() throws IOException, InterruptedException {
     context.think(THINK_TIME);
-    if (deliveredCount == 0 && !createWebhook()) {
-      return;
+    if (deliveredCount == 0) {
+      createWebhook();
     }
     deliver("a-guess", -1).expect(401);
     deliver(SECRET, deliveredCount).expect(200);
@@ -47,11 +46,7 @@ final class WebhookProvider implements Client {
     deliveredCount++;
   }
 
-  /** Returns false if the feature level is too low. */
-  private boolean createWebhook() throws IOException, InterruptedException {
-    if (context.http.get("/feature").expect(200).required("level").asInt() < REQUIRED_LEVEL) {
-      return false;
-    }
+  private void createWebhook() throws IOException, InterruptedException {
     Api.Reply reply =
         context.http.post(
             "/incoming-webhook",
@@ -65,7 +60,6 @@ final class WebhookProvider implements Client {
     if (reply.status() != 409) {
       reply.expect(201);
     }
-    return true;
   }
 
   private Api.Reply deliver(String secret, long number) throws IOException, InterruptedException {

@@ -1,6 +1,5 @@
 package io.ottla.cluster.directory.identity;
 
-import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.state.metadata.ClusterIdentity;
@@ -85,8 +84,7 @@ public record ClusterFile(
       @JsonProperty("generation") long generation,
       @JsonProperty("starting") boolean starting,
       @JsonProperty("data_directory") String dataDirectory,
-      @JsonProperty("assignment_state") @JsonInclude(JsonInclude.Include.NON_ABSENT)
-          Optional<AssignmentState> assignmentState) {
+      @JsonProperty("assignment_state") Optional<AssignmentState> assignmentState) {
     BrokerEntry {
       Objects.requireNonNull(incarnation, "incarnation");
       Objects.requireNonNull(dataDirectory, "dataDirectory");

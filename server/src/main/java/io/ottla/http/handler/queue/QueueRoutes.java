@@ -88,7 +88,7 @@ public final class QueueRoutes {
       QueueSettings settings = queue.settings();
       QueueCounts counts = orProblem(servedQueue.counts());
       FailuresJson failures = FailuresJson.of(servedQueue);
-      Optional<LastSeen> lastSeen = orProblem(servedQueue.lastSeen());
+      LastSeen lastSeen = orProblem(servedQueue.lastSeen());
       long nowMs = servedQueue.cluster().clock().millis();
       return new QueueJson(
           queue.name(),
@@ -104,9 +104,9 @@ public final class QueueRoutes {
           settings.paused(),
           queue.webhook().isPresent(),
           queue.owner().id(),
-          QueueHealth.of(queue, counts, lastSeen, !failures.blockedBy().isEmpty(), nowMs),
-          lastSeen
-              .map(LastSeen::workerMs)
+          QueueHealth.of(
+              queue, counts, Optional.of(lastSeen), !failures.blockedBy().isEmpty(), nowMs),
+          Optional.of(lastSeen.workerMs())
               .filter(timeMs -> timeMs > 0 && queue.webhook().isEmpty())
               .map(Instant::ofEpochMilli),
           CountsJson.of(servedQueue, counts),

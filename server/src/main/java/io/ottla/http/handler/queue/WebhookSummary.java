@@ -102,7 +102,7 @@ final class WebhookSummary {
     return QueueHealth.of(
         webhook.queue(),
         counts,
-        dependsOnActivity ? orProblem(webhook.lastSeen()) : Optional.empty(),
+        dependsOnActivity ? Optional.of(orProblem(webhook.lastSeen())) : Optional.empty(),
         isBlocked,
         webhook.cluster().clock().millis());
   }

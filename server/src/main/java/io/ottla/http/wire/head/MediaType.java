@@ -55,8 +55,6 @@ public enum MediaType {
           "application/x-jsonlines",
           NDJSON,
           "application/octet-stream",
-          BYTES,
-          "application/x-tar",
           BYTES);
 
   private final String wireName;

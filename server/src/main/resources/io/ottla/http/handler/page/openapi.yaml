@@ -865,12 +865,6 @@ paths:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [offset_beyond_end, partition_out_of_range, topic_compacted]
-        '429':
-          description: '`backup_running`: a backup is reading the partition'
-          content:
-            application/problem+json:
-              schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [backup_running]
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
@@ -3129,7 +3123,7 @@ paths:
       operationId: listWebhookAttempts
       tags: [Webhooks]
       summary: Search the attempt log
-      description: The log is replicated and bounded, so an old attempt may have been evicted. Requires feature level 2.
+      description: The log is replicated and bounded, so an old attempt may have been evicted.
       parameters:
         - name: outcome
           in: query
@@ -3183,7 +3177,7 @@ paths:
       summary: Send one event or a time range again
       description: |
         Returns the selected events that match the webhook's filter to its queue, with a new delivery count and the same `webhook-id`.
-        A request handles up to 1,000 events. While `next` is not null, repeat it with that value as `after`. Requires feature level 2.
+        A request handles up to 1,000 events. While `next` is not null, repeat it with that value as `after`.
       requestBody:
         required: true
         content:
@@ -3234,7 +3228,7 @@ paths:
       operationId: createIncomingWebhook
       tags: [Incoming webhooks]
       summary: Create an incoming webhook
-      description: Requires the operator role and feature level 2.
+      description: Requires the operator role.
       requestBody:
         required: true
         content:

@@ -6,6 +6,7 @@ import io.ottla.security.authorization.Permissions;
 import io.ottla.state.metadata.CleanupPolicy;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.metadata.TopicSetting;
+import io.ottla.state.partition.PartitionConfig;
 import io.ottla.storage.record.Compression;
 import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
@@ -200,8 +201,12 @@ class TopicConfigApisTest {
         alter("changed", false, SET, "retention.ms", "3600000", SET, "max.message.bytes", "99");
 
     assertThat(error).isEqualTo(Errors.NONE);
-    assertThat(config("changed").withoutDeclaration())
-        .isEqualTo(new TopicConfig(1, 5000, 128 << 20, Compression.NONE, CleanupPolicy.DELETE, 99));
+    TopicConfig changed = config("changed");
+    assertThat(changed.overrides()).hasSize(4);
+    assertThat(changed.retentionHours()).isEqualTo(1);
+    assertThat(changed.retentionBytes()).isEqualTo(5000);
+    assertThat(changed.compression()).isEqualTo(Compression.NONE);
+    assertThat(changed.maxRecordBytes()).isEqualTo(99);
     assertThat(alter("changed", false, DELETE, "retention.bytes", null)).isEqualTo(Errors.NONE);
     assertThat(config("changed").retentionBytes()).isEqualTo(-1);
   }
@@ -310,7 +315,8 @@ class TopicConfigApisTest {
         "follower.replication.throttled.replicas=");
 
     assertThat(config("exported").overrides()).hasSize(6);
-    assertThat(config("exported").withoutDeclaration()).isEqualTo(TopicConfig.defaults(168));
+    assertThat(PartitionConfig.of(config("exported")))
+        .isEqualTo(PartitionConfig.of(TopicConfig.defaults(168)));
   }
 
   @Test

@@ -41,14 +41,11 @@ class CursorTest {
   }
 
   @Test
-  void encodingsOfBothFeatureLevelsArePinned() {
+  void encodingOfTheInputIsPinned() {
     TopicPartition last = SAMPLE.positions().lastKey();
-    Cursor total = SAMPLE.withInput(CursorInput.ofTotalSpan(300));
-    Cursor byPartition = SAMPLE.withInput(CursorInput.of(Map.of(last, 3L), Set.of(last)));
+    Cursor byPartition = SAMPLE.withInput(new CursorInput(Map.of(last, 3L), Set.of(last)));
 
-    assertThat(total.encode()).startsWith("BawCAwE3");
     assertThat(byPartition.encode()).startsWith("BgEKAB8AAwE3");
-    assertThat(Cursor.decode(total.encode())).contains(total);
   }
 
   @Test
@@ -68,7 +65,7 @@ class CursorTest {
           replayed.add(partition);
         }
       }
-      Cursor withInput = cursor.withInput(CursorInput.of(spans, replayed));
+      Cursor withInput = cursor.withInput(new CursorInput(spans, replayed));
 
       assertThat(Cursor.decode(withInput.encode())).as("seed %d", seed).contains(withInput);
     }
@@ -83,7 +80,7 @@ class CursorTest {
     Map<TopicPartition, Long> spans = new TreeMap<>();
     partitions.subList(0, 500).forEach(partition -> spans.put(partition, 1L));
 
-    assertThat(cursor.withInput(CursorInput.of(spans, Set.of())).encode()).hasSizeLessThan(16_000);
+    assertThat(cursor.withInput(new CursorInput(spans, Set.of())).encode()).hasSizeLessThan(16_000);
   }
 
   @Test
