@@ -35,17 +35,16 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>{@code
  * slot: magic "OTAK" i32 | version i32 | sequence i64 | body length i32
- *       | S i32 (version 2 only) | body | crc32c of all preceding slot bytes i32
+ *       | S i32 | body | crc32c of all preceding slot bytes i32
  * body: group count i32, then per group:
  *   id 2 × i64 | last durable | committed | term i64 | has vote checksum u8 | vote checksum i64
  *   member count i32, then per member: broker i32 | last durable
  * last durable, committed: term i64 | index i64
  * }</pre>
  *
- * Numbers are big-endian. Version 1 uses the minimum slot size, which holds about 500 groups of
- * three members. If the watermarks outgrow a slot, the file is durably replaced by a version 2 file
- * with three larger slots. Otherwise the file stops growing once every slot has been written, so
- * writes succeed on a full disk.
+ * Numbers are big-endian. The minimum slot size holds about 500 groups of three members. If the
+ * watermarks outgrow a slot, the file is durably replaced by one with three larger slots. Otherwise
+ * the file stops growing once every slot has been written, so writes succeed on a full disk.
  *
  * <h2>Failure</h2>
  *
@@ -55,13 +54,12 @@ final class AckWatermarkFile {
   private static final Logger LOG = LoggerFactory.getLogger(AckWatermarkFile.class);
   static final String NAME = "acked";
   private static final int MAGIC = 0x4f54414b;
-  private static final int VERSION_FIXED_SLOTS = 1;
-  private static final int VERSION_SIZED_SLOTS = 2;
+  private static final int VERSION = 2;
   private static final int MIN_SLOT_BYTES = 64 * 1024;
   private static final int SYNCED_SLOT_COUNT = 2;
   private static final int UNSYNCED_SLOT = SYNCED_SLOT_COUNT;
   private static final int SLOT_COUNT = 3;
-  private static final int MIN_HEADER_BYTES = 20;
+  private static final int HEADER_BYTES = 24;
 
   private final Disk disk;
   private final Path path;
@@ -262,23 +260,11 @@ final class AckWatermarkFile {
         writeTermIndex(out, member.getValue());
       }
     }
-    int version = version(slotBytes);
-    ByteBuffer bytes = ByteBuffer.allocate(headerBytes(version) + body.size() + Integer.BYTES);
-    bytes.putInt(MAGIC).putInt(version).putLong(sequence).putInt(body.size());
-    if (version == VERSION_SIZED_SLOTS) {
-      bytes.putInt(slotBytes);
-    }
+    ByteBuffer bytes = ByteBuffer.allocate(HEADER_BYTES + body.size() + Integer.BYTES);
+    bytes.putInt(MAGIC).putInt(VERSION).putLong(sequence).putInt(body.size()).putInt(slotBytes);
     bytes.put(body.toByteArray());
     bytes.putInt(crc(bytes.array(), 0, bytes.position()));
     return bytes.array();
-  }
-
-  private static int version(int slotBytes) {
-    return slotBytes == MIN_SLOT_BYTES ? VERSION_FIXED_SLOTS : VERSION_SIZED_SLOTS;
-  }
-
-  private static int headerBytes(int version) {
-    return version == VERSION_FIXED_SLOTS ? MIN_HEADER_BYTES : MIN_HEADER_BYTES + Integer.BYTES;
   }
 
   private static void writeTermIndex(DataOutputStream out, TermIndex termIndex) throws IOException {
@@ -295,7 +281,7 @@ final class AckWatermarkFile {
   /** Parses a slot. Returns empty if it is corrupt, was never written, or has a different size. */
   private static Optional<Slot> parse(byte[] bytes, int slot, long slotBytes) throws IOException {
     long position = slot * slotBytes;
-    if (bytes.length < position + MIN_HEADER_BYTES + 2 * Integer.BYTES) {
+    if (bytes.length < position + HEADER_BYTES + Integer.BYTES) {
       return Optional.empty();
     }
     int start = (int) position;
@@ -304,7 +290,7 @@ final class AckWatermarkFile {
     int version = header.getInt();
     long sequence = header.getLong();
     int length = header.getInt();
-    long end = position + headerBytes(version) + length;
+    long end = position + HEADER_BYTES + length;
     if (magic != MAGIC || length < 0 || length > slotBytes || end + Integer.BYTES > bytes.length) {
       return Optional.empty();
     }
@@ -313,12 +299,11 @@ final class AckWatermarkFile {
         != crc(bytes, start, checksumPosition - start)) {
       return Optional.empty();
     }
-    if (version > VERSION_SIZED_SLOTS) {
+    if (version > VERSION) {
       throw new IOException(
           "file " + NAME + " was written by a newer build: unsupported version " + version);
     }
-    long storedSlotBytes = version == VERSION_FIXED_SLOTS ? MIN_SLOT_BYTES : header.getInt();
-    if (storedSlotBytes != slotBytes) {
+    if (header.getInt() != slotBytes) {
       return Optional.empty();
     }
     try (DataInputStream in =

@@ -93,7 +93,7 @@ import java.util.UUID;
  *
  * token: a type byte, followed by
  *  0 no token         nothing
- *  2 HTTP sequence    long producerId | short epoch | byte 0 | long sequence
+ *  2 HTTP sequence    long producerId | short epoch | long sequence
  *                     | mark before | mark after | long timestampMs | owner
  *  3 Kafka batch      byte isOldest | long transactionNumber | owner
  *                     The producer and sequence are in the batch header.
@@ -118,14 +118,11 @@ public final class DataEntryCodec {
   private static final int HEADER_BYTES = 1 + Integer.BYTES;
   private static final int COMMAND_HEADER_BYTES = 1 + Integer.BYTES;
   private static final int PARTITION_ID_BYTES = 2 * Long.BYTES + Integer.BYTES;
-  private static final int SEQUENCE_TOKEN_BYTES = Long.BYTES + Short.BYTES + 1 + 6 * Long.BYTES;
+  private static final int SEQUENCE_TOKEN_BYTES = Long.BYTES + Short.BYTES + 6 * Long.BYTES;
   private static final byte NO_TOKEN = 0;
   private static final byte SEQUENCE_TOKEN = 2;
   private static final byte BATCH_TOKEN = 3;
   private static final byte ID_TOKEN = 5;
-
-  /** The only valid value of the reserved producer kind byte in a sequence token. */
-  private static final byte PRODUCER_KIND = 0;
 
   // Cleanup policy codes.
   private static final byte POLICY_DELETE = 0;
@@ -367,7 +364,7 @@ public final class DataEntryCodec {
 
   private static void writeToken(SequenceDedupToken sequenceToken, ByteBuffer out) {
     ProducerKey producer = sequenceToken.producer();
-    out.putLong(producer.producerId()).putShort(producer.epoch()).put(PRODUCER_KIND);
+    out.putLong(producer.producerId()).putShort(producer.epoch());
     out.putLong(sequenceToken.sequence());
     writeMark(sequenceToken.before(), out);
     writeMark(sequenceToken.after(), out);
@@ -587,10 +584,6 @@ public final class DataEntryCodec {
       case ID_TOKEN -> Optional.of(IdDedupToken.readFrom(in));
       case SEQUENCE_TOKEN -> {
         ProducerKey producer = new ProducerKey(in.getLong(), in.getShort());
-        if (in.get() != PRODUCER_KIND) {
-          throw new CorruptEntryException(
-              "unknown producer kind in dedup token: producer=" + producer);
-        }
         long sequence = in.getLong();
         Mark before = readMark(in);
         Mark after = readMark(in);

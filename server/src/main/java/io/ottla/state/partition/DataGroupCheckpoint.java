@@ -43,17 +43,16 @@ import java.util.UUID;
  * 7 split            SplitCheckpoints
  * 8 transactions     see DataGroupTransactions
  * 9 limits           StateLimits
- * 10 receipts        see DataGroupReceipts; omitted if there have never been any
- * 11 fences          PartitionCountFences; omitted if empty
- * 12 compactions     CompactionHistories; omitted if empty
- * 20 webhook attempts  AttemptTable; omitted if empty
+ * 10 receipts        see DataGroupReceipts
+ * 11 fences          PartitionCountFences
+ * 12 compactions     CompactionHistories
+ * 20 webhook attempts  AttemptTable
  *
  * topicId            long msb | long lsb
  * }</pre>
  *
- * Sections 3 and 4 list only the partitions that have producer state. Sections 4 to 6 are omitted
- * if empty, section 7 if the group has never split, and section 8 if it has had neither a
- * transaction nor a split.
+ * Sections 3 and 4 list only the partitions that have producer state. The section of a {@link
+ * StateComponent} is omitted if it is empty.
  *
  * <p>Partitions are sorted by topic id and partition number, and the encoding is identical on every
  * replica. The enclosing checkpoint file provides the checksum.
@@ -104,23 +103,13 @@ record DataGroupCheckpoint(
         new ArrayList<>(
             List.of(
                 new Section(PARTITIONS, out -> writePartitions(sorted, out)),
-                new Section(PRODUCERS, out -> writeProducers(sorted, out))));
-    List<PartitionCheckpoint> withKafkaProducers =
-        sorted.stream().filter(partition -> !partition.kafkaProducers().isEmpty()).toList();
-    if (!withKafkaProducers.isEmpty() || !expired.kafka().isEmpty()) {
-      sections.add(
-          new Section(KAFKA_PRODUCERS, out -> writeKafkaProducers(withKafkaProducers, out)));
-    }
-    if (sorted.stream().anyMatch(partition -> !partition.ids().isEmpty())) {
-      sections.add(new Section(IDS, out -> writeIds(sorted, out)));
-    }
-    if (splitCheckpoints.groupCount() > 0) {
-      sections.add(new Section(SPLIT, splitCheckpoints::writeTo));
-    }
+                new Section(PRODUCERS, out -> writeProducers(sorted, out)),
+                new Section(KAFKA_PRODUCERS, out -> writeKafkaProducers(sorted, out)),
+                new Section(IDS, out -> writeIds(sorted, out)),
+                new Section(SPLIT, splitCheckpoints::writeTo)));
     for (StateComponent.Tag tag : StateComponent.Tag.values()) {
       byte[] body = componentSection(tag);
-      // Older builds reject unknown tags, so empty sections are omitted. Tag 2 is always present.
-      if (body.length > 0 || tag == StateComponent.Tag.GROUPS) {
+      if (body.length > 0) {
         sections.add(new Section(tag.id, out -> out.write(body)));
       }
     }
@@ -218,9 +207,11 @@ record DataGroupCheckpoint(
     }
   }
 
-  private void writeKafkaProducers(List<PartitionCheckpoint> withProducers, DataOutputStream out)
+  private void writeKafkaProducers(List<PartitionCheckpoint> sorted, DataOutputStream out)
       throws IOException {
     expired.kafka().writeTo(out);
+    List<PartitionCheckpoint> withProducers =
+        sorted.stream().filter(partition -> !partition.kafkaProducers().isEmpty()).toList();
     out.writeInt(withProducers.size());
     for (PartitionCheckpoint partition : withProducers) {
       writeTopicId(out, partition.metadata().topicId());

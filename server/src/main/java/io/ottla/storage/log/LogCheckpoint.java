@@ -35,9 +35,6 @@ import java.util.Map;
  *                             | long logBytes
  * }</pre>
  *
- * <p>A log with offloaded segments has version 5. Any other has version 4, which ends before {@code
- * remoteCount}.
- *
  * <p>The encoding has no checksum, because the enclosing checkpoint file has one.
  *
  * @param startOffset the first readable offset
@@ -56,8 +53,7 @@ public record LogCheckpoint(
     List<TransactionRange> openTransactions,
     List<AbortIndexSummary> abortIndexes,
     Map<Long, RemoteSegment> remoteSegments) {
-  private static final int VERSION = 4;
-  private static final int TIERED_VERSION = 5;
+  private static final int VERSION = 5;
 
   /**
    * The size of an abort index, and the offsets {@code [firstOffset, endOffset)} that its
@@ -194,7 +190,7 @@ public record LogCheckpoint(
   }
 
   public void writeTo(DataOutput out) throws IOException {
-    out.writeByte(remoteSegments.isEmpty() ? VERSION : TIERED_VERSION);
+    out.writeByte(VERSION);
     out.writeLong(startOffset);
     out.writeLong(endOffset);
     out.writeInt(segments.size());
@@ -223,9 +219,7 @@ public record LogCheckpoint(
       out.writeLong(index.firstOffset());
       out.writeLong(index.endOffset());
     }
-    if (!remoteSegments.isEmpty()) {
-      writeRemoteSegments(out);
-    }
+    writeRemoteSegments(out);
   }
 
   private void writeRemoteSegments(DataOutput out) throws IOException {
@@ -249,7 +243,7 @@ public record LogCheckpoint(
    */
   public static LogCheckpoint readFrom(DataInput in) throws IOException {
     int version = in.readUnsignedByte();
-    if (version != VERSION && version != TIERED_VERSION) {
+    if (version != VERSION) {
       throw new IOException("unsupported log checkpoint version " + version);
     }
     long startOffset = in.readLong();
@@ -276,8 +270,7 @@ public record LogCheckpoint(
           new AbortIndexSummary(in.readLong(), in.readLong(), in.readLong(), in.readLong()));
     }
     Map<Long, RemoteSegment> remote = new HashMap<>();
-    for (int remaining =
-            version == TIERED_VERSION ? HeapLimit.readCount(in, HeapLimit.MAP_ENTRY_BYTES) : 0;
+    for (int remaining = HeapLimit.readCount(in, HeapLimit.MAP_ENTRY_BYTES);
         remaining > 0;
         remaining--) {
       remote.put(

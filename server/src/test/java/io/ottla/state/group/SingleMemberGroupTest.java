@@ -378,10 +378,7 @@ class SingleMemberGroupTest {
     assertThat(context.table.group(GROUP).orElseThrow().hasActiveMembers()).isFalse();
   }
 
-  /**
-   * Earlier builds allowed an offset reset to create a consumer's implicit group before the
-   * consumer existed.
-   */
+  /** No consumer can join such a group. */
   @Test
   void removesImplicitGroupWithoutConsumer() {
     var reset =

@@ -64,21 +64,15 @@ class DataGroupCheckpointTest {
     restarted.close();
   }
 
-  /**
-   * An older version can therefore read the checkpoint as long as no Kafka producer has written to
-   * the group.
-   */
   @Test
-  void checkpointHasKafkaSectionOnlyAfterKafkaProducerWrites() throws IOException {
+  void checkpointKeepsKafkaProducersAndTheirExpiry() throws IOException {
     DataGroupStateMachine stateMachine = open("sections", Optional.empty());
     createPartition(stateMachine);
     stateMachine.apply(entry(append(5)));
-    assertThat(ByteBuffer.wrap(checkpoint(stateMachine)).getInt(1)).isEqualTo(3);
 
     ByteBuffer batch = KafkaBatches.batch(9, 0, 0, "a", "b");
     stateMachine.apply(entry(new Append(TOPIC, 0, batch, Optional.of(new DedupToken.OfBatch()))));
     byte[] saved = checkpoint(stateMachine);
-    assertThat(ByteBuffer.wrap(saved).getInt(1)).isEqualTo(4);
     stateMachine.close();
 
     DataGroupStateMachine restored = open("sections", Optional.of(saved));

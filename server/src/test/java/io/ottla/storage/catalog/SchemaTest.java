@@ -27,7 +27,7 @@ class SchemaTest {
   @Test
   void migratesEveryReleasedVersionToCurrent() throws Exception {
     List<String> migrations = Schema.loadMigrations();
-    assertThat(migrations).hasSizeGreaterThanOrEqualTo(2);
+    assertThat(migrations).isNotEmpty();
     for (int version = 1; version <= migrations.size(); version++) {
       Path oldFile = directory.resolve("version-" + version + ".db");
       try (Catalog catalog =
@@ -108,22 +108,23 @@ class SchemaTest {
     try (Catalog catalog = Catalog.open(file)) {
       catalog.update(rows.snapshot());
     }
-    SqliteClient.run(file, "DROP INDEX brokers_of_cluster");
-    SqliteClient.run(file, "PRAGMA user_version = 1");
+    SqliteClient.run(file, "CREATE TABLE second (id INTEGER)");
+    List<String> migrations = new ArrayList<>(Schema.loadMigrations());
+    migrations.add("CREATE TABLE first (id INTEGER); CREATE TABLE second (id INTEGER);");
 
-    try (Catalog catalog = Catalog.open(file)) {
+    try (Catalog catalog = Catalog.open(file, new Schema(migrations), NO_LIMIT)) {
       assertThat(catalog.update(rows.snapshot())).isTrue();
     }
 
     assertThat(CatalogFixture.readTables(file)).isEqualTo(rows.expected());
     assertThat(SqliteClient.run(directory.resolve("catalog.db.damaged-1"), "PRAGMA user_version"))
-        .as("schema version after migration 2 failed on existing indexes")
+        .as("schema version after migration 2 failed on an existing table")
         .containsExactly("1");
     assertThat(
             SqliteClient.run(
                 directory.resolve("catalog.db.damaged-1"), "SELECT name FROM sqlite_master"))
         .as("the first statement of migration 2 is undone")
-        .contains("partitions_of_leader")
-        .doesNotContain("brokers_of_cluster");
+        .contains("second")
+        .doesNotContain("first");
   }
 }
