@@ -1,6 +1,7 @@
 package io.ottla.cluster.restore;
 
 import io.ottla.cluster.archive.DamagedArchiveException;
+import io.ottla.cluster.archive.UnsupportedArchiveException;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -47,6 +48,7 @@ public final class RestoreRejectedException extends IOException {
           CorruptBatchException _,
           CorruptEntryException _ ->
           ServiceError.of(ErrorCode.DAMAGED_BACKUP, "the backup is damaged: " + message);
+      case UnsupportedArchiveException _ -> ServiceError.of(ErrorCode.RESTORE_FAILED, message);
       case BucketException _, BucketUnavailableException _ ->
           ServiceError.of(ErrorCode.BUCKET_UNAVAILABLE, message);
       case DiskReserveException _ ->

@@ -152,8 +152,8 @@ final class ClusterProvisioner {
    * Opens the clusters on disk, and removes partially created or deleted ones. A damaged cluster is
    * reported as offline and does not affect the others.
    *
-   * @throws IOException if a cluster was written by a newer version, or a broker's data directory
-   *     is not configured
+   * @throws IOException if a cluster has an unsupported format, or a broker's data directory is not
+   *     configured
    */
   ExistingClusters openExisting() throws IOException {
     Map<ClusterFile, ClusterStorage> opened = new LinkedHashMap<>();

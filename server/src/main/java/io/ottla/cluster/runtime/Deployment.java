@@ -153,8 +153,8 @@ public final class Deployment implements TopicResolver, AutoCloseable {
    * Locks the data directories, removes partially created or deleted clusters, and starts the
    * brokers of all others. Does not wait for leader elections.
    *
-   * @throws IOException if a directory is in use or was written by a newer version, or if the
-   *     cluster list cannot be determined. No broker has been started in that case, and the message
+   * @throws IOException if a directory is in use or has an unsupported format, or if the cluster
+   *     list cannot be determined. No broker has been started in that case, and the message
    *     includes a remedy
    */
   public static Deployment open(Config config) throws IOException {

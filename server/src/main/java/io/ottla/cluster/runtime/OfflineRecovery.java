@@ -4,6 +4,7 @@ import io.ottla.cluster.directory.identity.BrokerDirectories;
 import io.ottla.cluster.directory.identity.ClusterFile;
 import io.ottla.cluster.directory.identity.ClusterFiles;
 import io.ottla.cluster.directory.identity.ClusterFiles.ReadResult;
+import io.ottla.cluster.directory.identity.DeploymentFiles;
 import io.ottla.cluster.directory.identity.DirectoryAdoption;
 import io.ottla.cluster.directory.identity.GroupRecovery;
 import io.ottla.cluster.directory.identity.NodeFile;
@@ -48,7 +49,8 @@ public final class OfflineRecovery implements AutoCloseable {
   /**
    * Locks the data directories, without modifying their contents.
    *
-   * @throws IOException if a directory is missing or in use by a server
+   * @throws IOException if a directory is missing, is in use by a server, or has an unsupported
+   *     format
    */
   public static OfflineRecovery open(List<Path> dataDirectories, Disk disk, InstantSource clock)
       throws IOException {
@@ -56,6 +58,7 @@ public final class OfflineRecovery implements AutoCloseable {
     for (Path directory : dataDirectories) {
       realPaths.add(directory.toRealPath());
     }
+    DeploymentFiles.requireSupported(disk, realPaths);
     return new OfflineRecovery(DeploymentLock.acquire(realPaths), realPaths, disk, clock);
   }
 

@@ -111,7 +111,7 @@ public enum ErrorCode {
   BACKUP_NOT_FOUND(Category.NOT_FOUND, false),
   /** Another server writes the cluster's backup. */
   BACKUP_FENCED(Category.CONFLICT, false),
-  /** A backup has a format that is too new, or the local disk failed during its replay. */
+  /** A backup has an unsupported format, or the local disk failed during its replay. */
   RESTORE_FAILED(Category.CONFLICT, false),
   /** A backup cannot be deleted, because a cluster may depend on it. */
   BACKUP_IN_USE(Category.CONFLICT, false),

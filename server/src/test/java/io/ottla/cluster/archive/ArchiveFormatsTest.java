@@ -3,6 +3,7 @@ package io.ottla.cluster.archive;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.cluster.directory.identity.FormatVersion;
 import io.ottla.replication.api.Entry;
 import io.ottla.testkit.Golden;
 import java.io.IOException;
@@ -79,27 +80,42 @@ class ArchiveFormatsTest {
   @Test
   void newerLevelIsRejectedButIsNotDamage() {
     assertThatThrownBy(() -> decodeManifest(999, "{}"))
-        .isExactlyInstanceOf(IOException.class)
+        .isInstanceOf(UnsupportedArchiveException.class)
+        .hasMessageContaining("newer version");
+  }
+
+  @Test
+  void otherVersionsAreRejectedWhateverTheirLevel() {
+    for (String markers : List.of("\"level\":1", "\"level\":2", "\"version\":4,\"level\":1")) {
+      assertThatThrownBy(() -> decodeManifest(markers, "{}"))
+          .isInstanceOf(UnsupportedArchiveException.class)
+          .hasMessageContaining("older build");
+    }
+    assertThatThrownBy(() -> decodeManifest("\"version\":999,\"level\":1", "{}"))
         .hasMessageContaining("newer version");
   }
 
   @Test
   void unknownFieldIsRejectedBeforeItsValueIsParsed() {
-    assertThatThrownBy(() -> decodeManifest(2, "{\"padding\":[1,?"))
+    assertThatThrownBy(() -> decodeManifest(1, "{\"padding\":[1,?"))
         .hasMessageContainingAll("object key", "padding");
     String counters = "{\"counters\":{\"term\":1,\"consumers\":1,\"producers\":1,\"last\":1}}";
-    assertThatThrownBy(() -> decodeManifest(2, counters))
+    assertThatThrownBy(() -> decodeManifest(1, counters))
         .hasMessageContaining("unknown field last");
   }
 
   @Test
   void longStringIsNotParsed() {
-    assertThatThrownBy(() -> decodeManifest(2, "{\"kind\":\"" + "x".repeat(100_000) + "\"}"))
+    assertThatThrownBy(() -> decodeManifest(1, "{\"kind\":\"" + "x".repeat(100_000) + "\"}"))
         .hasMessageContainingAll("object key", "exceeds the maximum");
   }
 
   private static Manifest decodeManifest(int level, String content) throws IOException {
-    String body = "\"level\":" + level + ",\"content\":" + content + "}";
+    return decodeManifest("\"version\":" + FormatVersion.CURRENT + ",\"level\":" + level, content);
+  }
+
+  private static Manifest decodeManifest(String markers, String content) throws IOException {
+    String body = markers + ",\"content\":" + content + "}";
     String text =
         "{\"sha256\":\"" + ObjectRef.sha256Of(body.getBytes(StandardCharsets.UTF_8)) + "\"," + body;
     return ArchiveJson.decode("key", text.getBytes(StandardCharsets.UTF_8), Manifest.class);

@@ -13,6 +13,7 @@ import io.ottla.cluster.archive.ObjectRef;
 import io.ottla.cluster.archive.Snapshot;
 import io.ottla.cluster.archive.SnapshotRef;
 import io.ottla.cluster.archive.WalObject;
+import io.ottla.cluster.directory.identity.FormatVersion;
 import io.ottla.cluster.restore.SelectedBackup;
 import io.ottla.platform.concurrent.ParallelIo;
 import io.ottla.platform.result.ServiceResult;
@@ -133,7 +134,12 @@ class ArchiveMemoryTest {
     }
 
     private void expandingJson() throws IOException {
-      String body = "\"level\":2,\"content\":{\"unknown\":[" + "\"a\",".repeat(990_000) + "1]}}";
+      String body =
+          "\"version\":"
+              + FormatVersion.CURRENT
+              + ",\"level\":1,\"content\":{\"unknown\":["
+              + "\"a\",".repeat(990_000)
+              + "1]}}";
       String text = "{\"sha256\":\"" + Hashing.sha256().hashString(body, UTF_8) + "\"," + body;
       ObjectRef object = archive.upload("snapshot/forged", Content.of(text.getBytes(UTF_8)));
 

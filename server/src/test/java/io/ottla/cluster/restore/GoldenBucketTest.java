@@ -1,5 +1,6 @@
 package io.ottla.cluster.restore;
 
+import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -7,10 +8,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.state.limit.StateUsage;
+import io.ottla.storage.bucket.DirectoryStore;
 import io.ottla.storage.bucket.MemoryStore;
+import io.ottla.storage.bucket.ObjectInfo;
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -69,9 +79,53 @@ class GoldenBucketTest {
     assertThat(scratch).isEmptyDirectory();
   }
 
+  @Test
+  void backupOfADevelopmentBuildIsRejectedAndStaysUnchanged() throws IOException {
+    MemoryStore store = read("/bucket-without-version.zip");
+    Map<String, ByteBuffer> before = contentsOf(store);
+
+    ServiceError error =
+        error(
+            BackupVerifier.verify(
+                store, Optional.empty(), Optional.empty(), scratch, RestoreProgress.NONE));
+
+    assertThat(error.code()).isEqualTo(ErrorCode.RESTORE_FAILED);
+    assertThat(error.detail()).startsWith("backup object").contains("written by an older build");
+    assertThat(contentsOf(store)).isEqualTo(before);
+    assertThat(scratch).isEmptyDirectory();
+  }
+
+  @Test
+  void archiveFileIsNotTakenForABackup() throws IOException {
+    Path file = Files.writeString(scratch.resolve("backup.tar"), "archive");
+
+    try (var store = new DirectoryStore(file)) {
+      assertThat(
+              error(
+                      SelectedBackup.use(
+                          store, Optional.empty(), Optional.empty(), selected -> selected))
+                  .detail())
+          .contains("backup.tar");
+    }
+    assertThat(file).hasContent("archive");
+  }
+
+  private static Map<String, ByteBuffer> contentsOf(MemoryStore store) throws IOException {
+    Map<String, ByteBuffer> contents = new HashMap<>();
+    for (ObjectInfo object : store.list("")) {
+      try (InputStream in = store.open(object.key())) {
+        contents.put(object.key(), ByteBuffer.wrap(in.readAllBytes()));
+      }
+    }
+    return contents;
+  }
+
   private static MemoryStore read(int level) throws IOException {
+    return read("/bucket-of-level-" + level + ".zip");
+  }
+
+  private static MemoryStore read(String name) throws IOException {
     MemoryStore store = new MemoryStore();
-    String name = "/bucket-of-level-" + level + ".zip";
     try (var zip =
         new ZipInputStream(
             Objects.requireNonNull(GoldenBucketTest.class.getResourceAsStream(name), name))) {

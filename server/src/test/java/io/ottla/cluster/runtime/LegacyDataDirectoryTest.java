@@ -1,28 +1,35 @@
 package io.ottla.cluster.runtime;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.platform.disk.SystemDisk;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests opening a data directory written by an older version, with three brokers, a topic and a
- * consumer group.
- */
+/** Tests that the data directories of earlier builds are rejected, and stay unchanged. */
 class LegacyDataDirectoryTest {
+  /** A data directory with three brokers, a topic and a consumer group. */
   private static final String ARCHIVE = "/data-of-2026-12-21.zip";
+
+  /** The last version of development builds. It had the feature levels 1 and 2. */
+  private static final int OLD_VERSION = 4;
 
   @TempDir private Path directory;
 
@@ -35,10 +42,74 @@ class LegacyDataDirectoryTest {
       Files.delete(directory.resolve("deployment.json"));
       Files.deleteIfExists(directory.resolve("deployment.copy"));
     }
+
+    assertRejectedUnchanged(() -> TestDeployment.open(directory));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void rejectsEachOldFeatureLevelBeforeJoiningOrRecovering(int level) throws IOException {
+    createCluster();
+    markAsOld(directory, level);
+    Deployment.NodeJoiner joiner =
+        () -> {
+          throw new IOException("joined");
+        };
+
+    assertRejectedUnchanged(() -> TestDeployment.open(directory));
+    assertRejectedUnchanged(() -> Deployment.open(TestDeployment.config(directory), joiner));
+    assertRejectedUnchanged(
+        () -> OfflineRecovery.open(List.of(directory), new SystemDisk(), InstantSource.system()));
+  }
+
+  @Test
+  void rejectsOldBrokerDirectoryInACurrentCluster() throws IOException {
+    createCluster();
+    markAsOld(directory.resolve("c1/broker-1"), 1);
+
+    assertRejectedUnchanged(() -> TestDeployment.open(directory));
+  }
+
+  @Test
+  void rejectsOldBrokerDirectoryWithoutItsCluster() throws IOException {
+    createCluster();
+    markAsOld(directory, 1);
+    for (Path file : readFiles(directory).keySet()) {
+      if (!file.startsWith(directory.resolve("c1/broker-1"))) {
+        Files.delete(file);
+      }
+    }
+
+    assertRejectedUnchanged(() -> TestDeployment.open(directory));
+  }
+
+  @Test
+  void rejectsOldNodeWithoutADeploymentFile() throws IOException {
+    String node = "{\n  \"version\" : 0,\n  \"crc32c\"";
+    Files.write(directory.resolve("node.json"), OtherFormatFiles.withMarkers(node, OLD_VERSION, 1));
+
+    assertRejectedUnchanged(() -> TestDeployment.open(directory));
+  }
+
+  private void createCluster() throws IOException {
+    try (var server = TestDeployment.open(directory)) {
+      server.createCluster("c1", 1);
+    }
+  }
+
+  private static void markAsOld(Path root, int level) throws IOException {
+    for (Path file : readFiles(root).keySet()) {
+      String text = Files.readString(file, ISO_8859_1);
+      if (text.startsWith("{\n  \"version\"")) {
+        Files.write(file, OtherFormatFiles.withMarkers(Files.readString(file), OLD_VERSION, level));
+      }
+    }
+  }
+
+  private void assertRejectedUnchanged(ThrowingCallable open) throws IOException {
     Map<Path, ByteBuffer> before = readFiles(directory);
 
-    assertThatThrownBy(() -> TestDeployment.open(directory))
-        .hasMessageContainingAll("an older build", "no files were modified");
+    assertThatThrownBy(open).hasMessageContainingAll("an older build", "no files were modified");
 
     assertThat(readFiles(directory)).isEqualTo(before);
   }

@@ -455,7 +455,7 @@ class LostDirectoriesTest {
     for (String name : List.of("deployment.json", "deployment.copy")) {
       Path file = data.resolve(name);
       if (Files.exists(file)) {
-        Files.write(file, NewerFormatFiles.deployment(Files.readString(file)));
+        Files.write(file, OtherFormatFiles.newerDeployment(Files.readString(file)));
       }
     }
     String cluster = Files.readString(data.resolve("c1/cluster.json"));

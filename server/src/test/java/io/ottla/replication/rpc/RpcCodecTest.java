@@ -99,8 +99,8 @@ class RpcCodecTest {
   }
 
   @Test
-  void protocolVersionTwoIsRejectedInTheHandshake() {
-    assertThatThrownBy(() -> new Hello(3, 3, "node").negotiateVersion())
+  void protocolVersionOfEarlierBuildsIsRejectedInTheHandshake() {
+    assertThatThrownBy(() -> new Hello(5, 5, "node").negotiateVersion())
         .hasMessageContaining("upgrade");
   }
 

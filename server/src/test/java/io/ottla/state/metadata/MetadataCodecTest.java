@@ -32,7 +32,7 @@ class MetadataCodecTest {
   private static final Topic TOPIC = new Topic(ID, "liked", List.of(1, 2, 1), CONFIG, 17);
 
   static List<MetadataCommand> commands() {
-    List<MetadataCommand> commands = new ArrayList<>(levelOneCommands());
+    List<MetadataCommand> commands = new ArrayList<>(pinnedCommands());
     commands.add(
         new MetadataCommand.ReplaceIncomingWebhook("w", Optional.empty(), Optional.empty()));
     commands.add(
@@ -41,7 +41,7 @@ class MetadataCodecTest {
     return commands;
   }
 
-  private static List<MetadataCommand> levelOneCommands() {
+  private static List<MetadataCommand> pinnedCommands() {
     return List.of(
         new MetadataCommand.InitializeCluster(Fixtures.identity(7, 3)),
         new MetadataCommand.CreateTopic(ID, "liked", 3, CONFIG, 2),
@@ -84,7 +84,7 @@ class MetadataCodecTest {
   /** Every later version must be able to read the entries in existing journals. */
   @Test
   void encodingMatchesVersionOneFormat() throws IOException {
-    List<MetadataCommand> commands = levelOneCommands();
+    List<MetadataCommand> commands = pinnedCommands();
     Golden golden = Golden.named("split-metadata");
     golden.add("the entry", json(commands.getLast()));
     golden.verify();
@@ -96,19 +96,20 @@ class MetadataCodecTest {
             "offsets_topic_id":"00000000-0000-0007-0000-000000000001","brokers":[\
             {"id":1,"host":"127.0.0.1","port":8080,"created_at_ms":100},\
             {"id":2,"host":"127.0.0.1","port":8080,"created_at_ms":100},\
-            {"id":3,"host":"127.0.0.1","port":8080,"created_at_ms":100}],"created_at_ms":100}}\
+            {"id":3,"host":"127.0.0.1","port":8080,"created_at_ms":100}],"created_at_ms":100,\
+            "uses_cells":false,"previous_broker_counts":[],"restore":null}}\
             """,
             """
             {"kind":"create_topic","id":"00000000-0000-0001-0000-000000000002","name":"liked","partitions":3,\
             "config":{"retention_hours":0.25,"retention_bytes":1048576,"segment_bytes":4096,\
             "compression":"zstd","cleanup_policy":"compact","max_record_bytes":1000,\
-            "timestamp_type":"create_time"},"first_group":2}\
+            "timestamp_type":"create_time","configs":{},"replication_factor":0},"first_group":2}\
             """,
             """
             {"kind":"alter_topic","id":"00000000-0000-0001-0000-000000000002",\
             "config":{"retention_hours":0.25,"retention_bytes":1048576,"segment_bytes":4096,\
             "compression":"zstd","cleanup_policy":"compact","max_record_bytes":1000,\
-            "timestamp_type":"create_time"},"partitions":4,"first_group":2}\
+            "timestamp_type":"create_time","configs":{},"replication_factor":0},"partitions":4,"first_group":2}\
             """,
             "{\"kind\":\"delete_topic\",\"id\":\"00000000-0000-0001-0000-000000000002\"}",
             "{\"kind\":\"register_consumer\",\"group\":null,\"owner\":\"anonymous\"}",
@@ -120,7 +121,8 @@ class MetadataCodecTest {
             """
             {"kind":"put_topics","topics":[{"id":"00000000-0000-0001-0000-000000000002","name":"liked",\
             "group_of_partition":[1,2,1],"config":{"retention_hours":0.25,"retention_bytes":1048576,"segment_bytes":4096,\
-            "compression":"zstd","cleanup_policy":"compact","max_record_bytes":1000,"timestamp_type":"create_time"},"created_at_ms":17,\
+            "compression":"zstd","cleanup_policy":"compact","max_record_bytes":1000,\
+            "timestamp_type":"create_time","configs":{},"replication_factor":0},"created_at_ms":17,\
             "origins":[],"expansions":[]}]}\
             """,
             "{\"kind\":\"skip_ids\",\"consumers\":7,\"producers\":9}",

@@ -32,7 +32,7 @@ record BrokerFile(
   static BrokerFile of(ClusterFile cluster, int brokerId) {
     BrokerEntry entry = cluster.broker(brokerId);
     return new BrokerFile(
-        ChecksummedJson.VERSION,
+        FormatVersion.CURRENT,
         cluster.identity().clusterId(),
         brokerId,
         entry.incarnation(),

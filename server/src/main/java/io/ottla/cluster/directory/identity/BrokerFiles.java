@@ -32,7 +32,8 @@ final class BrokerFiles {
   /**
    * Returns the contents of the intact copies, newest first.
    *
-   * @throws IOException if no copy is intact and one is unreadable, or if one has a newer format
+   * @throws IOException if no copy is intact and one is unreadable, or if one has an unsupported
+   *     format
    */
   List<BrokerFile> read(Path brokerDirectory) throws IOException {
     RedundantFile<BrokerFile> copies = RedundantFile.read(json, paths(brokerDirectory));

@@ -20,7 +20,7 @@ import tools.jackson.databind.SerializationFeature;
  *
  * <pre>{@code
  * {
- *   "version" : 4,
+ *   "version" : 5,          see FormatVersion
  *   …                       the record's fields
  *   "crc32c" : "0a1b2c3d"   always last: CRC-32C of all bytes before the preceding comma
  * }
@@ -32,13 +32,6 @@ import tools.jackson.databind.SerializationFeature;
  * @param <T> the record type
  */
 final class ChecksummedJson<T extends Record> {
-  /**
-   * The only version that this build reads and writes. Every directory with replicated state has
-   * such a file, so raising the version makes all existing data unusable. To change a format, add a
-   * {@link FeatureLevel} instead.
-   */
-  static final int VERSION = 4;
-
   private static final ObjectMapper JSON =
       JsonMappers.forPersistedRecords()
           .enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
@@ -89,9 +82,9 @@ final class ChecksummedJson<T extends Record> {
     try {
       JsonNode tree = JSON.readTree(body + "\n}");
       // The cached view has no version of its own. The node.json beside it is read first.
-      int version = tree.path("version").asInt(VERSION);
-      if (version != VERSION) {
-        throw new UnsupportedFormatException(path, "version", version, VERSION);
+      int version = tree.path("version").asInt(FormatVersion.CURRENT);
+      if (version != FormatVersion.CURRENT) {
+        throw new UnsupportedFormatException(path, "version", version, FormatVersion.CURRENT);
       }
       int level = tree.findPath("feature_level").asInt(FeatureLevel.UNSET);
       if (level > FeatureLevel.LATEST) {

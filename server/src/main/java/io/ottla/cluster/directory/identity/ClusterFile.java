@@ -154,7 +154,7 @@ public record ClusterFile(
   /** Returns the file of a new cluster, which {@code deployment.json} does not list yet. */
   public static ClusterFile creating(ClusterIdentity identity, int kafkaPort) {
     return new ClusterFile(
-        ChecksummedJson.VERSION,
+        FormatVersion.CURRENT,
         0,
         ClusterStage.CREATING,
         identity,
@@ -174,13 +174,7 @@ public record ClusterFile(
 
   ClusterFile nextRevision(ClusterStage newState, List<BrokerEntry> entries) {
     return new ClusterFile(
-        ChecksummedJson.VERSION,
-        revision + 1,
-        newState,
-        identity,
-        entries,
-        kafkaPort,
-        recoveryState);
+        FormatVersion.CURRENT, revision + 1, newState, identity, entries, kafkaPort, recoveryState);
   }
 
   /**

@@ -33,7 +33,7 @@ record DeploymentFile(
   DeploymentFile nextRevision(int nextNumber, List<String> directories) {
 
     return new DeploymentFile(
-        ChecksummedJson.VERSION, featureLevel, deploymentId, revision + 1, nextNumber, directories);
+        FormatVersion.CURRENT, featureLevel, deploymentId, revision + 1, nextNumber, directories);
   }
 
   DeploymentFile withFeatureLevel(int level) {
@@ -44,6 +44,6 @@ record DeploymentFile(
   /** Returns the initial file of a new deployment, with a random id. */
   static DeploymentFile initial() {
     return new DeploymentFile(
-        ChecksummedJson.VERSION, FeatureLevel.LATEST, UUID.randomUUID(), 0, 0, List.of());
+        FormatVersion.CURRENT, FeatureLevel.LATEST, UUID.randomUUID(), 0, 0, List.of());
   }
 }

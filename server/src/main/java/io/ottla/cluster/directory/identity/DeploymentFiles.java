@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * <p>The copy with the highest revision is authoritative. If no copy is intact, the list is rebuilt
  * by scanning the data directories, provided that every cluster found has an intact identity file.
  * The number of an existing cluster is never reused. The rebuilt file has the latest feature level,
- * because the data may use it. A newer format is rejected before anything is modified.
+ * because the data may use it. An unsupported format is rejected before anything is modified.
  */
 public final class DeploymentFiles {
   private static final Logger LOG = LoggerFactory.getLogger(DeploymentFiles.class);

@@ -225,7 +225,7 @@ public final class GroupRecovery {
       partitions.put(entry.getKey(), partitionDirectories(entry.getValue()));
     }
     return new RecoveryFile(
-        ChecksummedJson.VERSION,
+        FormatVersion.CURRENT,
         spec.number(),
         sourceBroker,
         new Quarantine(storage.disk(), storage.clock())

@@ -45,7 +45,7 @@ public record NodeFile(
   static NodeFile initial() {
     UUID uuid = UUID.randomUUID();
     return new NodeFile(
-        ChecksummedJson.VERSION,
+        FormatVersion.CURRENT,
         0,
         uuid,
         ZERO_UUID,

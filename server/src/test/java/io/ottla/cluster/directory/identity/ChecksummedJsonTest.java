@@ -19,8 +19,7 @@ class ChecksummedJsonTest {
   private final ChecksummedJson<DeploymentFile> json =
       new ChecksummedJson<>(new SystemDisk(), DeploymentFile.class);
   private final DeploymentFile value =
-      new DeploymentFile(
-          ChecksummedJson.VERSION, 1, new UUID(7, 8), 5, 3, List.of("c1", "sub/c2-ä"));
+      new DeploymentFile(FormatVersion.CURRENT, 1, new UUID(7, 8), 5, 3, List.of("c1", "sub/c2-ä"));
   private Path path;
 
   @BeforeEach

@@ -24,7 +24,7 @@ class IdentityFormatsTest {
 
   @Test
   void filesMatchGoldenBytes() throws IOException {
-    int version = ChecksummedJson.VERSION;
+    int version = FormatVersion.CURRENT;
     add(
         "deployment.json",
         new DeploymentFile(version, FeatureLevel.V1_0, id(1), 5, 2, List.of("c1")));
@@ -55,7 +55,7 @@ class IdentityFormatsTest {
   private static ClusterFile cluster() {
     var brokers = List.of(new BrokerIdentity(1, "127.0.0.1", 8080, 100));
     return new ClusterFile(
-        ChecksummedJson.VERSION,
+        FormatVersion.CURRENT,
         7,
         ClusterFile.ClusterStage.READY,
         new ClusterIdentity(
