@@ -218,7 +218,7 @@ groups:
           severity: warning
         annotations:
           summary: The {{ $labels.step }} step of erasing deleted events in cluster {{ $labels.cluster }} is {{ $value | humanizeDuration }} late.
-          description: Check the feature level and the free disk space, and look for a long backup, rebuild or transaction.
+          description: Check the free disk space, and look for a long backup, rebuild or transaction.
 
       - alert: OttlaDataCorruption
         expr: increase(ottla_scrub_damaged_ranges_total[1h]) > 0
