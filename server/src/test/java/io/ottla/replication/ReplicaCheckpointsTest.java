@@ -35,6 +35,8 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests which state files and journal entries a replica retains for its checkpoints. */
 class ReplicaCheckpointsTest {
@@ -276,8 +278,11 @@ class ReplicaCheckpointsTest {
     assertThat(intactCheckpoints()).isEmpty();
   }
 
-  @Test
-  void expiredEntriesAreRetainedForLaggingMemberUnlessErasureIsEnforced() throws Exception {
+  @ParameterizedTest
+  @CsvSource({"false, 5", "true, 9"})
+  void expiredEntriesAreRetainedForLaggingMemberUnlessErasureIsEnforced(
+      boolean isEnforced, long firstRetained) throws Exception {
+    enforcesErasure = isEnforced;
     var deadline = new ErasureDeadline(Duration.ofNanos(16));
     var settings = TestCluster.withManualCheckpoints().withErasureDeadline(deadline);
     checkpoints = createCheckpoints(new SystemDisk(), settings);
@@ -286,13 +291,12 @@ class ReplicaCheckpointsTest {
     apply(10);
 
     checkpoints.takeUntilBothCover(9);
-    assertThat(ratis.journal.firstKey()).isEqualTo(5);
-    assertThat(checkpoints.erasureOverdue()).isPositive();
-
-    enforcesErasure = true;
-    checkpoints = createCheckpoints(new SystemDisk(), settings);
     checkpoints.takeIfDue();
-    assertThat(ratis.journal.firstKey()).isEqualTo(9);
+
+    assertThat(ratis.journal.firstKey()).isEqualTo(firstRetained);
+    if (!isEnforced) {
+      assertThat(checkpoints.erasureOverdue()).isPositive();
+    }
   }
 
   @Test

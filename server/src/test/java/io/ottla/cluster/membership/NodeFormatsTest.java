@@ -62,6 +62,7 @@ class NodeFormatsTest {
           new TopologyCommand.MarkLost(4, true),
           new TopologyCommand.RebuildBroker(BROKER, 2, CELL_AFTER_SPLIT, true),
           new TopologyCommand.FinishRebuild(21),
+          new TopologyCommand.FinishVoterMove(14),
           new TopologyCommand.BeginVoterMove(
               VOTER,
               5,
@@ -69,15 +70,7 @@ class NodeFormatsTest {
                   new BrokerAssignment(4, 14),
                   new BrokerAssignment(2, 0),
                   new BrokerAssignment(3, 0))),
-          new TopologyCommand.FinishVoterMove(23),
-          new TopologyCommand.BeginVoterMove(
-              VOTER,
-              5,
-              List.of(
-                  new BrokerAssignment(4, 24),
-                  new BrokerAssignment(2, 0),
-                  new BrokerAssignment(3, 0))),
-          new TopologyCommand.ReturnVoter(26));
+          new TopologyCommand.ReturnVoter(24));
 
   private static ClusterIdentity cluster() {
     var brokers = List.of(new BrokerIdentity(1, "10.0.0.1", 8080, 100));
