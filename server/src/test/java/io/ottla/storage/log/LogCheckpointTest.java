@@ -32,12 +32,14 @@ class LogCheckpointTest {
           + "0000000000000024"
           + "0000000000000004"
           + "0000000000000006";
+  private static final String NO_REMOTE_SEGMENTS = "00000000";
   private static final List<EpochStart> EPOCH_LIST = List.of(new EpochStart(5, 3));
 
   @Test
   void encodesSegmentsEpochsAndTransactions() throws IOException {
     String hex =
-        "04" + OFFSETS_AND_SEGMENT_COUNT + SEGMENT + "00000004" + EPOCHS + OPEN + ABORT_INDEXES;
+        ("05" + OFFSETS_AND_SEGMENT_COUNT + SEGMENT + "00000004")
+            + (EPOCHS + OPEN + ABORT_INDEXES + NO_REMOTE_SEGMENTS);
     LogCheckpoint checkpoint =
         new LogCheckpoint(
             3,
