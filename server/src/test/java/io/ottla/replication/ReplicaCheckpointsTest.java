@@ -35,6 +35,8 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests which state files and journal entries a replica retains for its checkpoints. */
 class ReplicaCheckpointsTest {
@@ -145,7 +147,7 @@ class ReplicaCheckpointsTest {
             settings,
             true,
             CopyContext.withoutReserve(),
-            () -> enforcesErasure);
+            enforcesErasure);
     return new ReplicaCheckpoints(replica, store, config, files.journal());
   }
 
@@ -276,23 +278,25 @@ class ReplicaCheckpointsTest {
     assertThat(intactCheckpoints()).isEmpty();
   }
 
-  @Test
-  void expiredEntriesAreRetainedForLaggingMemberUntilErasureIsEnforced() throws Exception {
+  @ParameterizedTest
+  @CsvSource({"false, 5", "true, 9"})
+  void expiredEntriesAreRetainedForLaggingMemberUnlessErasureIsEnforced(
+      boolean isEnforced, long firstRetained) throws Exception {
+    enforcesErasure = isEnforced;
     var deadline = new ErasureDeadline(Duration.ofNanos(16));
-    checkpoints =
-        createCheckpoints(
-            new SystemDisk(), TestCluster.withManualCheckpoints().withErasureDeadline(deadline));
+    var settings = TestCluster.withManualCheckpoints().withErasureDeadline(deadline);
+    checkpoints = createCheckpoints(new SystemDisk(), settings);
     ratis.entryData = new Envelope(1, -1, 0, 0, ByteString.EMPTY).toBytes();
     ratis.peerCommitIndexes.put(2, 5L);
     apply(10);
 
     checkpoints.takeUntilBothCover(9);
-    assertThat(ratis.journal.firstKey()).isEqualTo(5);
-    assertThat(checkpoints.erasureOverdue()).isPositive();
-
-    enforcesErasure = true;
     checkpoints.takeIfDue();
-    assertThat(ratis.journal.firstKey()).isEqualTo(9);
+
+    assertThat(ratis.journal.firstKey()).isEqualTo(firstRetained);
+    if (!isEnforced) {
+      assertThat(checkpoints.erasureOverdue()).isPositive();
+    }
   }
 
   @Test

@@ -3,12 +3,7 @@ package io.ottla.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.cluster.directory.identity.ClusterFiles;
-import io.ottla.cluster.directory.identity.DeploymentFiles;
-import io.ottla.cluster.directory.identity.FeatureLevel;
-import io.ottla.platform.disk.SystemDisk;
 import io.ottla.testkit.FreePorts;
-import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
@@ -181,23 +176,6 @@ class NewServerTest {
       assertThat(brokersAt(server.bootstrap())).containsExactly("127.0.0.1:" + port);
       server.api().get("/topic/t").expect(200);
     }
-  }
-
-  @Test
-  @Tag("soak")
-  void featureLevelOneHasNoProvisionalCluster() throws Exception {
-    useFeatureLevelOne();
-
-    try (var server = InProcessServer.start(directory, "--dev")) {
-      server.post("/cluster", CLUSTER.formatted("main")).expect(409);
-    }
-  }
-
-  private void useFeatureLevelOne() throws IOException {
-    var disk = new SystemDisk();
-    List<Path> directories = List.of(directory.toRealPath());
-    DeploymentFiles.open(disk, directories, new ClusterFiles(disk, directories))
-        .setFeatureLevel(FeatureLevel.V1_0);
   }
 
   @Test

@@ -195,8 +195,7 @@ public final class TopicPlanner {
     int added = change.partitions() - change.topic().partitions();
     Map<String, Integer> addedByTopic = new HashMap<>(addedEarlier);
     addedByTopic.put(change.topic().name(), added);
-    LeaderQuery<Optional<LimitExceeded>> query =
-        new LeaderQuery.CheckTotalAddedPartitions(addedByTopic);
+    LeaderQuery<Optional<LimitExceeded>> query = new LeaderQuery.CheckAddedPartitions(addedByTopic);
     for (int group = 1; added > 0 && group <= cluster.coordinatorCount(); group++) {
       DataGroup coordinator = cluster.dataGroup(group);
       var response = LeaderRetry.call(cluster, () -> coordinator.queryLeader(query));

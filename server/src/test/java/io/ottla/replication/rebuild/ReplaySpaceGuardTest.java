@@ -125,6 +125,6 @@ class ReplaySpaceGuardTest {
         TestReplicationSettings.create(),
         true,
         new CopyContext(_ -> RESERVE_BYTES),
-        () -> false);
+        /* enforcesErasure= */ false);
   }
 }

@@ -5,12 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.QueueQuery;
-import io.ottla.cluster.membership.BrokersStatus.ClusterStatus;
 import io.ottla.cluster.reassignment.FileTransferService;
 import io.ottla.platform.json.JsonSamples;
 import io.ottla.state.group.model.GroupTable;
 import io.ottla.state.queue.QueueCommand.QueueRules;
-import io.ottla.state.queue.RetryPolicy;
 import io.ottla.testkit.Golden;
 import java.io.IOException;
 import java.lang.reflect.Field;
@@ -21,7 +19,6 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
@@ -73,7 +70,7 @@ class InterNodeProtocolTest {
     for (Class<?> type : requests.values()) {
       addCall((RpcRequest<?>) JsonSamples.sample(type));
     }
-    var rules = new QueueRules(1, (RetryPolicy) JsonSamples.sample(RetryPolicy.class), true, 0);
+    var rules = (QueueRules) JsonSamples.sample(QueueRules.class);
     for (Class<?> type : QueueQuery.class.getPermittedSubclasses()) {
       addCall(
           new LeaderQuery.QueuePartitionsQuery<>(
@@ -85,39 +82,6 @@ class InterNodeProtocolTest {
     }
     addCasesAndConstants();
     golden.verify();
-  }
-
-  private record LevelOneTransactionReport(
-      boolean isUsed,
-      long outboxBytes,
-      List<String> coordinatedIds,
-      Map<Long, String> firstWrites) {}
-
-  private record LevelOneClusterStatus(
-      Optional<String> kafkaAddress,
-      Map<Integer, String> leaders,
-      Map<Integer, String> brokers,
-      Map<Long, Integer> copyProgress) {}
-
-  @Test
-  void extendedResponsesAreCompatibleWithFeatureLevelOne() throws IOException {
-    var oldReport = new LevelOneTransactionReport(true, 1, List.of(), Map.of());
-    var report = new LeaderQuery.TransactionReport(true, 1, 0, List.of(), Map.of());
-    var oldStatus = new LevelOneClusterStatus(Optional.empty(), Map.of(), Map.of(), Map.of());
-    var status =
-        new ClusterStatus(
-            Optional.empty(), Map.of(), Map.of(), Map.of(), List.of(), Optional.empty());
-
-    assertDecodedAs(oldReport, report);
-    assertDecodedAs(report, oldReport);
-    assertDecodedAs(oldStatus, status);
-    assertDecodedAs(status, oldStatus);
-  }
-
-  private static void assertDecodedAs(Record sent, Record expected) throws IOException {
-    ByteBuffer bytes = ByteBuffer.wrap(RpcCodec.encodeResponse(sent));
-    assertThat(RpcCodec.decodeResponse(new StubRequest(expected.getClass()), bytes))
-        .isEqualTo(expected);
   }
 
   private void addNumericIds(Class<?> type) throws ReflectiveOperationException {

@@ -23,14 +23,7 @@ class AdministerNodesTest {
     Topology topology = Topology.INITIAL.apply(move, 1);
     var view =
         new DeploymentView(
-            1,
-            0,
-            List.of(),
-            List.of(),
-            List.of(),
-            "",
-            Optional.of(topology),
-            DeploymentView.EMPTY.history());
+            1, 0, List.of(), List.of(), List.of(), "", topology, DeploymentView.EMPTY.history());
 
     assertThat(AdministerNodes.describeMoves(view, Map.of()))
         .containsExactly(

@@ -37,7 +37,7 @@ class MetadataCodecTest {
   private static final Topic TOPIC = new Topic(ID, "liked", List.of(1, 2, 1), CONFIG, 17);
 
   static List<MetadataCommand> commands() {
-    List<MetadataCommand> commands = new ArrayList<>(levelOneCommands());
+    List<MetadataCommand> commands = new ArrayList<>(pinnedCommands());
     commands.add(
         new MetadataCommand.ReplaceIncomingWebhook("w", Optional.empty(), Optional.empty()));
     commands.add(
@@ -46,7 +46,7 @@ class MetadataCodecTest {
     return commands;
   }
 
-  private static List<MetadataCommand> levelOneCommands() {
+  private static List<MetadataCommand> pinnedCommands() {
     return List.of(
         new MetadataCommand.InitializeCluster(Fixtures.identity(7, 3)),
         new MetadataCommand.CreateTopic(ID, "liked", 3, CONFIG, 2),
@@ -89,7 +89,7 @@ class MetadataCodecTest {
   /** Every later version must be able to read the entries in existing journals. */
   @Test
   void encodingMatchesVersionOneFormat() throws IOException {
-    List<MetadataCommand> commands = levelOneCommands();
+    List<MetadataCommand> commands = pinnedCommands();
     Golden golden = Golden.named("split-metadata");
     golden.add("the entry", json(commands.getLast()));
     golden.verify();
@@ -101,7 +101,8 @@ class MetadataCodecTest {
             "offsets_topic_id":"00000000-0000-0007-0000-000000000001","brokers":[\
             {"id":1,"host":"127.0.0.1","port":8080,"created_at_ms":100},\
             {"id":2,"host":"127.0.0.1","port":8080,"created_at_ms":100},\
-            {"id":3,"host":"127.0.0.1","port":8080,"created_at_ms":100}],"created_at_ms":100}}\
+            {"id":3,"host":"127.0.0.1","port":8080,"created_at_ms":100}],"created_at_ms":100,\
+            "uses_cells":false,"previous_broker_counts":[],"restore":null}}\
             """,
             """
             {"kind":"create_topic","id":"00000000-0000-0001-0000-000000000002","name":"liked","partitions":3,\

@@ -80,7 +80,7 @@ class MetadataFormatsTest {
   }
 
   @Test
-  void formatsOfFeatureLevel2MatchGoldenFile() throws IOException {
+  void topicSettingsMatchGoldenFile() throws IOException {
     TopicConfig config =
         CONFIG
             .with(TopicSetting.SEGMENT_MS, "100")
