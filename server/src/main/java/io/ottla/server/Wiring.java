@@ -7,6 +7,7 @@ import io.ottla.cluster.listener.KafkaAddress;
 import io.ottla.cluster.listener.ServerAddress;
 import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.runtime.DeploymentConfig;
 import io.ottla.http.security.AddressLimit;
 import io.ottla.http.server.HttpServer;
 import io.ottla.kafka.server.KafkaServer;
@@ -264,7 +265,7 @@ final class Wiring {
         KafkaServerSetup.address(configuration, securitySetup.security().tls());
     Deployment deployment =
         Deployment.open(
-            new Deployment.Config(
+            new DeploymentConfig(
                 dataDirectories,
                 new ServerAddress(configuration.get(Settings.HOST), http.port(), kafkaAddress),
                 new SystemDisk(),

@@ -4,7 +4,6 @@ import io.ottla.cluster.directory.layout.LogDirectories;
 import io.ottla.cluster.listener.KafkaAddress;
 import io.ottla.cluster.listener.PortAllocator;
 import io.ottla.cluster.listener.PortAllocator.ClusterPorts;
-import io.ottla.cluster.runtime.Deployment.ResolvedTopic;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;

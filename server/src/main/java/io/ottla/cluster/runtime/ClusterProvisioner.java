@@ -65,7 +65,7 @@ final class ClusterProvisioner {
   private final LogDirectories directories;
   private final ClusterFiles files;
   private final DeploymentFiles deploymentFiles;
-  private final Deployment.Config config;
+  private final DeploymentConfig config;
   private final StateBudget stateBudget;
   private final SegmentCache segmentCache;
   private final ScrubThrottler scrubThrottler;
@@ -75,7 +75,7 @@ final class ClusterProvisioner {
   private final RestoreStaging restoreStaging;
 
   private ClusterProvisioner(
-      Deployment.Config config,
+      DeploymentConfig config,
       LogDirectories directories,
       ClusterFiles files,
       DeploymentFiles deploymentFiles,
@@ -101,8 +101,7 @@ final class ClusterProvisioner {
   }
 
   static ClusterProvisioner open(
-      Deployment.Config config, LogDirectories directories, DeploymentMode mode)
-      throws IOException {
+      DeploymentConfig config, LogDirectories directories, DeploymentMode mode) throws IOException {
     ClusterFiles files = new ClusterFiles(config.disk(), directories.dataDirectories());
     DeploymentFiles deploymentFiles =
         DeploymentFiles.open(config.disk(), directories.dataDirectories(), files);
@@ -254,7 +253,7 @@ final class ClusterProvisioner {
   }
 
   /** Returns an error if a single server has no memory for another cluster besides these. */
-  Optional<ServiceError> checkCapacity(Deployment.ClusterSpec spec, List<Cluster> clusters) {
+  Optional<ServiceError> checkCapacity(ClusterSpec spec, List<Cluster> clusters) {
     Optional<ServiceError> memoryError = stateBudget.checkNewCluster(spec.brokers());
     if (memoryError.isPresent()) {
       return memoryError;
@@ -278,7 +277,7 @@ final class ClusterProvisioner {
   /**
    * Returns an error if a new cluster would take the name of one that should be restored instead.
    */
-  Optional<ServiceError> checkNoBackup(Deployment.ClusterSpec spec, ClusterList existing) {
+  Optional<ServiceError> checkNoBackup(ClusterSpec spec, ClusterList existing) {
     boolean isExempt = spec.originalNumber().isPresent() || existing.find(spec.name()).isPresent();
     return config
         .settings()
@@ -333,7 +332,7 @@ final class ClusterProvisioner {
    *
    * @param assignedNodes the assigned node of each broker
    */
-  ClusterIdentity newIdentity(Deployment.ClusterSpec spec, List<Integer> assignedNodes) {
+  ClusterIdentity newIdentity(ClusterSpec spec, List<Integer> assignedNodes) {
     long nowMs = clock.millis();
     List<BrokerIdentity> brokers = new ArrayList<>();
     for (int id = 1; id <= spec.brokers(); id++) {
@@ -364,7 +363,7 @@ final class ClusterProvisioner {
    * Returns a restored cluster's original number if no other cluster can have used it and not too
    * many numbers are skipped. Otherwise returns the next free number.
    */
-  private int chooseNumber(Deployment.ClusterSpec spec) {
+  private int chooseNumber(ClusterSpec spec) {
     int next = deploymentFiles.nextClusterNumber();
     int original = spec.originalNumber().orElse(next);
     return original >= next && original - next <= MAX_SKIPPED_NUMBERS ? original : next;

@@ -22,7 +22,7 @@ final class ClusterTiering {
   private ClusterTiering() {}
 
   /** Opens the process's cache of offloaded segments, in its first data directory. */
-  static SegmentCache openCache(Deployment.Config config) throws IOException {
+  static SegmentCache openCache(DeploymentConfig config) throws IOException {
     long capacityBytes = config.settings().bucket().map(BucketSettings::cacheBytes).orElse(0L);
     return SegmentCache.open(
         config.disk(),

@@ -9,11 +9,8 @@ import io.ottla.cluster.directory.identity.NodeFile;
 import io.ottla.cluster.directory.identity.NodeFiles;
 import io.ottla.cluster.directory.layout.DeploymentLock;
 import io.ottla.cluster.directory.layout.LogDirectories;
-import io.ottla.cluster.directory.space.DiskReserve;
-import io.ottla.cluster.listener.KafkaAddress;
 import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.listener.PortAllocator;
-import io.ottla.cluster.listener.ServerAddress;
 import io.ottla.cluster.membership.Nodes;
 import io.ottla.cluster.runtime.ClusterLoader.ExistingClusters;
 import io.ottla.platform.concurrent.IdleTracker;
@@ -23,11 +20,9 @@ import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.ClusterIdentity;
-import io.ottla.state.metadata.Topic;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -55,7 +50,7 @@ public final class Deployment implements TopicResolver, AutoCloseable {
   private final DeploymentLock directoryLock;
   private final ClusterProvisioner provisioner;
   private final ReentrantLock provisioningLock = new ReentrantLock();
-  private final Config config;
+  private final DeploymentConfig config;
   private final DeploymentMode mode;
   private final ClusterRegistry registry;
   private final DefaultCluster defaultCluster;
@@ -68,7 +63,7 @@ public final class Deployment implements TopicResolver, AutoCloseable {
   private Deployment(
       DeploymentLock directoryLock,
       ClusterProvisioner provisioner,
-      Config config,
+      DeploymentConfig config,
       DeploymentMode mode) {
     this.directoryLock = directoryLock;
     this.provisioner = provisioner;
@@ -86,70 +81,6 @@ public final class Deployment implements TopicResolver, AutoCloseable {
   }
 
   /**
-   * The configuration of a deployment.
-   *
-   * @param dataDirectories absolute paths; missing directories are created
-   * @param address the address that brokers advertise to clients
-   * @param reserve the space to keep free on each disk
-   * @param isDev whether the default cluster has one broker, and one partition per topic
-   */
-  public record Config(
-      List<Path> dataDirectories,
-      ServerAddress address,
-      Disk disk,
-      InstantSource clock,
-      BrokerSettings settings,
-      DiskReserve reserve,
-      boolean isDev) {
-    /** Creates a configuration that is not for development. */
-    public Config(
-        List<Path> dataDirectories,
-        ServerAddress address,
-        Disk disk,
-        InstantSource clock,
-        BrokerSettings settings,
-        DiskReserve reserve) {
-      this(dataDirectories, address, disk, clock, settings, reserve, /* isDev= */ false);
-    }
-
-    /** Creates a configuration with the default disk reserve and no default Kafka port. */
-    public Config(
-        List<Path> dataDirectories,
-        String host,
-        int port,
-        Disk disk,
-        InstantSource clock,
-        BrokerSettings settings) {
-      this(
-          dataDirectories,
-          new ServerAddress(host, port, KafkaAddress.withoutDefaultPort(host)),
-          disk,
-          clock,
-          settings,
-          DiskReserve.automatic());
-    }
-  }
-
-  /**
-   * The parameters of a new cluster. The caller has validated all of them except the log directory.
-   *
-   * @param originalNumber the cluster's number in the backup, if it is being restored
-   * @param kafkaPort the requested Kafka port setting, as defined by {@link KafkaPorts}; empty for
-   *     the default
-   */
-  public record ClusterSpec(
-      String name,
-      int brokers,
-      String logDirectory,
-      int partitions,
-      double retentionHours,
-      OptionalInt originalNumber,
-      OptionalInt kafkaPort) {}
-
-  /** A topic and the cluster that it belongs to. */
-  public record ResolvedTopic(Cluster cluster, Topic topic) {}
-
-  /**
    * Locks the data directories, removes partially created or deleted clusters, and starts the
    * brokers of all others. Does not wait for leader elections.
    *
@@ -157,7 +88,7 @@ public final class Deployment implements TopicResolver, AutoCloseable {
    *     list cannot be determined. No broker has been started in that case, and the message
    *     includes a remedy
    */
-  public static Deployment open(Config config) throws IOException {
+  public static Deployment open(DeploymentConfig config) throws IOException {
     return open(config, Optional::empty);
   }
 
@@ -172,11 +103,11 @@ public final class Deployment implements TopicResolver, AutoCloseable {
   }
 
   /**
-   * Opens a deployment as {@link #open(Config)} does.
+   * Opens a deployment as {@link #open(DeploymentConfig)} does.
    *
    * @param joiner called once the data directories are locked
    */
-  public static Deployment open(Config config, NodeJoiner joiner) throws IOException {
+  public static Deployment open(DeploymentConfig config, NodeJoiner joiner) throws IOException {
     for (Path directory : config.dataDirectories()) {
       config.disk().createDirectoriesDurably(directory);
     }
@@ -214,8 +145,8 @@ public final class Deployment implements TopicResolver, AutoCloseable {
     }
   }
 
-  private static DeploymentMode chooseMode(Config config, List<Path> directories, NodeJoiner joiner)
-      throws IOException {
+  private static DeploymentMode chooseMode(
+      DeploymentConfig config, List<Path> directories, NodeJoiner joiner) throws IOException {
     Optional<Nodes> nodes = joiner.join();
     if (nodes.isPresent()) {
       return new MultiNodeDeployment(config, nodes.get());
@@ -228,7 +159,8 @@ public final class Deployment implements TopicResolver, AutoCloseable {
    * Throws if the directories belong to a multi-node deployment, and so must not be opened
    * standalone.
    */
-  private static void requireStandalone(Config config, List<Path> directories) throws IOException {
+  private static void requireStandalone(DeploymentConfig config, List<Path> directories)
+      throws IOException {
     Optional<NodeFile> node = new NodeFiles(config.disk(), directories.getFirst()).read();
     if (node.filter(NodeFile::hasDeployment).isPresent()) {
       throw new IOException(

@@ -267,7 +267,7 @@ final class MultiNodeCluster implements ClusterMode {
         || command instanceof MetadataCommand.ReplaceQueue
         || command instanceof MetadataCommand.ChangeSchemas
         || command instanceof MetadataCommand.ReplaceIncomingWebhook) {
-      nodes.peers().queryAll(new ClusterReconciler.RefreshView(cluster.id()));
+      nodes.peers().queryAll(new RefreshView(cluster.id()));
     }
     ServiceResult<MetadataResult> confirmed =
         LeaderRetry.call(

@@ -18,10 +18,10 @@ import java.util.concurrent.Executors;
 
 /** The mode of a deployment of several nodes. Thread-safe. */
 final class MultiNodeDeployment implements DeploymentMode {
-  private final Deployment.Config config;
+  private final DeploymentConfig config;
   private final Nodes nodes;
 
-  MultiNodeDeployment(Deployment.Config config, Nodes nodes) {
+  MultiNodeDeployment(DeploymentConfig config, Nodes nodes) {
     this.config = config;
     this.nodes = nodes;
   }

@@ -20,9 +20,9 @@ import java.util.function.Consumer;
 final class SingleNodeDeployment implements DeploymentMode {
   private static final int DEFAULT_BROKERS = 3;
 
-  private final Deployment.Config config;
+  private final DeploymentConfig config;
 
-  SingleNodeDeployment(Deployment.Config config) {
+  SingleNodeDeployment(DeploymentConfig config) {
     this.config = config;
   }
 

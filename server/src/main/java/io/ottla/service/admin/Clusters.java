@@ -5,6 +5,7 @@ import io.ottla.cluster.membership.BrokerControl.BrokerAction;
 import io.ottla.cluster.runtime.Broker;
 import io.ottla.cluster.runtime.BrokerState;
 import io.ottla.cluster.runtime.Cluster;
+import io.ottla.cluster.runtime.ClusterSpec;
 import io.ottla.cluster.runtime.DefaultCluster;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.platform.result.Done;
@@ -79,7 +80,7 @@ public final class Clusters {
     }
     String logDirectory = request.logDirectory().orElse(request.name());
     return deployment.createCluster(
-        new Deployment.ClusterSpec(
+        new ClusterSpec(
             request.name(),
             brokers,
             logDirectory,

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.append.Event;
 import io.ottla.cluster.runtime.Cluster;
-import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.runtime.DeploymentConfig;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.time.GuardedClock.TimeSource;
 import io.ottla.service.admin.TopicRequest;
@@ -69,9 +69,9 @@ class ClockJumpTest {
 
   private final TimeSource time = new SkewedTime();
 
-  private Deployment.Config config() {
-    Deployment.Config defaults = TestDeployment.config(data);
-    return new Deployment.Config(
+  private DeploymentConfig config() {
+    DeploymentConfig defaults = TestDeployment.config(data);
+    return new DeploymentConfig(
         defaults.dataDirectories(),
         defaults.address(),
         defaults.disk(),

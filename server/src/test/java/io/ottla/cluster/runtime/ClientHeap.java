@@ -59,7 +59,7 @@ public final class ClientHeap {
     Path directory = Path.of(arguments[1]).toAbsolutePath();
     long startNanos = System.nanoTime();
     var config =
-        new Deployment.Config(
+        new DeploymentConfig(
             List.of(directory),
             "127.0.0.1",
             8080,

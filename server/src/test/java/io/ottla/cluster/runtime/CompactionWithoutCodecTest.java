@@ -152,8 +152,8 @@ class CompactionWithoutCodecTest {
     }
   }
 
-  private static Deployment.Config config(Path data) {
-    return new Deployment.Config(
+  private static DeploymentConfig config(Path data) {
+    return new DeploymentConfig(
         List.of(data),
         "127.0.0.1",
         8080,

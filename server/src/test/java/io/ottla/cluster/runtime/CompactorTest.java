@@ -78,7 +78,7 @@ class CompactorTest {
   /** The latest acknowledged value of each key that has not been deleted. */
   private final Map<String, String> expectedTable = new TreeMap<>();
 
-  private Deployment.Config config;
+  private DeploymentConfig config;
   private int counter;
 
   @BeforeEach

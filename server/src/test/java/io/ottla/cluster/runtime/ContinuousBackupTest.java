@@ -58,10 +58,10 @@ class ContinuousBackupTest {
   @TempDir Path directory;
 
   private TestDeployment open(String name) throws IOException {
-    Deployment.Config base = TestDeployment.config(directory.resolve(name));
+    DeploymentConfig base = TestDeployment.config(directory.resolve(name));
     BucketSettings bucket = BucketSettings.of(store).withBackupInterval(Duration.ofHours(1));
     return TestDeployment.open(
-        new Deployment.Config(
+        new DeploymentConfig(
             base.dataDirectories(),
             base.address(),
             base.disk(),

@@ -172,7 +172,7 @@ class DeploymentTest {
             Duration.ofMillis(50));
     try (var deployment =
         Deployment.open(
-            new Deployment.Config(
+            new DeploymentConfig(
                 defaults.dataDirectories(),
                 "127.0.0.1",
                 8080,

@@ -60,7 +60,7 @@ class GroupRecoveryTest {
   private final AckedEvents events = new AckedEvents("c1");
   private final Disk disk = new SystemDisk();
 
-  private static Deployment.Config config(Path data) {
+  private static DeploymentConfig config(Path data) {
     return TestDeployment.configWithoutCheckpoints(data);
   }
 

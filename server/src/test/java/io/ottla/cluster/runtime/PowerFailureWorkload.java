@@ -91,9 +91,9 @@ final class PowerFailureWorkload {
   }
 
   /** Returns a configuration with short maintenance intervals. */
-  static Deployment.Config config(Disk disk, Path root) {
-    Deployment.Config defaults = TestDeployment.config(disk, root);
-    return new Deployment.Config(
+  static DeploymentConfig config(Disk disk, Path root) {
+    DeploymentConfig defaults = TestDeployment.config(disk, root);
+    return new DeploymentConfig(
         defaults.dataDirectories(),
         defaults.address().host(),
         defaults.address().port(),

@@ -296,7 +296,7 @@ class RetrySafetyTest {
     return count;
   }
 
-  private Deployment.Config config() {
+  private DeploymentConfig config() {
     Duration never = Duration.ofHours(1);
     return TestDeployment.config(
         new SystemDisk(),

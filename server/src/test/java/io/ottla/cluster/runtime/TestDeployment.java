@@ -56,15 +56,15 @@ public final class TestDeployment implements AutoCloseable {
     return open(config(new SystemDisk(), clock, settings(), dataDirectories));
   }
 
-  public static TestDeployment open(Deployment.Config config) throws IOException {
+  public static TestDeployment open(DeploymentConfig config) throws IOException {
     return new TestDeployment(Deployment.open(config));
   }
 
-  public static Deployment.Config config(Path... dataDirectories) {
+  public static DeploymentConfig config(Path... dataDirectories) {
     return config(new SystemDisk(), dataDirectories);
   }
 
-  public static Deployment.Config config(Disk disk, Path... dataDirectories) {
+  public static DeploymentConfig config(Disk disk, Path... dataDirectories) {
     return config(disk, InstantSource.system(), settings(), dataDirectories);
   }
 
@@ -72,9 +72,9 @@ public final class TestDeployment implements AutoCloseable {
    * Returns a configuration without a disk reserve. Its brokers write no ballast files, and accept
    * writes however full the machine's disk is.
    */
-  public static Deployment.Config config(
+  public static DeploymentConfig config(
       Disk disk, InstantSource clock, BrokerSettings settings, Path... dataDirectories) {
-    return new Deployment.Config(
+    return new DeploymentConfig(
         List.of(dataDirectories),
         new ServerAddress("127.0.0.1", 8080, KafkaAddress.withoutDefaultPort("127.0.0.1")),
         disk,
@@ -87,8 +87,8 @@ public final class TestDeployment implements AutoCloseable {
    * Returns the configuration for tests of full disks: with the default reserve, and with frequent
    * writes to the catalog.
    */
-  static Deployment.Config configWithReserve(Disk disk, Path... dataDirectories) {
-    return new Deployment.Config(
+  static DeploymentConfig configWithReserve(Disk disk, Path... dataDirectories) {
+    return new DeploymentConfig(
         List.of(dataDirectories),
         "127.0.0.1",
         8080,
@@ -116,7 +116,7 @@ public final class TestDeployment implements AutoCloseable {
     return open(configWithoutCheckpoints(data));
   }
 
-  static Deployment.Config configWithoutCheckpoints(Path data) {
+  static DeploymentConfig configWithoutCheckpoints(Path data) {
     ReplicationSettings defaults = TestReplicationSettings.create();
     return config(
         new SystemDisk(),

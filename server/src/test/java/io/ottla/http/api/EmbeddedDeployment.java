@@ -6,6 +6,7 @@ import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.listener.ServerAddress;
 import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.runtime.DeploymentConfig;
 import io.ottla.content.Filter;
 import io.ottla.http.server.HttpServer;
 import io.ottla.http.wire.head.AllowedOrigins;
@@ -132,7 +133,7 @@ final class EmbeddedDeployment implements AutoCloseable {
       throws IOException {
     return new EmbeddedDeployment(
         Deployment.open(
-            new Deployment.Config(
+            new DeploymentConfig(
                 List.of(dataDirectory),
                 new ServerAddress("127.0.0.1", 8080, KafkaAddress.withoutDefaultPort("127.0.0.1")),
                 disk,

@@ -13,6 +13,7 @@ import io.ottla.cluster.placement.BrokerName;
 import io.ottla.cluster.placement.TopologyCommand.BeginReassignment;
 import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.runtime.DeploymentConfig;
 import io.ottla.http.server.HttpServer;
 import io.ottla.http.server.StableLeaders;
 import io.ottla.platform.disk.Disk;
@@ -63,7 +64,7 @@ final class EmbeddedNodes implements AutoCloseable {
       HttpServer server = HttpServer.start(new HttpServer.Config("127.0.0.1", 0));
       Deployment deployment =
           Deployment.open(
-              new Deployment.Config(
+              new DeploymentConfig(
                   List.of(directory),
                   new ServerAddress(
                       "127.0.0.1", server.port(), KafkaAddress.withoutDefaultPort("127.0.0.1")),

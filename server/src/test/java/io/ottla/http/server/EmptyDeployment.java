@@ -2,6 +2,7 @@ package io.ottla.http.server;
 
 import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.runtime.DeploymentConfig;
 import io.ottla.http.handler.metrics.ServerCounts;
 import io.ottla.http.routing.Route;
 import io.ottla.platform.disk.SystemDisk;
@@ -37,7 +38,7 @@ public final class EmptyDeployment implements AutoCloseable {
             Duration.ofMillis(50));
     deployment =
         Deployment.open(
-            new Deployment.Config(
+            new DeploymentConfig(
                 List.of(directory),
                 "127.0.0.1",
                 8080,

@@ -9,6 +9,7 @@ import io.ottla.cluster.listener.KafkaAddress;
 import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.listener.ServerAddress;
 import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.runtime.DeploymentConfig;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ErrorCode;
@@ -81,7 +82,7 @@ class BrokerPortsTest {
   private void startWithoutPorts() throws IOException {
     deployment =
         Deployment.open(
-            new Deployment.Config(
+            new DeploymentConfig(
                 List.of(directory),
                 new ServerAddress(
                     "127.0.0.1",

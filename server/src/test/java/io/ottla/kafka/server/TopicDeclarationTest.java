@@ -8,6 +8,7 @@ import io.ottla.cluster.listener.AdvertisedAddress;
 import io.ottla.cluster.listener.KafkaAddress;
 import io.ottla.cluster.listener.ServerAddress;
 import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.runtime.DeploymentConfig;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.kafka.server.TerraformTopic.Plan;
 import io.ottla.platform.disk.SystemDisk;
@@ -74,7 +75,7 @@ class TopicDeclarationTest {
     var kafka = new KafkaAddress("127.0.0.1", List.of(advertised), OptionalInt.of(port));
     deployment =
         Deployment.open(
-            new Deployment.Config(
+            new DeploymentConfig(
                 List.of(Files.createTempDirectory(directory, "data")),
                 new ServerAddress("127.0.0.1", 8080, kafka),
                 new SystemDisk(),

@@ -9,6 +9,7 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.listener.KafkaAddress;
 import io.ottla.cluster.listener.ServerAddress;
 import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.runtime.DeploymentConfig;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.kafka.server.BrokerPorts;
 import io.ottla.kafka.server.KafkaServer;
@@ -119,8 +120,8 @@ class IdempotentProducerFaultTest {
     return closeable;
   }
 
-  private Deployment.Config config() {
-    return new Deployment.Config(
+  private DeploymentConfig config() {
+    return new DeploymentConfig(
         List.of(directory),
         new ServerAddress(
             "127.0.0.1", 8080, new KafkaAddress("127.0.0.1", PROXY_HOST, OptionalInt.empty())),
