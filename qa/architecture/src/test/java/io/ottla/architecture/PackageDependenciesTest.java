@@ -102,7 +102,8 @@ class PackageDependenciesTest {
                   "metadata webhook",
                   "producer",
                   "transaction",
-                  "partition"),
+                  "partition",
+                  "datagroup"),
           "cluster",
               List.of(
                   "listener",
@@ -290,7 +291,7 @@ class PackageDependenciesTest {
   @ParameterizedTest
   @CsvSource({
     "ch.qos.logback, server",
-    "com.github.benmanes, security state.partition state.producer state.transaction content"
+    "com.github.benmanes, security state.datagroup state.producer state.transaction content"
         + " cluster.api cluster.scan service",
     "com.github.luben, storage.record http",
     "com.google.protobuf, content.schema",
@@ -309,7 +310,7 @@ class PackageDependenciesTest {
     "org.apache.ratis, replication",
     "org.pcollections, state.metadata state.schema",
     "org.slf4j, platform.concurrent platform.time security storage.catalog storage.log"
-        + " storage.record storage.segment replication state.partition cluster service http"
+        + " storage.record storage.segment replication state.datagroup cluster service http"
         + " kafka server",
     "org.sqlite, storage.catalog",
     "org.xerial.snappy, storage.record",

@@ -2,9 +2,9 @@ package io.ottla.cluster.api;
 
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.state.datagroup.LeaderReplica;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.metadata.TopicConfig;
-import io.ottla.state.partition.LeaderReplica;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.storage.segment.BucketUnavailableException;
 import java.util.Optional;

@@ -1,6 +1,6 @@
 package io.ottla.cluster.append;
 
-import io.ottla.state.partition.CommandResult.Reason;
+import io.ottla.state.datagroup.CommandResult.Reason;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,11 +1,11 @@
 package io.ottla.cluster.append;
 
 import io.ottla.cluster.append.PartitionAppend.Condition;
-import io.ottla.state.partition.CommandResult;
-import io.ottla.state.partition.CommandResult.Appended;
-import io.ottla.state.partition.CommandResult.NotAppended;
-import io.ottla.state.partition.CommandResult.Reason;
-import io.ottla.state.partition.CommandResult.Unknown;
+import io.ottla.state.datagroup.CommandResult;
+import io.ottla.state.datagroup.CommandResult.Appended;
+import io.ottla.state.datagroup.CommandResult.NotAppended;
+import io.ottla.state.datagroup.CommandResult.Reason;
+import io.ottla.state.datagroup.CommandResult.Unknown;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;

@@ -1,9 +1,9 @@
 package io.ottla.cluster.append;
 
-import io.ottla.state.partition.CommandResult;
-import io.ottla.state.partition.CommandResult.Reason;
-import io.ottla.state.partition.DataCommand;
-import io.ottla.state.partition.DataEntryCodec;
+import io.ottla.state.datagroup.CommandResult;
+import io.ottla.state.datagroup.CommandResult.Reason;
+import io.ottla.state.datagroup.DataCommand;
+import io.ottla.state.datagroup.DataEntryCodec;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;

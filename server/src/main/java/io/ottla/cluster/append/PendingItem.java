@@ -1,7 +1,7 @@
 package io.ottla.cluster.append;
 
-import io.ottla.state.partition.CommandResult;
-import io.ottla.state.partition.CommandResult.Reason;
+import io.ottla.state.datagroup.CommandResult;
+import io.ottla.state.datagroup.CommandResult.Reason;
 import java.util.List;
 
 /**

@@ -1,8 +1,8 @@
 package io.ottla.cluster.append;
 
 import io.ottla.cluster.append.PartitionAppend.Events;
-import io.ottla.state.partition.DataCommand;
-import io.ottla.state.partition.DataEntryCodec;
+import io.ottla.state.datagroup.DataCommand;
+import io.ottla.state.datagroup.DataEntryCodec;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatchBuilder;

@@ -5,7 +5,7 @@ import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.DiskFile;
 import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.api.ReplicatedState.PinnedFile;
-import io.ottla.state.partition.PartitionMetadata;
+import io.ottla.state.datagroup.PartitionMetadata;
 import io.ottla.storage.bucket.Content;
 import java.io.IOException;
 import java.io.InputStream;

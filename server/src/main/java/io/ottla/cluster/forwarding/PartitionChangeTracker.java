@@ -2,8 +2,8 @@ package io.ottla.cluster.forwarding;
 
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.replication.rpc.RpcRequest;
-import io.ottla.state.partition.LeaderReplica;
-import io.ottla.state.partition.PartitionChangeLog;
+import io.ottla.state.datagroup.LeaderReplica;
+import io.ottla.state.datagroup.PartitionChangeLog;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionSummary;
 import java.util.HashSet;

@@ -2,9 +2,9 @@ package io.ottla.cluster.maintenance;
 
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.state.datagroup.DataCommand.EvictSequences;
+import io.ottla.state.datagroup.LeaderReplica;
 import io.ottla.state.limit.StateKind;
-import io.ottla.state.partition.DataCommand.EvictSequences;
-import io.ottla.state.partition.LeaderReplica;
 import io.ottla.state.producer.SequenceWindow;
 import java.time.Duration;
 import java.time.InstantSource;

@@ -1,10 +1,10 @@
 package io.ottla.cluster.maintenance;
 
+import io.ottla.state.datagroup.DataCommand;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Queue.QueueSource;
 import io.ottla.state.metadata.Topic;
-import io.ottla.state.partition.DataCommand;
 import io.ottla.state.queue.QueueCommand;
 import io.ottla.state.queue.QueueTable;
 import io.ottla.state.queue.QueueTable.QueueKey;

@@ -1,8 +1,8 @@
 package io.ottla.cluster.maintenance;
 
 import io.ottla.platform.concurrent.RecurringTask;
-import io.ottla.state.partition.DataGroupStateMachine;
-import io.ottla.state.partition.PartitionReplica;
+import io.ottla.state.datagroup.DataGroupStateMachine;
+import io.ottla.state.datagroup.PartitionReplica;
 import io.ottla.storage.log.LogRepair;
 import io.ottla.storage.log.LogRepair.ScrubCursor;
 import io.ottla.storage.log.LogRepair.ScrubResult;

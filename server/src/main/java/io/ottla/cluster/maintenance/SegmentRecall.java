@@ -1,9 +1,9 @@
 package io.ottla.cluster.maintenance;
 
 import io.ottla.cluster.api.DataGroup;
-import io.ottla.state.partition.CommandResult;
-import io.ottla.state.partition.DataCommand;
-import io.ottla.state.partition.PartitionReplica;
+import io.ottla.state.datagroup.CommandResult;
+import io.ottla.state.datagroup.DataCommand;
+import io.ottla.state.datagroup.PartitionReplica;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;

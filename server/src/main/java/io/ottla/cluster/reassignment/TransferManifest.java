@@ -3,7 +3,7 @@ package io.ottla.cluster.reassignment;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.DiskFile;
 import io.ottla.replication.copy.TransferFile;
-import io.ottla.state.partition.PartitionMetadata;
+import io.ottla.state.datagroup.PartitionMetadata;
 import io.ottla.storage.segment.SegmentNames;
 import java.io.IOException;
 import java.nio.ByteBuffer;

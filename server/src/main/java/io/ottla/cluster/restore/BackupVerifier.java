@@ -7,7 +7,7 @@ import io.ottla.platform.concurrent.ParallelIo;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceResult;
-import io.ottla.state.partition.PartitionReplica;
+import io.ottla.state.datagroup.PartitionReplica;
 import io.ottla.storage.bucket.ObjectStore;
 import io.ottla.storage.log.LogRepair;
 import java.io.IOException;

@@ -2,8 +2,8 @@ package io.ottla.cluster.restore;
 
 import io.ottla.platform.memory.HeapLimit;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.state.datagroup.DataGroupStateMachine;
 import io.ottla.state.limit.StateUsage;
-import io.ottla.state.partition.DataGroupStateMachine;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.List;

@@ -1,12 +1,12 @@
 package io.ottla.cluster.restore;
 
 import io.ottla.cluster.archive.GroupCut;
+import io.ottla.state.datagroup.DataGroupStateMachine;
 import io.ottla.state.group.decision.LogBounds;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.TopicPartition;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.Topic;
-import io.ottla.state.partition.DataGroupStateMachine;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionRead;
 import io.ottla.state.partition.PartitionReader;

@@ -16,7 +16,7 @@ import io.ottla.replication.api.ReplicaStatus;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.transport.ClusterNetwork;
-import io.ottla.state.partition.DataGroupStateMachine;
+import io.ottla.state.datagroup.DataGroupStateMachine;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.SegmentSource;
 import java.time.Duration;

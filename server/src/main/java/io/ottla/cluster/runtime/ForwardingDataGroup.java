@@ -9,7 +9,7 @@ import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.transport.BrokerLink;
 import io.ottla.replication.transport.ClusterNetwork;
-import io.ottla.state.partition.LeaderReplica;
+import io.ottla.state.datagroup.LeaderReplica;
 import io.ottla.state.partition.PartitionReader;
 import java.util.List;
 import java.util.Optional;

@@ -6,7 +6,7 @@ import io.ottla.cluster.directory.space.DiskSpaceMonitor;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
-import io.ottla.state.partition.LeaderReplica;
+import io.ottla.state.datagroup.LeaderReplica;
 import io.ottla.state.partition.PartitionReader;
 import java.util.List;
 import java.util.Optional;

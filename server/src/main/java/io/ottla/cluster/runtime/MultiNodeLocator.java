@@ -16,7 +16,7 @@ import io.ottla.cluster.placement.Topology;
 import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationGroup;
-import io.ottla.state.partition.DataGroupStateMachine;
+import io.ottla.state.datagroup.DataGroupStateMachine;
 import io.ottla.state.partition.SegmentSource;
 import java.util.ArrayList;
 import java.util.List;

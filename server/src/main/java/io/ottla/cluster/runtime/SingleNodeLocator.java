@@ -7,7 +7,7 @@ import io.ottla.cluster.membership.NodeAddress;
 import io.ottla.cluster.membership.ReplicaLogInfoSource.ReplicaLogInfo;
 import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ServiceResult;
-import io.ottla.state.partition.DataGroupStateMachine;
+import io.ottla.state.datagroup.DataGroupStateMachine;
 import io.ottla.state.partition.SegmentSource;
 import java.util.List;
 import java.util.Map;

@@ -8,9 +8,9 @@ import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Action;
+import io.ottla.state.datagroup.LeaderReplica;
 import io.ottla.state.metadata.Consumer;
 import io.ottla.state.metadata.Topic;
-import io.ottla.state.partition.LeaderReplica;
 import java.util.Optional;
 
 /** Looks up consumers and topics in the cluster metadata. Thread-safe. */

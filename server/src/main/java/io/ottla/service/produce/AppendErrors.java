@@ -4,13 +4,13 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.state.datagroup.CommandResult;
+import io.ottla.state.datagroup.CommandResult.Appended;
+import io.ottla.state.datagroup.CommandResult.Duplicate;
+import io.ottla.state.datagroup.CommandResult.NotAppended;
+import io.ottla.state.datagroup.CommandResult.SequenceExists;
+import io.ottla.state.datagroup.CommandResult.Unknown;
 import io.ottla.state.metadata.Topic;
-import io.ottla.state.partition.CommandResult;
-import io.ottla.state.partition.CommandResult.Appended;
-import io.ottla.state.partition.CommandResult.Duplicate;
-import io.ottla.state.partition.CommandResult.NotAppended;
-import io.ottla.state.partition.CommandResult.SequenceExists;
-import io.ottla.state.partition.CommandResult.Unknown;
 
 /** Translates failed partition appends of one topic into service errors. Immutable. */
 record AppendErrors(ServingCluster cluster, Topic topic) {

@@ -1,6 +1,6 @@
 package io.ottla.service.produce;
 
-import io.ottla.state.partition.CommandResult;
+import io.ottla.state.datagroup.CommandResult;
 import java.util.List;
 
 /** A handle to batches that are being appended. */

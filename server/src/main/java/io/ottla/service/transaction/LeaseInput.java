@@ -1,6 +1,5 @@
 package io.ottla.service.transaction;
 
-
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
@@ -9,8 +8,8 @@ import io.ottla.security.authorization.Owner;
 import io.ottla.service.queue.Lease;
 import io.ottla.service.queue.QueuePartition;
 import io.ottla.service.queue.ServedQueue;
-import io.ottla.state.partition.DataCommand.OfQueue;
-import io.ottla.state.partition.DataEntryCodec;
+import io.ottla.state.datagroup.DataCommand.OfQueue;
+import io.ottla.state.datagroup.DataEntryCodec;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckAndTake;
 import io.ottla.state.queue.QueueCommand.AckType;

@@ -98,7 +98,7 @@ public record PartitionConfig(
     this(segmentBytes, segmentMs, retentionMs, retentionBytes, compacted, !compacted);
   }
 
-  LogConfig logConfig() {
+  public LogConfig logConfig() {
     return new LogConfig(segmentBytes, segmentMs, INDEX_INTERVAL_BYTES);
   }
 }

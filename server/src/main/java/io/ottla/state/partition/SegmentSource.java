@@ -36,7 +36,7 @@ public interface SegmentSource {
       throws IOException;
 
   /**
-   * Returns the SHA-256 digest of the replica's state as of a {@link DataCommand.DigestState}.
+   * Returns the SHA-256 digest of the replica's state as of a {@code DataCommand.DigestState}.
    * Returns empty if the replica has not applied that command, or no longer retains its result.
    * Waits while the digest is being computed.
    */

@@ -1,7 +1,6 @@
 /**
- * The state machine of a data group: its partition logs, its {@code StateComponent}s (consumer
- * groups, queues and transactions), and the formats of its entries and checkpoints. The group's
- * apply thread applies the entries. Any thread may read through {@link
+ * A partition as other packages see it: its id, configuration and offsets. Its replicas belong to a
+ * data group's state machine. Any thread may read through {@link
  * io.ottla.state.partition.PartitionReader}.
  */
 @NullMarked

@@ -3,7 +3,7 @@ package io.ottla.cluster.api;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
-import io.ottla.state.partition.LeaderReplica;
+import io.ottla.state.datagroup.LeaderReplica;
 import io.ottla.state.partition.PartitionReader;
 import java.io.IOException;
 import java.util.Optional;

@@ -5,12 +5,12 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
-import io.ottla.state.partition.CommandResult;
-import io.ottla.state.partition.CommandResult.Appended;
-import io.ottla.state.partition.CommandResult.NotAppended;
-import io.ottla.state.partition.CommandResult.Reason;
-import io.ottla.state.partition.CommandResult.Unknown;
-import io.ottla.state.partition.DataCommand;
+import io.ottla.state.datagroup.CommandResult;
+import io.ottla.state.datagroup.CommandResult.Appended;
+import io.ottla.state.datagroup.CommandResult.NotAppended;
+import io.ottla.state.datagroup.CommandResult.Reason;
+import io.ottla.state.datagroup.CommandResult.Unknown;
+import io.ottla.state.datagroup.DataCommand;
 import io.ottla.storage.record.Compression;
 import io.ottla.testkit.HangTimeout;
 import java.nio.ByteBuffer;

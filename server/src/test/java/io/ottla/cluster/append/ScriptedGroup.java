@@ -2,9 +2,9 @@ package io.ottla.cluster.append;
 
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
-import io.ottla.state.partition.CommandResult;
-import io.ottla.state.partition.DataCommand;
-import io.ottla.state.partition.DataEntryCodec;
+import io.ottla.state.datagroup.CommandResult;
+import io.ottla.state.datagroup.DataCommand;
+import io.ottla.state.datagroup.DataEntryCodec;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceDedupToken.Mark;

@@ -14,7 +14,7 @@ import io.ottla.replication.rpc.PeerServer;
 import io.ottla.replication.rpc.PeerService;
 import io.ottla.replication.rpc.PeerService.ConnectionHandler;
 import io.ottla.replication.rpc.RpcCodec;
-import io.ottla.state.partition.CommandResult;
+import io.ottla.state.datagroup.CommandResult;
 import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.io.UncheckedIOException;

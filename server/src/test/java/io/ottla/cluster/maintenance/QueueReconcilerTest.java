@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.replication.api.Entry;
 import io.ottla.security.authorization.Owner;
+import io.ottla.state.datagroup.DataCommand;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.metadata.Fixtures;
 import io.ottla.state.metadata.MetadataCodec;
@@ -13,7 +14,6 @@ import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Queue.QueueSettings;
 import io.ottla.state.metadata.Queue.QueueSource;
 import io.ottla.state.metadata.TopicConfig;
-import io.ottla.state.partition.DataCommand;
 import io.ottla.state.queue.QueueCommand;
 import io.ottla.state.queue.QueueTable;
 import io.ottla.state.queue.RetryPolicy;

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.replication.api.Entry;
-import io.ottla.state.partition.DataCommand;
-import io.ottla.state.partition.DataEntryCodec;
-import io.ottla.state.partition.DataGroupStateMachine;
+import io.ottla.state.datagroup.DataCommand;
+import io.ottla.state.datagroup.DataEntryCodec;
+import io.ottla.state.datagroup.DataGroupStateMachine;
+import io.ottla.state.datagroup.PartitionDirectories;
 import io.ottla.state.partition.PartitionConfig;
-import io.ottla.state.partition.PartitionDirectories;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionListener;
 import io.ottla.state.partition.PartitionReader;

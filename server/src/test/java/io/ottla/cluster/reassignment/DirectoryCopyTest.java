@@ -10,7 +10,7 @@ import io.ottla.replication.copy.CopyContext;
 import io.ottla.replication.copy.DirectoryCopy;
 import io.ottla.replication.copy.DiskReserveException;
 import io.ottla.replication.copy.TransferSource;
-import io.ottla.state.partition.PartitionMetadata;
+import io.ottla.state.datagroup.PartitionMetadata;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -5,7 +5,7 @@ import io.ottla.cluster.api.FakeDataGroup;
 import io.ottla.cluster.append.Accumulator;
 import io.ottla.cluster.append.AccumulatorLimits;
 import io.ottla.replication.api.ReplicationGroup;
-import io.ottla.state.partition.LeaderReplica;
+import io.ottla.state.datagroup.LeaderReplica;
 import io.ottla.state.partition.PartitionReader;
 import java.nio.ByteBuffer;
 import java.util.Optional;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.platform.disk.SystemDisk;
-import io.ottla.state.partition.PartitionDirectories;
+import io.ottla.state.datagroup.PartitionDirectories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -18,7 +18,7 @@ import io.ottla.service.admin.Readiness;
 import io.ottla.service.admin.TopicDescription;
 import io.ottla.service.admin.TopicRequest;
 import io.ottla.service.admin.Topics;
-import io.ottla.state.partition.LeaderReplica;
+import io.ottla.state.datagroup.LeaderReplica;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.testkit.HangTimeout;
 import java.io.IOException;

@@ -16,7 +16,7 @@ import io.ottla.service.consumer.offset.CommitRequest;
 import io.ottla.service.consumer.offset.CommitResult;
 import io.ottla.service.consumer.poll.PollEvents.PollResult;
 import io.ottla.service.coordinator.ConsumerFixture.Poll;
-import io.ottla.state.partition.DataCommand;
+import io.ottla.state.datagroup.DataCommand;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

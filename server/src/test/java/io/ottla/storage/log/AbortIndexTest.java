@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.DiskFile;
 import io.ottla.platform.disk.SimulatedDisk;
-import io.ottla.state.partition.KafkaBatches;
+import io.ottla.state.datagroup.KafkaBatches;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.RecordBatch;

@@ -2,7 +2,7 @@ package io.ottla.storage.log;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.ottla.state.partition.KafkaBatches;
+import io.ottla.state.datagroup.KafkaBatches;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;

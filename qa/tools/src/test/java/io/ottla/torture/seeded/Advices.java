@@ -2,9 +2,9 @@ package io.ottla.torture.seeded;
 
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.service.consumer.poll.PollEvents.PollResult;
+import io.ottla.state.datagroup.CommandResult;
 import io.ottla.state.group.cursor.Cursor;
 import io.ottla.state.group.model.GroupTable;
-import io.ottla.state.partition.CommandResult;
 import io.ottla.storage.record.Header;
 import io.ottla.storage.record.StoredRecord;
 import io.ottla.storage.segment.ReadResult;

@@ -74,7 +74,7 @@ public final class BugAgent {
       case SEQUENCE_NOT_CHECKED ->
           advise(
               inst,
-              "io.ottla.state.partition.PartitionProducers",
+              "io.ottla.state.datagroup.PartitionProducers",
               named("checkAppend"),
               Advices.NeverReject.class);
       case BYTE_FLIPPED_AND_CHECKSUM_SKIPPED -> {

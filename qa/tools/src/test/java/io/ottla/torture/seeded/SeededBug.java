@@ -104,12 +104,12 @@ enum SeededBug {
   /** A data group does not deduplicate outbox entries that it has already applied. */
   OUTBOX_DEDUP_SKIPPED(
       new DetectionMethod.DedicatedTest(
-          "io.ottla.state.partition.DataGroupTransactionsTest#readersSeeExactlyTheCommittedRecords")),
+          "io.ottla.state.datagroup.DataGroupTransactionsTest#readersSeeExactlyTheCommittedRecords")),
 
   /** A write is accepted after its transaction has ended. */
   FENCE_IGNORED(
       new DetectionMethod.DedicatedTest(
-          "io.ottla.state.partition.DataGroupTransactionsTest#readersSeeExactlyTheCommittedRecords"));
+          "io.ottla.state.datagroup.DataGroupTransactionsTest#readersSeeExactlyTheCommittedRecords"));
 
   @SuppressWarnings("ImmutableEnumChecker") // all implementations are immutable records
   private final DetectionMethod detectionMethod;

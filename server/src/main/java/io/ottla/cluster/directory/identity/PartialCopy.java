@@ -1,7 +1,7 @@
 package io.ottla.cluster.directory.identity;
 
 import io.ottla.platform.disk.Disk;
-import io.ottla.state.partition.PartitionDirectories;
+import io.ottla.state.datagroup.PartitionDirectories;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Set;

@@ -9,7 +9,7 @@ import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.transaction.KafkaTransactions;
-import io.ottla.state.partition.CommandResult.TransactionOutcome;
+import io.ottla.state.datagroup.CommandResult.TransactionOutcome;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.transaction.TransactionStep.InitProducer;
 import java.util.Optional;

@@ -7,7 +7,7 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.transaction.KafkaTransactions.WritePermit;
-import io.ottla.state.partition.CommandResult.TransactionOutcome;
+import io.ottla.state.datagroup.CommandResult.TransactionOutcome;
 import io.ottla.state.transaction.TransactionResult;
 import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.Errors;

@@ -2,8 +2,8 @@ package io.ottla.service.admin.verification;
 
 import io.ottla.cluster.runtime.ClusterDataGroup;
 import io.ottla.service.admin.verification.ClusterCheck.GroupCheck;
-import io.ottla.state.partition.CommandResult;
-import io.ottla.state.partition.DataCommand;
+import io.ottla.state.datagroup.CommandResult;
+import io.ottla.state.datagroup.DataCommand;
 import io.ottla.state.partition.SegmentSource;
 import java.io.IOException;
 import java.time.Duration;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.kafka.handler.fetch.SingleBrokerFixture;
 import io.ottla.kafka.server.KafkaClients;
+import io.ottla.state.datagroup.DataCommand.ExpireKafkaProducers;
 import io.ottla.state.metadata.Topic;
-import io.ottla.state.partition.DataCommand.ExpireKafkaProducers;
 import io.ottla.state.partition.PartitionRead;
 import io.ottla.storage.record.RecordBatch;
 import java.io.IOException;

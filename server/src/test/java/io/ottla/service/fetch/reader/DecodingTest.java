@@ -11,7 +11,7 @@ import io.ottla.content.ReadFilter;
 import io.ottla.security.authentication.QuotaTracker;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
-import io.ottla.state.partition.KafkaBatches;
+import io.ottla.state.datagroup.KafkaBatches;
 import io.ottla.state.schema.SchemaChange;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.DecodedValue;

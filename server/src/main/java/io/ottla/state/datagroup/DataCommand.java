@@ -1,0 +1,269 @@
+package io.ottla.state.datagroup;
+
+import io.ottla.security.authorization.Owner;
+import io.ottla.state.limit.StateLimits;
+import io.ottla.state.partition.PartitionConfig;
+import io.ottla.state.partition.PartitionId;
+import io.ottla.state.producer.DedupToken;
+import io.ottla.state.producer.IdWindow;
+import io.ottla.state.queue.AbortedRange;
+import io.ottla.state.queue.QueueCommand;
+import io.ottla.state.queue.QueueTable.QueueKey;
+import io.ottla.state.transaction.TransactionCodec;
+import io.ottla.state.transaction.TransactionCommand;
+import io.ottla.state.webhook.LoggedAttempt;
+import io.ottla.storage.log.Compaction;
+import io.ottla.storage.log.LogTiering;
+import io.ottla.storage.record.Compression;
+import io.ottla.storage.record.Delay;
+import io.ottla.storage.segment.RemoteSegment;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.UUID;
+
+/**
+ * A command for a data group's state machine. Each journal entry holds a list of commands; see
+ * {@link DataEntryCodec}. Immutable.
+ *
+ * <p>Commands identify topics by id, so they never affect a later topic with the same name.
+ */
+public sealed interface DataCommand {
+  /** A command that targets a single partition. */
+  sealed interface OfPartition extends DataCommand {
+    /** Returns the id of the topic. */
+    UUID topicId();
+
+    /** Returns the number of the partition within the topic. */
+    int partition();
+  }
+
+  /** A command that rolls, rewrites or moves segments, and changes no other state. */
+  sealed interface OfSegments extends OfPartition {}
+
+  /**
+   * Appends a record batch.
+   *
+   * @param batch a complete record batch, which must not be modified; its base offset is ignored
+   * @param dedupToken identifies retries; empty if the batch has neither a producer nor event ids
+   * @param delays the record ranges whose delivery by queues is delayed, in record order
+   */
+  record Append(
+      UUID topicId,
+      int partition,
+      ByteBuffer batch,
+      Optional<DedupToken> dedupToken,
+      List<Delay> delays)
+      implements OfPartition {
+    public Append(UUID topicId, int partition, ByteBuffer batch, Optional<DedupToken> dedupToken) {
+      this(topicId, partition, batch, dedupToken, List.of());
+    }
+  }
+
+  /** Applies a serialized {@link QueueCommand} to a queue's state in the partition. */
+  record OfQueue(UUID topicId, int partition, long sourceId, ByteBuffer payload)
+      implements OfPartition {
+    public OfQueue(QueueKey key, QueueCommand command) {
+      this(key.topicId(), key.partition(), key.sourceId(), ByteBuffer.wrap(command.toBytes()));
+    }
+  }
+
+  /** Adds an attempt to a webhook's log in the partition. Idempotent. */
+  record LogAttempt(UUID topicId, int partition, long sourceId, LoggedAttempt attempt)
+      implements OfPartition {}
+
+  /** Creates an empty partition. Has no effect if the partition exists. */
+  record CreatePartition(UUID topicId, String topicName, int partition, PartitionConfig config)
+      implements OfPartition {}
+
+  /**
+   * Creates an empty partition to restore a backup into. Has no effect if the partition exists.
+   *
+   * @param firstOffset the offset to assign to the first record
+   */
+  record RestorePartition(
+      UUID topicId, String topicName, int partition, PartitionConfig config, long firstOffset)
+      implements OfPartition {
+    CreatePartition toCreatePartition() {
+      return new CreatePartition(topicId, topicName, partition, config);
+    }
+  }
+
+  /**
+   * Appends a batch from a backup at its original offset. Idempotent: has no effect if the
+   * partition already extends past that offset.
+   *
+   * @param baseOffset the offset of the batch's first record
+   * @param delays the record ranges whose delivery by queues is delayed, in record order
+   */
+  record AppendAt(
+      UUID topicId, int partition, long baseOffset, ByteBuffer batch, List<Delay> delays)
+      implements OfPartition {
+    public AppendAt(UUID topicId, int partition, long baseOffset, ByteBuffer batch) {
+      this(topicId, partition, baseOffset, batch, List.of());
+    }
+  }
+
+  /** Loads event ids from a backup into a restored partition's deduplication window. Idempotent. */
+  record RestoreIds(UUID topicId, int partition, IdWindow.Snapshot ids) implements OfPartition {}
+
+  /**
+   * Makes the partition reject new event ids from requests that know fewer partitions of its topic.
+   * Idempotent.
+   */
+  record FencePartitionCount(UUID topicId, int partition, int partitionCount)
+      implements OfPartition {}
+
+  /** Changes the configuration of the partition. */
+  record AlterPartition(UUID topicId, int partition, PartitionConfig config)
+      implements OfPartition {}
+
+  /** Deletes the partition. Also succeeds if the partition does not exist. */
+  record DropPartition(UUID topicId, int partition) implements OfPartition {}
+
+  /**
+   * Advances the log start offset, deleting the oldest records.
+   *
+   * @param newStartOffset the first offset to keep; ignored if it is below the current start offset
+   * @param aborted the deleted records that queues count as aborted instead of expired, in offset
+   *     order; see {@link TrimPlanner}
+   */
+  record AdvanceLogStartOffset(
+      UUID topicId, int partition, long newStartOffset, List<AbortedRange> aborted)
+      implements OfPartition {
+    public AdvanceLogStartOffset {
+      aborted = List.copyOf(aborted);
+    }
+
+    /** Creates a command for a range in which no queue has aborted records left. */
+    public AdvanceLogStartOffset(UUID topicId, int partition, long newStartOffset) {
+      this(topicId, partition, newStartOffset, List.of());
+    }
+  }
+
+  /** Compacts a range of closed segments by rewriting them with only the surviving records. */
+  record Compact(UUID topicId, int partition, Compaction compaction) implements OfSegments {}
+
+  /**
+   * Adds a completed pass to the partition's {@link CompactionHistory}.
+   *
+   * @param firstTombstoneOffset the offset of the first tombstone that the pass retained
+   */
+  record CompleteCompaction(
+      UUID topicId, int partition, CompactionHistory.Pass pass, long firstTombstoneOffset)
+      implements OfPartition {}
+
+  /** Closes the active segment, if it has this base offset and is not empty. */
+  record RollSegment(UUID topicId, int partition, long baseOffset) implements OfSegments {}
+
+  /**
+   * Does part of the work of a later {@link ErasePrefix} with the same offset, so that no single
+   * entry takes long to apply. Offset 0 discards that work.
+   */
+  record PrepareErasure(UUID topicId, int partition, long offset) implements OfSegments {}
+
+  /**
+   * Rewrites the first segment without the records below an offset. Has no effect if the offset
+   * exceeds the log start offset.
+   *
+   * @param compression the codec to use if the segment is a compacted one
+   */
+  record ErasePrefix(UUID topicId, int partition, long offset, Compression compression)
+      implements OfSegments {}
+
+  /**
+   * Replaces the files of a closed segment with its object in the bucket; see {@link
+   * LogTiering#offload}. Has no effect on a compacted partition.
+   */
+  record OffloadSegment(UUID topicId, int partition, long baseOffset, RemoteSegment object)
+      implements OfSegments {}
+
+  /**
+   * Makes the end of an offloaded segment local again; see {@link LogTiering#recall}. Idempotent.
+   */
+  record RecallBatches(UUID topicId, int partition, LogTiering.Recall recall)
+      implements OfSegments {}
+
+  /**
+   * Takes up space in the journal, so that the open journal segment is closed and can be purged.
+   * Changes no state.
+   */
+  record Padding(int sizeBytes) implements DataCommand {}
+
+  /**
+   * Removes the state of the given HTTP producers from all partitions of the group, and rejects
+   * their future appends.
+   */
+  record ExpireProducers(List<Long> producerIds) implements DataCommand {
+    public ExpireProducers {
+      producerIds = List.copyOf(producerIds);
+    }
+  }
+
+  /**
+   * Frees memory by evicting the older sequences of idle HTTP producers from all partitions of the
+   * group.
+   *
+   * @param idleBeforeMs the cutoff, compared with entry append times. A producer keeps all its
+   *     sequences in partitions that it has used at or after this time
+   * @param keepCount the number of latest sequences to keep per producer, at least 0
+   */
+  record EvictSequences(long idleBeforeMs, int keepCount) implements DataCommand {
+    public EvictSequences {
+      if (keepCount < 0) {
+        throw new IllegalArgumentException("keepCount must not be negative: " + keepCount);
+      }
+    }
+  }
+
+  /**
+   * Removes the state of idle Kafka producers from all partitions of the group. A producer that
+   * resumes receives an error and starts a new epoch.
+   *
+   * @param idleBeforeMs the cutoff, compared with entry append times. A producer keeps its state in
+   *     partitions that it has appended to at or after this time
+   * @param owner if present, only this owner's producers are removed
+   */
+  record ExpireKafkaProducers(long idleBeforeMs, Optional<Owner> owner) implements DataCommand {
+    /** Creates a command for the producers of all owners. */
+    public ExpireKafkaProducers(long idleBeforeMs) {
+      this(idleBeforeMs, Optional.empty());
+    }
+  }
+
+  /**
+   * Transfers partitions to the group's children, which start from the partitions' state at this
+   * entry. Only the first such command for a split takes effect.
+   *
+   * @param groupCount the number of data groups in the cluster after the split
+   * @param children the partitions to transfer, by child group number; partitions that this group
+   *     does not have are ignored
+   */
+  record SplitGroup(int groupCount, SortedMap<Integer, List<PartitionId>> children)
+      implements DataCommand {}
+
+  /**
+   * Deletes the split checkpoints, and the parent's copy of the transferred partitions.
+   *
+   * @param groupCount identifies the split by the number of data groups after it
+   */
+  record DropSplitCheckpoints(int groupCount) implements DataCommand {}
+
+  /** Applies a serialized {@link TransactionCommand}. */
+  record OfTransaction(ByteBuffer payload) implements DataCommand {
+    public static OfTransaction of(TransactionCommand command) {
+      return new OfTransaction(ByteBuffer.wrap(TransactionCodec.write(command)));
+    }
+  }
+
+  /** Replaces the limits on the group's state. State that exceeds a new limit cannot grow. */
+  record SetLimits(StateLimits limits) implements DataCommand {}
+
+  /**
+   * Has every replica hash its state at this position in the journal. Changes no replicated state.
+   *
+   * @param checkId the key for {@code SegmentSource.stateDigest}
+   */
+  record DigestState(long checkId) implements DataCommand {}
+}

@@ -1,0 +1,57 @@
+package io.ottla.state.datagroup;
+
+import io.ottla.state.limit.StateLimits;
+import io.ottla.state.limit.UsageReport;
+import io.ottla.state.partition.PartitionId;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Set;
+import java.util.function.Supplier;
+
+/** The limits on a data group's state, as a {@link StateComponent}. Any thread may read them. */
+final class DataGroupLimits implements StateComponent {
+  private volatile StateLimits limits = StateLimits.UNLIMITED;
+
+  StateLimits get() {
+    return limits;
+  }
+
+  void set(StateLimits newLimits) {
+    limits = newLimits;
+  }
+
+  @Override
+  public Tag tag() {
+    return Tag.LIMITS;
+  }
+
+  @Override
+  public Supplier<byte[]> capture() {
+    return limits::toBytes;
+  }
+
+  @Override
+  public void restore(byte[] section) throws IOException {
+    limits = DataEntryCodec.readLimits(ByteBuffer.wrap(section));
+  }
+
+  @Override
+  public byte[] split(int child, int groupCount, Set<PartitionId> moved) {
+    return limits.toBytes();
+  }
+
+  @Override
+  public void dropPartition(PartitionId partition) {
+    // The limits apply to the group as a whole.
+  }
+
+  @Override
+  public void trim(PartitionId partition, long startOffset) {
+    // The limits apply to the group as a whole.
+  }
+
+  @Override
+  public void reportUsage(UsageReport report) {
+    // Clients cannot grow this component.
+  }
+}

@@ -1,0 +1,297 @@
+package io.ottla.state.datagroup;
+
+import io.ottla.state.datagroup.DataCommand.EvictSequences;
+import io.ottla.state.datagroup.DataCommand.ExpireKafkaProducers;
+import io.ottla.state.datagroup.DataCommand.ExpireProducers;
+import io.ottla.state.limit.LimitExceeded;
+import io.ottla.state.limit.StateKind;
+import io.ottla.state.limit.UsageCounter;
+import io.ottla.state.limit.UsageReport;
+import io.ottla.state.producer.BatchSequence;
+import io.ottla.state.producer.DedupToken;
+import io.ottla.state.producer.ExpiredProducerIds;
+import io.ottla.state.producer.IdDedupToken;
+import io.ottla.state.producer.KafkaProducerStates;
+import io.ottla.state.producer.SequenceCheckResult;
+import io.ottla.state.producer.SequenceDedupToken;
+import io.ottla.state.transaction.TransactionResult;
+import io.ottla.storage.record.RecordBatch;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+
+/**
+ * Validates dedup tokens against the producer state of a data group's partitions, and maintains
+ * that state. Results depend only on the applied entries, so they are identical on all replicas.
+ *
+ * <p>Confined to the group's apply thread, except that any thread may call {@link
+ * #checkTransaction}, {@link #checkTransactionLimit}, {@link #reportUsage}, {@link #ids}, {@link
+ * #lastUsedMs}, {@code wouldEvict} and {@code wouldExpire}.
+ */
+final class DataGroupProducers {
+  private static final CommandResult SEQUENCE_UNKNOWN =
+      new CommandResult.NotAppended(
+          CommandResult.Reason.OVERLOADED,
+          "the producer's sequence state was evicted: retry from the oldest unacknowledged batch");
+
+  private final Collection<PartitionReplica> partitions;
+  private final DataGroupLimits limits;
+  private final UsageCounter httpUsage = new UsageCounter(StateKind.HTTP_PRODUCER_STATE);
+  private final UsageCounter kafkaUsage = new UsageCounter(StateKind.KAFKA_PRODUCER_STATE);
+  private ExpiredProducerIds expired = new ExpiredProducerIds();
+
+  /**
+   * The sequence numbers of the HTTP transactions that this group has committed as coordinator.
+   * Changes to them and to the expired HTTP producers are guarded by {@code this}.
+   */
+  private volatile PartitionProducers transactionSequences;
+
+  /**
+   * Creates an instance without any producer state.
+   *
+   * @param partitions a live view of the group's partitions
+   */
+  DataGroupProducers(Collection<PartitionReplica> partitions, DataGroupLimits limits) {
+    this.limits = limits;
+    this.transactionSequences =
+        new PartitionProducers(PartitionProducers.Snapshot.EMPTY, httpUsage);
+    this.partitions = partitions;
+  }
+
+  /** Creates a partition's HTTP producer state, which counts against this group's limit. */
+  PartitionProducers open(PartitionProducers.Snapshot snapshot) {
+    return new PartitionProducers(snapshot, httpUsage);
+  }
+
+  /** Creates a partition's Kafka producer state, which counts against this group's limit. */
+  KafkaProducerStates open(KafkaProducerStates.Snapshot snapshot) {
+    return new KafkaProducerStates(snapshot, kafkaUsage);
+  }
+
+  void reportUsage(UsageReport report) {
+    httpUsage.reportTo(report);
+    kafkaUsage.reportTo(report);
+  }
+
+  /** Restores the expired producers from a checkpoint. */
+  void restore(ExpiredProducerIds saved) {
+    expired = saved;
+  }
+
+  /** Returns a copy of the expired producers. */
+  ExpiredProducerIds expired() {
+    return expired.copy();
+  }
+
+  long expiredHeapBytes() {
+    return expired.http().heapBytes() + expired.kafka().heapBytes();
+  }
+
+  /**
+   * Validates a batch against its dedup token.
+   *
+   * @param nowMs the append time of the entry
+   * @return empty if the batch may be appended, otherwise the result to return instead
+   */
+  Optional<CommandResult> checkAppend(
+      PartitionReplica replica, Optional<DedupToken> token, RecordBatch batch, long nowMs) {
+    return switch (token.orElse(null)) {
+      case null -> Optional.empty();
+      case IdDedupToken idToken ->
+          idToken.events().size() == batch.recordCount()
+              ? Optional.empty()
+              : Optional.of(CommandResult.INVALID_BATCH);
+      case SequenceDedupToken sequenceToken ->
+          expired.http().contains(sequenceToken.producer().producerId())
+              ? Optional.of(CommandResult.PRODUCER_EXPIRED)
+              : replica.producers().checkAppend(sequenceToken, nowMs);
+      case DedupToken.OfBatch batchToken ->
+          BatchSequence.isPresentIn(batch)
+              ? checkAppend(replica, BatchSequence.of(batch), batchToken)
+              : Optional.of(CommandResult.INVALID_BATCH);
+    };
+  }
+
+  private Optional<CommandResult> checkAppend(
+      PartitionReplica replica, BatchSequence sequence, DedupToken.OfBatch token) {
+    boolean isOldest = token.isOldest();
+    if (token.transactionNumber() != 0
+        && !replica.kafkaProducers().contains(sequence.producerId())
+        && !replica.log().transactions().isOpen(sequence.producerId())) {
+      // The first batch of a transaction cannot be a duplicate, so the sequence may resume there.
+      return isOldest || sequence.first() == 0 ? Optional.empty() : Optional.of(SEQUENCE_UNKNOWN);
+    }
+    return switch (replica.kafkaProducers().checkSequence(sequence, isOldest, expired.kafka())) {
+      case SequenceCheckResult.InOrder() -> Optional.empty();
+      case SequenceCheckResult.Duplicate(long baseOffset) ->
+          Optional.of(new CommandResult.Duplicate(baseOffset));
+      case SequenceCheckResult.OldDuplicate() -> Optional.of(CommandResult.APPENDED_BEFORE);
+      case SequenceCheckResult.Gap() -> Optional.of(CommandResult.SEQUENCE_GAP);
+      case SequenceCheckResult.Fenced() -> Optional.of(CommandResult.PRODUCER_FENCED);
+      case SequenceCheckResult.Expired() -> Optional.of(CommandResult.PRODUCER_EXPIRED);
+    };
+  }
+
+  /** Checks that there is space for the producer of a batch that passed {@link #checkAppend}. */
+  Optional<LimitExceeded> checkLimit(
+      PartitionReplica replica, DedupToken token, RecordBatch batch) {
+    return switch (token) {
+      case IdDedupToken _ -> Optional.empty();
+      case SequenceDedupToken sequence -> replica.producers().checkLimit(sequence, limits.get());
+      case DedupToken.OfBatch ofBatch ->
+          replica.kafkaProducers().checkLimit(batch.producerId(), ofBatch.owner(), limits.get());
+    };
+  }
+
+  /** Records the append of a batch that passed {@link #checkAppend}. */
+  void recordAppend(
+      PartitionReplica replica,
+      Optional<DedupToken> token,
+      RecordBatch batch,
+      long baseOffset,
+      long nowMs) {
+    switch (token.orElse(null)) {
+      case null -> {}
+      case IdDedupToken _ -> {} // recorded by EventIdTracker
+
+      case SequenceDedupToken sequenceToken ->
+          replica
+              .producers()
+              .recordAppend(
+                  replica.config().usesLogAppendTime()
+                      ? sequenceToken.withTimestamp(nowMs)
+                      : sequenceToken,
+                  baseOffset,
+                  batch.recordCount(),
+                  nowMs,
+                  limits.get());
+      case DedupToken.OfBatch ofBatch ->
+          replica
+              .kafkaProducers()
+              .recordAppend(BatchSequence.of(batch), ofBatch.owner(), baseOffset, nowMs);
+    }
+  }
+
+  /** Returns the number of partitions that have sequence state for a Kafka producer. */
+  int partitionCountOf(long producerId) {
+    return (int)
+        partitions.stream()
+            .filter(replica -> replica.kafkaProducers().contains(producerId))
+            .count();
+  }
+
+  /**
+   * Discards a Kafka producer's sequence state in all partitions, without marking it as expired.
+   */
+  void removeKafkaProducer(long producerId) {
+    partitions.forEach(replica -> replica.kafkaProducers().remove(producerId));
+  }
+
+  synchronized TransactionResult checkTransaction(SequenceDedupToken token) {
+    return expired.http().contains(token.producer().producerId())
+        ? TransactionResult.SEQUENCE_TOO_OLD
+        : transactionSequences.checkTransaction(token);
+  }
+
+  Optional<LimitExceeded> checkTransactionLimit(SequenceDedupToken token) {
+    return transactionSequences.checkLimit(token, limits.get());
+  }
+
+  synchronized void recordTransaction(SequenceDedupToken token, long nowMs) {
+    transactionSequences.recordAppend(token, 0, 1, nowMs, limits.get());
+  }
+
+  synchronized ByteBuffer saveTransactionSequences() {
+    var bytes = new ByteArrayOutputStream();
+    try {
+      transactionSequences.snapshot().writeTo(new DataOutputStream(bytes));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return ByteBuffer.wrap(bytes.toByteArray());
+  }
+
+  void restoreTransactionSequences(ByteBuffer saved) throws IOException {
+    if (saved.hasRemaining()) {
+      byte[] bytes = new byte[saved.remaining()];
+      saved.get(bytes);
+      transactionSequences =
+          new PartitionProducers(
+              PartitionProducers.Snapshot.readFrom(
+                  new DataInputStream(new ByteArrayInputStream(bytes))),
+              httpUsage);
+    }
+  }
+
+  synchronized CommandResult expire(ExpireProducers command) {
+    Set<Long> ids = Set.copyOf(command.producerIds());
+    transactionSequences.remove(ids);
+    for (PartitionReplica replica : partitions) {
+      replica.producers().remove(ids);
+    }
+    command.producerIds().forEach(expired.http()::add);
+    return CommandResult.DONE;
+  }
+
+  synchronized CommandResult evictSequences(EvictSequences command) {
+    transactionSequences.evictSequences(command.idleBeforeMs(), command.keepCount());
+    for (PartitionReplica replica : partitions) {
+      replica.producers().evictSequences(command.idleBeforeMs(), command.keepCount());
+    }
+    return CommandResult.DONE;
+  }
+
+  CommandResult expireKafkaProducers(ExpireKafkaProducers command) {
+    for (PartitionReplica replica : partitions) {
+      expired.addKafka(
+          replica
+              .kafkaProducers()
+              .expireIdle(
+                  command.idleBeforeMs(), command.owner(), replica.log().transactions()::isOpen));
+    }
+    return CommandResult.DONE;
+  }
+
+  boolean wouldEvict(EvictSequences command) {
+    return transactionSequences.wouldEvict(command.idleBeforeMs(), command.keepCount())
+        || partitions.stream()
+            .anyMatch(
+                replica ->
+                    replica.producers().wouldEvict(command.idleBeforeMs(), command.keepCount()));
+  }
+
+  boolean wouldExpire(ExpireKafkaProducers command) {
+    return partitions.stream()
+        .anyMatch(
+            replica -> replica.kafkaProducers().hasIdle(command.idleBeforeMs(), command.owner()));
+  }
+
+  /** Returns the ids of all tracked producers, possibly with duplicates. */
+  LongStream ids() {
+    return Stream.concat(
+            lastUsedMs().keySet().stream(),
+            partitions.stream().flatMap(replica -> replica.kafkaProducers().ids()))
+        .mapToLong(Long::longValue);
+  }
+
+  /** Returns the time at which each tracked HTTP producer was last active, by producer id. */
+  Map<Long, Long> lastUsedMs() {
+    Map<Long, Long> latest = new HashMap<>();
+    transactionSequences.collectLastUsedMs(latest);
+    for (PartitionReplica replica : partitions) {
+      replica.producers().collectLastUsedMs(latest);
+    }
+    return latest;
+  }
+}

@@ -1,0 +1,88 @@
+package io.ottla.state.datagroup;
+
+import io.ottla.state.datagroup.DataCommand.OfQueue;
+import io.ottla.state.limit.UsageReport;
+import io.ottla.state.partition.PartitionId;
+import io.ottla.state.queue.QueueCommand;
+import io.ottla.state.queue.QueueTable;
+import io.ottla.state.queue.QueueTable.QueueKey;
+import io.ottla.state.queue.Scan;
+import java.io.IOException;
+import java.util.Set;
+import java.util.function.Supplier;
+
+/** The queues and scheduled events of a data group, as a {@link StateComponent}. */
+record DataGroupQueues(QueueTable table) implements StateComponent {
+  /** Applies a queue command, and notifies those that wait for its effect. */
+  CommandResult apply(OfQueue command, DataGroupStateMachine group) throws IOException {
+    PartitionReplica replica = group.find(command.topicId(), command.partition());
+    if (replica == null) {
+      return CommandResult.NO_SUCH_PARTITION;
+    }
+    QueueKey key = new QueueKey(command.topicId(), command.partition(), command.sourceId());
+    QueueCommand queueCommand = QueueCommand.read(command.payload());
+    // Like a consumer, a queue may start past the last stable offset, unless it also delivers the
+    // scheduled events before its start.
+    long endOffset =
+        queueCommand instanceof QueueCommand.Open open && !open.includesEarlierScheduled()
+            ? replica.endOffset()
+            : replica.lastStableOffset();
+    if (queueCommand instanceof QueueCommand.ChangeJob change) {
+      var exceeded = table.checkChange(key, change, endOffset);
+      if (exceeded.isPresent()) {
+        return new CommandResult.OverLimit(exceeded.get());
+      }
+    }
+    var result = table.apply(key, queueCommand, replica.startOffset(), endOffset);
+    if (queueCommand instanceof QueueCommand.Close) {
+      group.webhookAttempts().remove(key);
+    }
+    if (queueCommand instanceof QueueCommand.Open) {
+      group.listener().onAppend(key.topicId(), key.partition(), replica.endOffset());
+    }
+    if (queueCommand instanceof QueueCommand.Open || queueCommand instanceof QueueCommand.Close) {
+      group.changes().afterDefinitionChange();
+    }
+    if (!(queueCommand instanceof Scan)) {
+      group.listener().onQueueChange(key);
+    }
+    return result.<CommandResult>map(CommandResult.QueueOutcome::new).orElse(CommandResult.DONE);
+  }
+
+  @Override
+  public Tag tag() {
+    return Tag.QUEUES;
+  }
+
+  @Override
+  public Supplier<byte[]> capture() {
+    // Queue states are mutable, so serialization cannot be deferred.
+    byte[] section = table.toBytes();
+    return () -> section;
+  }
+
+  @Override
+  public void restore(byte[] section) throws IOException {
+    table.load(section);
+  }
+
+  @Override
+  public byte[] split(int child, int groupCount, Set<PartitionId> moved) {
+    return table.splitOff(key -> moved.contains(new PartitionId(key.topicId(), key.partition())));
+  }
+
+  @Override
+  public void dropPartition(PartitionId partition) {
+    table.drop(partition.topicId(), partition.partition());
+  }
+
+  @Override
+  public void trim(PartitionId partition, long startOffset) {
+    table.trim(partition.topicId(), partition.partition(), startOffset);
+  }
+
+  @Override
+  public void reportUsage(UsageReport report) {
+    table.reportUsage(report);
+  }
+}

@@ -1,0 +1,692 @@
+package io.ottla.state.datagroup;
+
+import io.ottla.platform.disk.Disk;
+import io.ottla.platform.memory.HeapLimit;
+import io.ottla.replication.api.Entry;
+import io.ottla.replication.api.FileCheck;
+import io.ottla.replication.api.ReplicatedState;
+import io.ottla.state.datagroup.DataCommand.AdvanceLogStartOffset;
+import io.ottla.state.datagroup.DataCommand.AlterPartition;
+import io.ottla.state.datagroup.DataCommand.Append;
+import io.ottla.state.datagroup.DataCommand.AppendAt;
+import io.ottla.state.datagroup.DataCommand.CreatePartition;
+import io.ottla.state.datagroup.DataCommand.DropPartition;
+import io.ottla.state.datagroup.DataCommand.DropSplitCheckpoints;
+import io.ottla.state.datagroup.DataCommand.EvictSequences;
+import io.ottla.state.datagroup.DataCommand.ExpireKafkaProducers;
+import io.ottla.state.datagroup.DataCommand.ExpireProducers;
+import io.ottla.state.datagroup.DataCommand.OfQueue;
+import io.ottla.state.datagroup.DataCommand.OfTransaction;
+import io.ottla.state.datagroup.DataCommand.RestoreIds;
+import io.ottla.state.datagroup.DataCommand.RestorePartition;
+import io.ottla.state.datagroup.DataCommand.SplitGroup;
+import io.ottla.state.datagroup.PartitionDirectories.OwnedDirectory;
+import io.ottla.state.group.model.GroupTable;
+import io.ottla.state.limit.StateKind;
+import io.ottla.state.limit.StateLimits;
+import io.ottla.state.limit.StateUsage;
+import io.ottla.state.limit.UsageReport;
+import io.ottla.state.partition.PartitionConfig;
+import io.ottla.state.partition.PartitionId;
+import io.ottla.state.partition.PartitionListener;
+import io.ottla.state.partition.PartitionReader;
+import io.ottla.state.partition.PartitionSummary;
+import io.ottla.state.partition.SegmentSource;
+import io.ottla.state.producer.ExpiredProducerIds;
+import io.ottla.state.producer.IdDedupToken.Fingerprint;
+import io.ottla.state.producer.IdWindow;
+import io.ottla.state.queue.QueueTable;
+import io.ottla.state.transaction.TransactionCommand.EndTransaction;
+import io.ottla.state.webhook.AttemptTable;
+import io.ottla.storage.log.PartitionLog;
+import io.ottla.storage.log.RemoteExtent;
+import io.ottla.storage.segment.OpenFileCache;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Function;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The replicated state machine of one data group on one broker. Holds the group's partition logs
+ * and their producer, event id, queue and transaction state, as well as the consumer groups stored
+ * in its partition of {@code __consumer_offsets}.
+ *
+ * <h2>On disk</h2>
+ *
+ * Each partition has a directory (see {@link PartitionDirectories}) with a {@link PartitionLog} and
+ * a {@link PartitionMetadata} file. All other state is in memory and is persisted in a {@link
+ * DataGroupCheckpoint}.
+ *
+ * <h2>Invariants</h2>
+ *
+ * Apart from directory names, the state after entry i depends only on entries 0..i. Readers see
+ * only committed records, because an entry is applied only after a majority has stored it.
+ *
+ * <h2>Threads</h2>
+ *
+ * Only the group's apply thread calls {@link #restore}, {@link #apply}, {@link #capture} and {@link
+ * #close}. The other public methods are thread-safe.
+ *
+ * <h2>Failure</h2>
+ *
+ * The first I/O error stops the replica and fails its broker, which may then be restarted. A
+ * corrupt batch is repaired from another replica. If compaction encounters a corrupt batch of which
+ * no replica has an intact copy, this replica must be rebuilt; see {@link SegmentCommands}.
+ */
+public final class DataGroupStateMachine implements ReplicatedState, LeaderReplica {
+  /**
+   * The number of low bits of a partition incarnation that hold the create command's position
+   * within its entry. The high bits hold the entry index.
+   */
+  private static final int ORDINAL_BITS = 16;
+
+  private final int group;
+  private final Disk disk;
+  private final PartitionDirectories directories;
+  private final PartitionOpener opener;
+  private final PartitionAppender appender;
+  private final PartitionListener listener;
+  private final OtherReplicas otherReplicas;
+  private final LocalPartitionReader reader = new LocalPartitionReader(this, true);
+  private final PartitionReader uncommittedReader = new LocalPartitionReader(this, false);
+  private final DataGroupConsumers groups = new DataGroupConsumers(new GroupTable());
+  private final PartitionTable partitions = new PartitionTable();
+
+  private final DataGroupLimits limits = new DataGroupLimits();
+  private final DataGroupProducers producers;
+  private final DataGroupTransactions transactions;
+  private final EventIdTracker eventIds;
+  private final DataGroupQueues queues =
+      new DataGroupQueues(new QueueTable(limits::get, partitions::size));
+  private final CompactionHistories compactions = new CompactionHistories();
+  private final PartitionCountFences fences = new PartitionCountFences();
+  private final DataGroupAttempts attempts =
+      new DataGroupAttempts(new AttemptTable(() -> limits.get().of(StateKind.WEBHOOK_ATTEMPTS)));
+  private final StateDigests stateDigests = new StateDigests();
+  private final List<StateComponent> components;
+
+  /**
+   * Partitions transferred to child groups by a split. They are kept for the split checkpoints, but
+   * are neither served nor modified. Apply thread only.
+   */
+  private final Map<PartitionId, PartitionReplica> transferredPartitions = new HashMap<>();
+
+  private volatile SplitCheckpoints splitCheckpoints = SplitCheckpoints.NONE;
+  private volatile long lastContentIndex = -1;
+
+  /**
+   * Directories of dropped partitions. Deletion is deferred while a checkpoint may still reference
+   * them.
+   */
+  private final Queue<String> directoriesToDelete = new ConcurrentLinkedQueue<>();
+
+  /**
+   * Creates an empty state machine. {@link #restore} must be called before use.
+   *
+   * @param group the data group number
+   * @param directories the broker's partition directories, shared by all of its data groups
+   * @param otherReplicas provides the replicas from which corrupt batches are repaired
+   */
+  public DataGroupStateMachine(
+      int group,
+      Disk disk,
+      PartitionDirectories directories,
+      OpenFileCache openFiles,
+      PartitionListener listener,
+      OtherReplicas otherReplicas) {
+    this.otherReplicas = otherReplicas;
+    this.group = group;
+    this.disk = disk;
+    this.directories = directories;
+    this.listener = listener;
+    this.eventIds = new EventIdTracker(limits);
+    this.producers = new DataGroupProducers(partitions.values(), limits);
+    this.transactions = new DataGroupTransactions(group, this, producers);
+    this.components =
+        List.of(
+            limits,
+            groups,
+            queues,
+            transactions,
+            transactions.receipts(),
+            fences,
+            compactions,
+            attempts);
+    this.appender = new PartitionAppender(this, producers, eventIds, listener);
+    this.opener =
+        new PartitionOpener(this, group, disk, directories, openFiles, producers, otherReplicas);
+  }
+
+  /** Creates a state machine with no other replicas to repair from. */
+  public DataGroupStateMachine(
+      int group,
+      Disk disk,
+      PartitionDirectories directories,
+      OpenFileCache openFiles,
+      PartitionListener listener) {
+    this(group, disk, directories, openFiles, listener, OtherReplicas.NONE);
+  }
+
+  @Override
+  public Collection<PartitionReplica> partitions() {
+    return partitions.values();
+  }
+
+  @Override
+  public Optional<PartitionReplica> partition(UUID topicId, int partition) {
+    return Optional.ofNullable(find(topicId, partition));
+  }
+
+  @Override
+  public Map<PartitionId, PartitionConfig> configs() {
+    return partitions.configs();
+  }
+
+  @Override
+  public Map<PartitionId, PartitionConfig> configs(UUID topicId) {
+    return partitions.configs(topicId);
+  }
+
+  @Override
+  public PartitionReader reader() {
+    return reader;
+  }
+
+  @Override
+  public PartitionReader uncommittedReader() {
+    return uncommittedReader;
+  }
+
+  /** Returns the segments of this replica, for comparison and repair. */
+  public SegmentSource segmentSource() {
+    return reader;
+  }
+
+  @Override
+  public Map<Long, Long> producersLastUsedMs() {
+    return producers.lastUsedMs();
+  }
+
+  @Override
+  public LongStream producerIds() {
+    return LongStream.concat(
+        producers.ids(),
+        transactions.table().all().stream().mapToLong(id -> id.producer().producerId()));
+  }
+
+  @Override
+  public boolean hasKafkaProducer(UUID topicId, int partition, long producerId) {
+    PartitionReplica replica = find(topicId, partition);
+    return replica != null && replica.kafkaProducers().contains(producerId);
+  }
+
+  @Override
+  public boolean wouldExpire(ExpireKafkaProducers expire) {
+    return producers.wouldExpire(expire);
+  }
+
+  @Override
+  public boolean wouldEvict(EvictSequences evict) {
+    return producers.wouldEvict(evict);
+  }
+
+  @Override
+  public List<IdWindow.Snapshot> eventIds(PartitionId partition) {
+    return eventIds.snapshot(partition);
+  }
+
+  @Override
+  public CommandResult.IdsChecked findEventIds(
+      PartitionId partition, List<Fingerprint> events, long nowMs) {
+    return eventIds.lookUp(partition, events, nowMs);
+  }
+
+  @Override
+  public CompactionHistory compactionHistory(PartitionId partition) {
+    return compactions.get(partition);
+  }
+
+  @Override
+  public int partitionCountFence(PartitionId partition) {
+    return fences.get(partition);
+  }
+
+  @Override
+  public QueueTable queues() {
+    return queues.table();
+  }
+
+  @Override
+  public AttemptTable webhookAttempts() {
+    return attempts.table();
+  }
+
+  @Override
+  public PartitionSummary summary(PartitionReplica replica) {
+    RemoteExtent remote = replica.remoteExtent();
+    return new PartitionSummary(
+        replica.metadata().id(),
+        replica.offsets(),
+        replica.compactableBelow(),
+        replica.sizeBytes(),
+        directories.relativePath(replica.directoryName()).toString(),
+        replica.log().epochs(),
+        remote.sizeBytes(),
+        remote.endOffset());
+  }
+
+  @Override
+  public PartitionChangeLog changes() {
+    return partitions.changes();
+  }
+
+  @Override
+  public SplitCheckpoints splitCheckpoints() {
+    return splitCheckpoints;
+  }
+
+  @Override
+  public DataGroupTransactions transactions() {
+    return transactions;
+  }
+
+  @Override
+  public GroupTable groups() {
+    return groups.table();
+  }
+
+  @Override
+  public StateLimits limits() {
+    return limits.get();
+  }
+
+  @Override
+  public List<StateUsage> usage() {
+    UsageReport report = new UsageReport();
+    producers.reportUsage(report);
+    eventIds.reportUsage(report);
+    components.forEach(component -> component.reportUsage(report));
+    return report.summarize(StateKind.Scope.DATA_GROUP, limits());
+  }
+
+  @Override
+  public StateUsage producerUsage(StateKind kind) {
+    UsageReport report = new UsageReport();
+    producers.reportUsage(report);
+    return report.summarize(StateKind.Scope.DATA_GROUP, limits()).stream()
+        .filter(usage -> usage.kind() == kind)
+        .findAny()
+        .orElseThrow();
+  }
+
+  /** Estimates the heap for the state that {@link #usage} omits. Apply thread only. */
+  public long overheadBytes() {
+    return partitionsOnDisk().stream().mapToLong(PartitionReplica::heapBytes).sum()
+        + directoriesToDelete.stream()
+            .mapToLong(name -> HeapLimit.MAP_ENTRY_BYTES + name.length())
+            .sum()
+        + producers.expiredHeapBytes()
+        + groups().unknownHeapBytes()
+        + queues().overheadBytes()
+        + fences.heapBytes()
+        + compactions.heapBytes()
+        + splitCheckpoints.heapBytes();
+  }
+
+  List<StateComponent> components() {
+    return components;
+  }
+
+  private <T> Map<StateComponent.Tag, T> mapComponents(Function<StateComponent, T> operation) {
+    Map<StateComponent.Tag, T> results = new EnumMap<>(StateComponent.Tag.class);
+    components.forEach(component -> results.put(component.tag(), operation.apply(component)));
+    return results;
+  }
+
+  @Nullable PartitionReplica find(UUID topicId, int partition) {
+    return partitions.get(new PartitionId(topicId, partition));
+  }
+
+  /** Like {@link #find}, for a caller that is about to modify the log or the configuration. */
+  private @Nullable PartitionReplica findForUpdate(UUID topicId, int partition) {
+    PartitionReplica replica = find(topicId, partition);
+    if (replica != null) {
+      changes().beforeChange(replica.metadata().id());
+    }
+    return replica;
+  }
+
+  PartitionListener listener() {
+    return listener;
+  }
+
+  StateDigests stateDigests() {
+    return stateDigests;
+  }
+
+  PartitionAppender appender() {
+    return appender;
+  }
+
+  PartitionDirectories directories() {
+    return directories;
+  }
+
+  @Override
+  public void restore(Optional<byte[]> checkpoint) throws IOException {
+    DataGroupCheckpoint saved =
+        checkpoint.isPresent()
+            ? DataGroupCheckpoint.read(group, checkpoint.get())
+            : new DataGroupCheckpoint(
+                group, List.of(), new ExpiredProducerIds(), SplitCheckpoints.NONE, Map.of());
+    List<OwnedDirectory> unmatched = directories.rescan(group);
+    Set<PartitionId> transferredIds = Set.copyOf(saved.splitCheckpoints().partitions());
+    for (DataGroupCheckpoint.PartitionCheckpoint partitionCheckpoint : saved.partitions()) {
+      PartitionReplica replica = opener.restore(partitionCheckpoint, unmatched);
+      PartitionId id = partitionCheckpoint.metadata().id();
+      if (transferredIds.contains(id)) {
+        transferredPartitions.put(id, replica);
+      } else {
+        partitions.put(id, replica);
+      }
+      partitionCheckpoint.ids().forEach(chunk -> eventIds.restore(id, chunk, Long.MAX_VALUE));
+      unmatched.removeIf(directory -> directory.name().equals(replica.directoryName()));
+    }
+    for (OwnedDirectory leftover : unmatched) {
+      if (!isInUse(leftover.name())) {
+        directories.remove(leftover.name());
+      }
+    }
+    producers.restore(saved.expired());
+    splitCheckpoints = saved.splitCheckpoints();
+    for (StateComponent component : components) {
+      component.restore(saved.componentSection(component.tag()));
+    }
+    changes().afterEntry();
+  }
+
+  private boolean isInUse(String directoryName) {
+    for (PartitionReplica replica : partitionsOnDisk()) {
+      if (replica.directoryName().equals(directoryName)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  @Override
+  public List<CommandResult> apply(Entry entry) throws IOException {
+    List<DataCommand> commands = DataEntryCodec.decode(entry.payload());
+    List<CommandResult> results = new ArrayList<>(commands.size());
+    if (!isPadding(entry.payload())) {
+      lastContentIndex = entry.index();
+    }
+    eventIds.expire(entry.appendTimeMs());
+    queues.table().advanceTo(entry.appendTimeMs());
+    for (DataCommand command : commands) {
+      results.add(apply(command, entry, results.size()));
+    }
+    changes().afterEntry();
+    queues.table().scans().takeChanged().forEach(listener::onQueueChange);
+    return Collections.unmodifiableList(results);
+  }
+
+  /**
+   * Applies a single command.
+   *
+   * @param ordinal the zero-based position of the command within the entry
+   */
+  CommandResult apply(DataCommand command, Entry entry, int ordinal) throws IOException {
+    return switch (command) {
+      case Append append -> appender.append(append, entry);
+      case CreatePartition create -> create(create, 0, entry.index() << ORDINAL_BITS | ordinal);
+      case RestorePartition restore ->
+          create(
+              restore.toCreatePartition(),
+              restore.firstOffset(),
+              entry.index() << ORDINAL_BITS | ordinal);
+      case AppendAt append -> appender.appendAt(append, entry);
+      case RestoreIds restore -> appender.restoreIds(restore, entry);
+      case OfQueue queue -> queues.apply(queue, this);
+      case OfTransaction transaction -> transactions.apply(transaction, entry);
+      case DataCommand.FencePartitionCount fence -> fences.apply(fence, partitions);
+      case AlterPartition alter -> alter(alter);
+      case DropPartition drop ->
+          drop(partitions.remove(new PartitionId(drop.topicId(), drop.partition())));
+      case AdvanceLogStartOffset trim -> trim(trim);
+      case DataCommand.OfSegments change ->
+          SegmentCommands.apply(change, findForUpdate(change.topicId(), change.partition()));
+      case DataCommand.CompleteCompaction complete -> compactions.apply(complete, partitions);
+      case DataCommand.LogAttempt log -> attempts.apply(log, this);
+      case DataCommand.Padding _ -> CommandResult.DONE;
+      case ExpireProducers expire -> producers.expire(expire);
+      case EvictSequences evict -> producers.evictSequences(evict);
+      case ExpireKafkaProducers expire -> producers.expireKafkaProducers(expire);
+      case DataCommand.SetLimits set -> setLimits(set.limits());
+      case DataCommand.DigestState digest -> digestState(digest.checkId());
+      case SplitGroup split -> split(split, entry);
+      case DropSplitCheckpoints drop ->
+          drop.groupCount() == splitCheckpoints.groupCount()
+              ? dropSplitCheckpoints()
+              : CommandResult.DONE;
+    };
+  }
+
+  /** Applies a command of a committed transaction. */
+  CommandResult applyCommitted(DataCommand command, Entry entry) throws IOException {
+    return command instanceof Append append
+        ? appender.appendCommitted(append, entry)
+        : apply(command, entry, 0);
+  }
+
+  /**
+   * Commits or aborts a transaction in one partition, and notifies readers because the last stable
+   * offset may have advanced.
+   */
+  void endTransaction(UUID topicId, int partition, EndTransaction end) throws IOException {
+    PartitionReplica replica = findForUpdate(topicId, partition);
+    if (replica != null) {
+      replica.log().endTransaction(end.producerId(), end.commit());
+      queues.table().schedules().endTransaction(topicId, partition, end.producerId(), end.commit());
+      listener.onAppend(topicId, partition, replica.endOffset());
+    }
+  }
+
+  private CommandResult create(CreatePartition create, long firstOffset, long incarnation)
+      throws IOException {
+    PartitionId id = new PartitionId(create.topicId(), create.partition());
+    if (!partitions.contains(id)) {
+      partitions.put(id, opener.create(create, firstOffset, incarnation));
+      listener.onAppend(create.topicId(), create.partition(), firstOffset);
+    }
+    return CommandResult.DONE;
+  }
+
+  private CommandResult digestState(long checkId) {
+    // Outside a cluster, as during a restore, no check can ask for the result.
+    if (!otherReplicas.equals(OtherReplicas.NONE)) {
+      stateDigests.add(checkId, capture()::state);
+    }
+    return CommandResult.DONE;
+  }
+
+  private CommandResult setLimits(StateLimits newLimits) {
+    limits.set(newLimits);
+    eventIds.enforceLimit();
+    attempts.table().enforceLimit();
+    queues.table().onLimitsChanged();
+    transactions.enforceLimits();
+    return CommandResult.DONE;
+  }
+
+  private CommandResult alter(AlterPartition alter) {
+    PartitionReplica replica = findForUpdate(alter.topicId(), alter.partition());
+    if (replica == null) {
+      return CommandResult.NO_SUCH_PARTITION;
+    }
+    replica.updateConfig(alter.config());
+    changes().afterDefinitionChange();
+    return CommandResult.DONE;
+  }
+
+  private CommandResult split(SplitGroup split, Entry entry) throws IOException {
+    if (split.groupCount() > splitCheckpoints.groupCount()) {
+      dropSplitCheckpoints(); // Safe, because splits never overlap.
+      SortedMap<Integer, byte[]> childStates = new TreeMap<>();
+      for (var child : split.children().entrySet()) {
+        childStates.put(
+            child.getKey(),
+            transferToChild(child.getKey(), split.groupCount(), Set.copyOf(child.getValue())));
+      }
+      splitCheckpoints =
+          new SplitCheckpoints(split.groupCount(), entry.term(), entry.index(), childStates);
+    }
+    return CommandResult.DONE;
+  }
+
+  /**
+   * Stops serving the given partitions, and returns the initial checkpoint state of the child group
+   * that takes them over.
+   */
+  private byte[] transferToChild(int child, int groupCount, Set<PartitionId> partitionIds)
+      throws IOException {
+    List<DataGroupCheckpoint.PartitionCheckpoint> checkpoints = new ArrayList<>();
+    for (PartitionId id : partitionIds) {
+      PartitionReplica replica = partitions.remove(id);
+      if (replica != null) {
+        transferredPartitions.put(id, replica);
+        replica.log().rollIfNotEmpty();
+        checkpoints.add(capturePartition(replica).checkpoint());
+        eventIds.drop(id);
+        listener.onDrop(id.topicId(), id.partition());
+      }
+    }
+    var sections = mapComponents(component -> component.split(child, groupCount, partitionIds));
+    return new DataGroupCheckpoint(
+            child, checkpoints, producers.expired(), SplitCheckpoints.NONE, sections)
+        .toBytes();
+  }
+
+  private CommandResult dropSplitCheckpoints() throws IOException {
+    splitCheckpoints = splitCheckpoints.withoutChildStates();
+    for (PartitionReplica replica : transferredPartitions.values()) {
+      drop(replica);
+    }
+    transferredPartitions.clear();
+    return CommandResult.DONE;
+  }
+
+  private CommandResult drop(@Nullable PartitionReplica replica) throws IOException {
+    if (replica != null) {
+      replica.markDropped();
+      replica.producers().release();
+      replica.kafkaProducers().release();
+      eventIds.drop(replica.metadata().id());
+      components.forEach(component -> component.dropPartition(replica.metadata().id()));
+      replica.closeAndMarkDeleted(directories);
+      directoriesToDelete.add(replica.directoryName());
+      listener.onDrop(replica.topicId(), replica.partition());
+    }
+    return CommandResult.DONE;
+  }
+
+  /**
+   * Advances the log start offset, but never past the last stable offset. That would delete part of
+   * an open transaction, and acknowledged records that were never readable.
+   */
+  private CommandResult trim(AdvanceLogStartOffset trim) throws IOException {
+    PartitionReplica replica = findForUpdate(trim.topicId(), trim.partition());
+    if (replica == null) {
+      return CommandResult.NO_SUCH_PARTITION;
+    }
+    PartitionLog log = replica.log();
+    if (trim.newStartOffset() > log.startOffset()) {
+      log.advanceLogStartOffset(Math.min(trim.newStartOffset(), log.lastStableOffset()));
+      queues.table().trimAborted(trim.topicId(), trim.partition(), trim.aborted());
+      components.forEach(component -> component.trim(replica.metadata().id(), log.startOffset()));
+      // A deleted event may have blocked an ordered queue.
+      listener.onAppend(trim.topicId(), trim.partition(), replica.endOffset());
+    }
+    return CommandResult.DONE;
+  }
+
+  @Override
+  public boolean isPadding(ByteBuffer payload) {
+    return DataEntryCodec.isPadding(payload);
+  }
+
+  @Override
+  public boolean hasObsoleteFiles() {
+    return partitions().stream().anyMatch(partition -> partition.obsoleteBytes() > 0);
+  }
+
+  @Override
+  public long lastContentIndex() {
+    return lastContentIndex;
+  }
+
+  @Override
+  public Capture capture() {
+    var captures = partitionsOnDisk().stream().map(this::capturePartition).toList();
+    var tables =
+        new DataGroupCapture.CapturedTables(
+            splitCheckpoints, mapComponents(StateComponent::capture));
+    return new DataGroupCapture(
+        group, disk, directories, captures, tables, producers.expired(), directoriesToDelete);
+  }
+
+  private DataGroupCapture.PartitionCapture capturePartition(PartitionReplica replica) {
+    return new DataGroupCapture.PartitionCapture(
+        replica,
+        replica.config(),
+        replica.log().capture(),
+        replica.producers().snapshot(),
+        replica.kafkaProducers().snapshot(),
+        eventIds.snapshot(replica.metadata().id()));
+  }
+
+  private List<PartitionReplica> partitionsOnDisk() {
+    return Stream.concat(partitions.values().stream(), transferredPartitions.values().stream())
+        .toList();
+  }
+
+  @Override
+  public FileCheck fileCheck(byte[] checkpoint) throws IOException {
+    List<DataGroupCheckpoint.PartitionCheckpoint> checkpoints =
+        DataGroupCheckpoint.read(group, checkpoint).partitions();
+    return new CopiedFileVerifier(this, disk, checkpoints, otherReplicas, group);
+  }
+
+  @Override
+  public List<Path> ownedDirectories() throws IOException {
+    List<Path> paths = new ArrayList<>();
+    for (OwnedDirectory directory : directories.ownedBy(group)) {
+      paths.add(directories.relativePath(directory.name()));
+    }
+    return paths;
+  }
+
+  @Override
+  public void close() throws IOException {
+    for (PartitionReplica replica : partitionsOnDisk()) {
+      replica.log().close();
+    }
+  }
+}

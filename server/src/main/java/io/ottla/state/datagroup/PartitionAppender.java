@@ -1,0 +1,269 @@
+package io.ottla.state.datagroup;
+
+import io.ottla.platform.memory.HeapLimit;
+import io.ottla.replication.api.Entry;
+import io.ottla.state.datagroup.DataCommand.Append;
+import io.ottla.state.datagroup.DataCommand.AppendAt;
+import io.ottla.state.datagroup.DataCommand.RestoreIds;
+import io.ottla.state.group.model.GroupRecord;
+import io.ottla.state.group.model.GroupRecordJson;
+import io.ottla.state.group.model.GroupTable;
+import io.ottla.state.group.model.TopicPartition;
+import io.ottla.state.metadata.Names;
+import io.ottla.state.partition.PartitionId;
+import io.ottla.state.partition.PartitionListener;
+import io.ottla.state.producer.DedupToken;
+import io.ottla.state.producer.IdDedupToken;
+import io.ottla.state.producer.IdWindow;
+import io.ottla.state.queue.ScheduleTable;
+import io.ottla.state.transaction.OpenTransactions.PendingOffsets;
+import io.ottla.storage.record.BatchPatch;
+import io.ottla.storage.record.Compression;
+import io.ottla.storage.record.CorruptBatchException;
+import io.ottla.storage.record.Delay;
+import io.ottla.storage.record.RecordBatch;
+import io.ottla.storage.record.RecordBatchBuilder;
+import io.ottla.storage.record.StoredRecord;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * Applies the commands that append to a partition: deduplicates each batch, writes it to the log,
+ * and updates the producer, event id, transaction, queue and consumer group state that depends on
+ * it. Used only by the data group's apply thread.
+ */
+final class PartitionAppender {
+  private final DataGroupStateMachine state;
+  private final DataGroupProducers producers;
+  private final EventIdTracker eventIds;
+  private final PartitionListener listener;
+
+  PartitionAppender(
+      DataGroupStateMachine state,
+      DataGroupProducers producers,
+      EventIdTracker eventIds,
+      PartitionListener listener) {
+    this.state = state;
+    this.producers = producers;
+    this.eventIds = eventIds;
+    this.listener = listener;
+  }
+
+  CommandResult append(Append append, Entry entry) throws IOException {
+    return append(
+        append, entry, checkSchedule(append.topicId(), append.delays(), entry.appendTimeMs()));
+  }
+
+  /**
+   * Appends a batch, unless it is a duplicate or is rejected.
+   *
+   * @param overLimit the result for a batch that is not a duplicate, or empty to append it
+   */
+  private CommandResult append(Append append, Entry entry, Optional<CommandResult> overLimit)
+      throws IOException {
+    PartitionReplica replica = state.find(append.topicId(), append.partition());
+    if (replica == null) {
+      return CommandResult.NO_SUCH_PARTITION;
+    }
+    RecordBatch batch;
+    try {
+      batch = RecordBatch.wrap(append.batch());
+    } catch (CorruptBatchException e) {
+      return CommandResult.INVALID_BATCH;
+    }
+    Optional<CommandResult> error =
+        producers.checkAppend(replica, append.dedupToken(), batch, entry.appendTimeMs());
+    if (error.isEmpty() && !(append.dedupToken().orElse(null) instanceof IdDedupToken)) {
+      error = overLimit;
+    }
+    if (error.isEmpty() && append.dedupToken().isPresent()) {
+      error =
+          producers
+              .checkLimit(replica, append.dedupToken().get(), batch)
+              .map(CommandResult.OverLimit::new);
+    }
+    if (error.isEmpty()
+        && append.dedupToken().orElse(null)
+            instanceof DedupToken.OfBatch(_, long transactionNumber, var owner)
+        && transactionNumber != 0) {
+      error = state.transactions().addToTransaction(replica, batch, owner, transactionNumber);
+    }
+    if (error.isPresent()) {
+      return error.get();
+    }
+    if (!(append.dedupToken().orElse(null) instanceof IdDedupToken token)) {
+      return write(replica, append, batch, entry);
+    }
+    PartitionId partition = replica.metadata().id();
+    Map<Integer, IdWindow.IdEntry> duplicates = eventIds.findDuplicates(partition, token.events());
+    CommandResult.Appended appended = null;
+    if (duplicates.isEmpty()) {
+      if (token.partitionCount() < state.partitionCountFence(partition)) {
+        return CommandResult.STALE_PARTITION_COUNT;
+      }
+      if (overLimit.isPresent()) {
+        return overLimit.get();
+      }
+      appended = write(replica, append, batch, entry);
+      eventIds.recordAppend(partition, token, appended, entry.appendTimeMs());
+    }
+    return new CommandResult.IdsChecked(
+        appended, duplicates, eventIds.windowMs(partition, entry.appendTimeMs()));
+  }
+
+  /** Appends a committed transaction's batch, which a limit can no longer reject. */
+  CommandResult appendCommitted(Append append, Entry entry) throws IOException {
+    return append(append, entry, Optional.empty());
+  }
+
+  /** Returns the error if the events that are due after the given time do not fit in the index. */
+  private Optional<CommandResult> checkSchedule(UUID topicId, List<Delay> delays, long afterMs) {
+    return state
+        .queues()
+        .schedules()
+        .checkSchedule(topicId, ScheduleTable.countDueAfter(delays, afterMs))
+        .map(CommandResult.OverLimit::new);
+  }
+
+  private CommandResult.Appended write(
+      PartitionReplica replica, Append append, RecordBatch batch, Entry entry) throws IOException {
+    boolean usesLogAppendTime = replica.config().usesLogAppendTime();
+    ByteBuffer bytes =
+        usesLogAppendTime
+            ? BatchPatch.withLogAppendTime(append.batch(), entry.appendTimeMs())
+            : append.batch();
+    state.changes().beforeChange(replica.metadata().id());
+    long baseOffset = replica.log().append(bytes, (int) entry.term(), entry.appendTimeMs());
+    producers.recordAppend(replica, append.dedupToken(), batch, baseOffset, entry.appendTimeMs());
+    if (!append.delays().isEmpty()) {
+      state
+          .queues()
+          .schedules()
+          .schedule(append.topicId(), append.partition(), baseOffset, append.delays());
+      if (batch.isTransactional()) {
+        state
+            .queues()
+            .schedules()
+            .markUncommitted(
+                append.topicId(),
+                append.partition(),
+                batch.producerId(),
+                baseOffset,
+                replica.endOffset());
+      }
+    }
+    if (replica.topicName().equals(Names.CONSUMER_OFFSETS)) {
+      applyToGroups(batch, Long.MAX_VALUE);
+    }
+    listener.onAppend(append.topicId(), append.partition(), replica.endOffset());
+    return new CommandResult.Appended(
+        baseOffset, usesLogAppendTime ? entry.appendTimeMs() : RecordBatch.NO_LOG_APPEND_TIME);
+  }
+
+  /**
+   * Appends the offset commits of a committed transaction, except those that have been superseded.
+   */
+  void commitOffsets(PendingOffsets offsets, Entry entry) throws IOException {
+    for (DataCommand command : DataEntryCodec.decode(offsets.commands())) {
+      commitOffsets((Append) command, offsets, entry);
+    }
+  }
+
+  private void commitOffsets(Append append, PendingOffsets offsets, Entry entry)
+      throws IOException {
+    PartitionReplica replica = state.find(append.topicId(), append.partition());
+    if (replica == null || offsets.partitions().isEmpty()) {
+      return;
+    }
+    RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE);
+    for (StoredRecord record : RecordBatch.wrap(append.batch()).records()) {
+      if (GroupRecordJson.decode(Objects.requireNonNull(record.key()), record.value())
+              instanceof GroupRecord.OffsetSet commit
+          && offsets.partitions().contains(commit.partition())) {
+        builder.append(record.timestampMs(), record.key(), record.value(), record.headers());
+      }
+    }
+    ByteBuffer batch = builder.build();
+    state.changes().beforeChange(replica.metadata().id());
+    replica.log().append(batch, (int) entry.term(), entry.appendTimeMs());
+    applyToGroups(RecordBatch.wrap(batch), offsets.stagedIndex());
+    listener.onAppend(append.topicId(), append.partition(), replica.endOffset());
+  }
+
+  /**
+   * Applies group records. Their offset commits supersede the pending ones that were staged below
+   * {@code supersedeBeforeIndex}.
+   */
+  private void applyToGroups(RecordBatch batch, long supersedeBeforeIndex) throws IOException {
+    HeapLimit.charge(2L * HeapLimit.MAP_ENTRY_BYTES * batch.recordCount());
+    List<GroupTable.KeyValue> records = new ArrayList<>(batch.recordCount());
+    for (StoredRecord record : batch.records()) {
+      records.add(new GroupTable.KeyValue(record.key(), record.value()));
+    }
+    for (var group : state.groups().apply(records).entrySet()) {
+      Set<TopicPartition> committed = new HashSet<>();
+      for (GroupRecord record : group.getValue()) {
+        if (record instanceof GroupRecord.OffsetSet commit) {
+          committed.add(commit.partition());
+        }
+      }
+      state
+          .transactions()
+          .openTransactions()
+          .supersedeOffsets(group.getKey(), committed, supersedeBeforeIndex);
+    }
+  }
+
+  /**
+   * Appends a batch from a backup at its original offset. A single restore is the partition's only
+   * writer, so if the log extends past that offset, it already contains the batch.
+   */
+  CommandResult appendAt(AppendAt append, Entry entry) throws IOException {
+    PartitionReplica replica = state.find(append.topicId(), append.partition());
+    if (replica == null) {
+      return CommandResult.NO_SUCH_PARTITION;
+    }
+    try {
+      var _ = RecordBatch.wrap(append.batch());
+    } catch (CorruptBatchException e) {
+      return CommandResult.INVALID_BATCH;
+    }
+    if (replica.endOffset() < append.baseOffset()) {
+      return CommandResult.offsetGap(replica.endOffset());
+    }
+    if (replica.endOffset() == append.baseOffset()) {
+      Optional<CommandResult> overLimit =
+          checkSchedule(append.topicId(), append.delays(), Long.MIN_VALUE);
+      if (overLimit.isPresent()) {
+        return overLimit.get();
+      }
+      state.changes().beforeChange(replica.metadata().id());
+      replica.log().append(append.batch(), (int) entry.term(), entry.appendTimeMs());
+      state
+          .queues()
+          .schedules()
+          .scheduleRestored(
+              append.topicId(), append.partition(), append.baseOffset(), append.delays());
+      listener.onAppend(append.topicId(), append.partition(), replica.endOffset());
+    }
+    return new CommandResult.Appended(append.baseOffset());
+  }
+
+  CommandResult restoreIds(RestoreIds restore, Entry entry) {
+    PartitionReplica replica = state.find(restore.topicId(), restore.partition());
+    if (replica == null) {
+      return CommandResult.NO_SUCH_PARTITION;
+    }
+    eventIds.restore(replica.metadata().id(), restore.ids(), entry.appendTimeMs());
+    eventIds.enforceLimit();
+    return CommandResult.DONE;
+  }
+}

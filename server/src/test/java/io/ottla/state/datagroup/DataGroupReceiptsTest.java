@@ -1,0 +1,99 @@
+package io.ottla.state.datagroup;
+
+import static io.ottla.state.transaction.TransactionResult.DONE;
+import static io.ottla.state.transaction.TransactionResult.DUPLICATE;
+import static io.ottla.state.transaction.TransactionResult.KEY_REUSED;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.security.authorization.Owner;
+import io.ottla.state.limit.StateKind;
+import io.ottla.state.limit.StateLimits;
+import io.ottla.state.limit.StateUsage;
+import io.ottla.state.limit.UsageReport;
+import io.ottla.state.producer.IdWindow;
+import io.ottla.state.transaction.CommitReceipt;
+import io.ottla.state.transaction.CommitReceipt.ReceiptType;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class DataGroupReceiptsTest {
+  private static final long LIMIT_BYTES = 10_000;
+  private static final StateLimits LIMITS =
+      StateLimits.UNLIMITED.with(StateKind.IDEMPOTENCY_KEYS, LIMIT_BYTES);
+  private static final long START_MS = 1_700_000_000_000L;
+
+  private final DataGroupReceipts receipts = new DataGroupReceipts();
+
+  @Test
+  void keysBelongToTheirOwner() {
+    receipts.add(key(1, 5), START_MS, LIMITS);
+
+    assertThat(receipts.check(key(1, 5))).isEqualTo(DUPLICATE);
+    assertThat(receipts.check(key(2, 5))).isEqualTo(DONE);
+    assertThat(receipts.check(new CommitReceipt(owner(1), ReceiptType.KEY, 5, -1)))
+        .isEqualTo(KEY_REUSED);
+  }
+
+  @Test
+  void busyWindowsDoNotShortenAQuietOne() {
+    receipts.add(key(1, 1), START_MS, LIMITS);
+
+    for (int id = 1; id <= 1000; id++) {
+      receipts.add(key(2, id), START_MS + id, LIMITS);
+      receipts.add(new CommitReceipt(owner(1), ReceiptType.INPUT, id, id), START_MS + id, LIMITS);
+    }
+
+    assertThat(receipts.check(key(1, 1))).isEqualTo(DUPLICATE);
+    assertThat(receipts.keyWindowMs(owner(1), START_MS + 1000)).isEqualTo(IdWindow.MAX_AGE_MS);
+    assertThat(receipts.keyWindowMs(owner(2), START_MS + 1000)).isBetween(20L, 200L);
+  }
+
+  @ParameterizedTest(name = "seed {0}")
+  @ValueSource(ints = {1, 3, 6, 20})
+  void limitAndReportedWindowHoldAcrossCheckpoints(int seed) throws IOException {
+    Random random = new Random(seed);
+    Map<CommitReceipt, Long> commitTimes = new HashMap<>();
+    DataGroupReceipts restarted = new DataGroupReceipts();
+    long nowMs = START_MS;
+
+    for (int id = 1; id <= 400; id++) {
+      nowMs += random.nextInt(100) == 0 ? IdWindow.MAX_AGE_MS / 2 : random.nextInt(3);
+      CommitReceipt receipt = key(random.nextInt(seed), id);
+      commitTimes.put(receipt, nowMs);
+      receipts.add(receipt, nowMs, LIMITS);
+      restarted.add(receipt, nowMs, LIMITS);
+      byte[] checkpoint = restarted.capture().get();
+      restarted = new DataGroupReceipts();
+      restarted.restore(checkpoint);
+
+      assertThat(checkpoint).isEqualTo(receipts.capture().get());
+      assertThat(usedBytes()).isLessThanOrEqualTo(LIMIT_BYTES);
+      for (var entry : commitTimes.entrySet()) {
+        if (nowMs - entry.getValue() < receipts.keyWindowMs(entry.getKey().owner(), nowMs)) {
+          assertThat(receipts.check(entry.getKey())).isEqualTo(DUPLICATE);
+        }
+      }
+    }
+  }
+
+  private long usedBytes() {
+    UsageReport report = new UsageReport();
+    receipts.reportUsage(report);
+    return report.summarize(StateKind.Scope.DATA_GROUP, LIMITS).stream()
+        .mapToLong(StateUsage::used)
+        .sum();
+  }
+
+  private static CommitReceipt key(int owner, long id) {
+    return new CommitReceipt(owner(owner), ReceiptType.KEY, id, id);
+  }
+
+  private static Owner owner(int number) {
+    return new Owner("token:" + number);
+  }
+}
