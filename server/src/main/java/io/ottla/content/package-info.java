@@ -1,8 +1,8 @@
 /**
- * Interprets the content of events: compiles filters, evaluates them, and indexes them by the
- * equalities that they require. Performs no I/O, and runs on the caller's thread.
+ * Interprets the content of events, with filters and schemas. Performs no I/O, and runs on the
+ * caller's thread.
  *
- * <p>State machines must not use this package. A library upgrade could change a verdict, and
+ * <p>State machines must not use these packages. A library upgrade could change a verdict, and
  * replicas would then diverge.
  */
 @NullMarked

@@ -4,8 +4,8 @@ import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.cluster.archive.BackupManifest;
 import io.ottla.cluster.archive.GroupCut;
-import io.ottla.cluster.archive.Manifest;
 import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.restore.ReplayEquality;
 import io.ottla.cluster.runtime.Cluster;
@@ -193,7 +193,7 @@ class ReplayEqualityTest {
     }
   }
 
-  private Manifest backUp() {
+  private BackupManifest backUp() {
     return value(cluster.backup().backUpNow(false));
   }
 

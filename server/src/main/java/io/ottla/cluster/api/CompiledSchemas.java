@@ -2,7 +2,7 @@ package io.ottla.cluster.api;
 
 import com.github.benmanes.caffeine.cache.AsyncCache;
 import com.github.benmanes.caffeine.cache.Caffeine;
-import io.ottla.content.FilterThrottle;
+import io.ottla.content.filter.FilterThrottle;
 import io.ottla.content.schema.InvalidSchemaException;
 import io.ottla.content.schema.ParsedSchema;
 import io.ottla.content.schema.SchemaFormat;

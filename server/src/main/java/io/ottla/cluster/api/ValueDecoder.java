@@ -1,6 +1,6 @@
 package io.ottla.cluster.api;
 
-import io.ottla.content.FilterThrottle;
+import io.ottla.content.filter.FilterThrottle;
 import io.ottla.content.schema.ParsedSchema;
 import io.ottla.content.schema.SchemaViolationException;
 import io.ottla.content.schema.WireFormat;

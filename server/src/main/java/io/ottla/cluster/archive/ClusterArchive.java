@@ -104,18 +104,18 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
   }
 
   /** Returns the newest manifest, if there is one. */
-  public Optional<Manifest> newest() throws IOException {
+  public Optional<BackupManifest> newest() throws IOException {
     long number = newestNumber();
     return number == 0 ? Optional.empty() : Optional.of(manifest(number));
   }
 
   /**
    * Reads the manifest with this number. A caller that keeps it must either reserve {@link
-   * ArchiveMemory}, or use {@link Manifest#withoutWal}.
+   * ArchiveMemory}, or use {@link BackupManifest#withoutWal}.
    */
-  public Manifest manifest(long number) throws IOException {
+  public BackupManifest manifest(long number) throws IOException {
     String key = ObjectKeys.manifest(number);
-    Manifest manifest = readManifest(key);
+    BackupManifest manifest = readManifest(key);
     if (manifest.number() != number || manifest.parent() >= number) {
       throw new DamagedArchiveException(key, "has an invalid number or parent");
     }
@@ -123,7 +123,7 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
   }
 
   /** Reads the manifest with this number, or returns empty if it is missing or corrupt. */
-  public Optional<Manifest> intactManifest(long number) throws IOException {
+  public Optional<BackupManifest> intactManifest(long number) throws IOException {
     try {
       return Optional.of(manifest(number));
     } catch (DamagedArchiveException e) {
@@ -132,7 +132,7 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
   }
 
   /** Returns the oldest intact manifest that has not expired. */
-  public Manifest oldest(Manifest newest) throws IOException {
+  public BackupManifest oldest(BackupManifest newest) throws IOException {
     return firstIntact(newest.lowWaterMark(), newest.number() - 1).orElse(newest);
   }
 
@@ -140,7 +140,7 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
    * Returns the last intact manifest whose time is at or before {@code timeMs}, or empty if all
    * that have not expired are later. If the wall clock was set back, it may return an earlier one.
    */
-  public Optional<Manifest> findAt(Manifest newest, long timeMs) throws IOException {
+  public Optional<BackupManifest> findAt(BackupManifest newest, long timeMs) throws IOException {
     return findLast(newest, manifest -> manifest.timeMs() <= timeMs);
   }
 
@@ -148,17 +148,18 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
    * Returns the last intact, unexpired manifest that satisfies a condition, by binary search. The
    * condition must hold for all earlier ones too. The result may lack its WAL.
    */
-  public Optional<Manifest> findLast(Manifest newest, Predicate<Manifest> condition)
-      throws IOException {
+  public Optional<BackupManifest> findLast(
+      BackupManifest newest, Predicate<BackupManifest> condition) throws IOException {
     if (condition.test(newest)) {
       return Optional.of(newest);
     }
-    Optional<Manifest> found = Optional.empty();
+    Optional<BackupManifest> found = Optional.empty();
     long low = newest.lowWaterMark();
     long high = newest.number() - 1;
     while (low <= high) {
       long middle = (low + high) >>> 1;
-      Optional<Manifest> candidate = firstIntact(middle, high).map(Manifest::withoutWal);
+      Optional<BackupManifest> candidate =
+          firstIntact(middle, high).map(BackupManifest::withoutWal);
       if (candidate.isPresent() && condition.test(candidate.get())) {
         found = candidate;
         low = candidate.get().number() + 1;
@@ -170,9 +171,9 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
   }
 
   /** Returns the last intact manifest whose number is at most {@code last}. */
-  public Optional<Manifest> lastIntact(long last) throws IOException {
+  public Optional<BackupManifest> lastIntact(long last) throws IOException {
     for (long number = last; number > 0; number = lastNumberUpTo(number - 1)) {
-      Optional<Manifest> manifest = intactManifest(number);
+      Optional<BackupManifest> manifest = intactManifest(number);
       if (manifest.isPresent()) {
         return manifest;
       }
@@ -180,14 +181,14 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
     return Optional.empty();
   }
 
-  private Optional<Manifest> firstIntact(long first, long last) throws IOException {
+  private Optional<BackupManifest> firstIntact(long first, long last) throws IOException {
     if (first > last) {
       return Optional.empty();
     }
     List<Long> numbers = List.of(first);
     while (!numbers.isEmpty()) {
       for (long number : numbers) {
-        Optional<Manifest> manifest = intactManifest(number);
+        Optional<BackupManifest> manifest = intactManifest(number);
         if (manifest.isPresent()) {
           return manifest;
         }
@@ -217,7 +218,7 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
    *
    * @return false if a different manifest has that number
    */
-  public boolean commit(Manifest manifest) throws IOException {
+  public boolean commit(BackupManifest manifest) throws IOException {
     return store.create(
             absolute(ObjectKeys.manifest(manifest.number())), ArchiveJson.encode(manifest))
         || manifest(manifest.number()).equals(manifest);
@@ -227,7 +228,7 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
    * Like {@link #commit}, for a writer's first manifest. Its key may be free only because it was
    * collected while the writer was paused, so this also checks that there is no later manifest.
    */
-  public boolean commitFirst(Manifest manifest) throws IOException {
+  public boolean commitFirst(BackupManifest manifest) throws IOException {
     return commit(manifest) && newestNumber() == manifest.number();
   }
 
@@ -307,11 +308,11 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
   }
 
   /** Most manifests are small, and take one request. That of a copy lists the whole WAL. */
-  private Manifest readManifest(String key) throws IOException {
+  private BackupManifest readManifest(String key) throws IOException {
     try (InputStream in = openUnverified(key)) {
       byte[] bytes = in.readNBytes(ArchiveMemory.SMALL_DOCUMENT_BYTES);
       if (in.read() < 0) {
-        return ArchiveJson.decode(key, bytes, Manifest.class);
+        return ArchiveJson.decode(key, bytes, BackupManifest.class);
       }
     }
     long sizeBytes =
@@ -321,7 +322,7 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
             .sizeBytes();
     try (var _ = ArchiveMemory.reserveForParsing(this, key, sizeBytes);
         InputStream in = openUnverified(key)) {
-      return ArchiveJson.decode(key, readExactly(in, key, sizeBytes), Manifest.class);
+      return ArchiveJson.decode(key, readExactly(in, key, sizeBytes), BackupManifest.class);
     }
   }
 

@@ -27,7 +27,7 @@ import java.util.stream.LongStream;
  */
 public record RestorePoint(
     ClusterArchive archive,
-    Manifest manifest,
+    BackupManifest manifest,
     List<WalObject> wal,
     List<Long> ancestors,
     ArchiveMemory memory)
@@ -40,7 +40,8 @@ public record RestorePoint(
    *
    * @throws DamagedArchiveException if one of them is missing or corrupt, or the WAL has a gap
    */
-  public static RestorePoint load(ClusterArchive archive, Manifest manifest) throws IOException {
+  public static RestorePoint load(ClusterArchive archive, BackupManifest manifest)
+      throws IOException {
     var memory = new ArchiveMemory(archive);
     try {
       return load(archive, manifest, memory);
@@ -50,8 +51,8 @@ public record RestorePoint(
     }
   }
 
-  private static RestorePoint load(ClusterArchive archive, Manifest manifest, ArchiveMemory memory)
-      throws IOException {
+  private static RestorePoint load(
+      ClusterArchive archive, BackupManifest manifest, ArchiveMemory memory) throws IOException {
     // For each group whose WAL is incomplete, the index of the last entry not yet found.
     Map<Integer, Long> missing = new HashMap<>();
     for (GroupCut group : manifest.groups()) {
@@ -61,8 +62,8 @@ public record RestorePoint(
     }
     List<WalObject> wal = new ArrayList<>();
     List<Long> ancestors = new ArrayList<>();
-    Map<Long, Manifest> readAhead = new HashMap<>();
-    Manifest current = manifest;
+    Map<Long, BackupManifest> readAhead = new HashMap<>();
+    BackupManifest current = manifest;
     while (true) {
       long heapBytes = ANCESTOR_HEAP_BYTES;
       for (WalObject object : current.wal().reversed()) {
@@ -88,14 +89,14 @@ public record RestorePoint(
             readEndingAt(
                 archive, parent, Math.min(ancestors.size(), ClusterArchive.PARALLEL_REQUESTS));
       }
-      Manifest next = readAhead.get(parent);
+      BackupManifest next = readAhead.get(parent);
       current = next == null ? archive.manifest(parent) : next;
     }
   }
 
   /** Omits the manifests that are too large to keep without a reservation. */
-  private static Map<Long, Manifest> readEndingAt(ClusterArchive archive, long last, int count)
-      throws IOException {
+  private static Map<Long, BackupManifest> readEndingAt(
+      ClusterArchive archive, long last, int count) throws IOException {
     List<Long> numbers =
         LongStream.rangeClosed(Math.max(1, last - count + 1), last).boxed().toList();
     return ParallelIo.map(
@@ -107,11 +108,12 @@ public record RestorePoint(
                     .filter(read -> read.walHeapBytes() <= ArchiveMemory.SMALL_DOCUMENT_BYTES))
         .stream()
         .flatMap(Optional::stream)
-        .collect(Collectors.toMap(Manifest::number, Function.identity()));
+        .collect(Collectors.toMap(BackupManifest::number, Function.identity()));
   }
 
   /** Removes an object's entries from those that are missing, and returns whether it had any. */
-  private static boolean prepend(WalObject object, Manifest manifest, Map<Integer, Long> missing)
+  private static boolean prepend(
+      WalObject object, BackupManifest manifest, Map<Integer, Long> missing)
       throws DamagedArchiveException {
     boolean isNeeded = false;
     for (WalObject.Range range : object.ranges()) {
@@ -130,7 +132,7 @@ public record RestorePoint(
     return isNeeded;
   }
 
-  private static DamagedArchiveException gap(Manifest manifest, int group) {
+  private static DamagedArchiveException gap(BackupManifest manifest, int group) {
     return new DamagedArchiveException(
         ObjectKeys.manifest(manifest.number()), "has a gap in the WAL of group " + group);
   }
@@ -199,18 +201,19 @@ public record RestorePoint(
    * @param newest the newest manifest of that archive, which must not be later than this point
    * @param used the counters of the source, which may have risen since this point
    */
-  public Manifest standaloneManifest(Optional<Manifest> newest, Manifest.Counters used) {
+  public BackupManifest standaloneManifest(
+      Optional<BackupManifest> newest, BackupManifest.Counters used) {
     // A first copy keeps its number, so that the generations of its objects are in the past.
     long number = newest.map(last -> last.number() + 1).orElse(manifest.number());
-    return new Manifest(
+    return new BackupManifest(
         number,
         0,
-        Manifest.Kind.STANDALONE,
+        BackupManifest.Kind.STANDALONE,
         UUID.randomUUID(),
         true,
         manifest.timeMs(),
         manifest.clockSkewMs(),
-        newest.map(Manifest::lowWaterMark).orElse(number),
+        newest.map(BackupManifest::lowWaterMark).orElse(number),
         manifest.collectedAtMs(),
         newest.orElse(manifest).counters().max(used),
         manifest.groups(),

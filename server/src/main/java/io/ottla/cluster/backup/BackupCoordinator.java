@@ -1,8 +1,8 @@
 package io.ottla.cluster.backup;
 
+import io.ottla.cluster.archive.BackupManifest;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.GroupCut;
-import io.ottla.cluster.archive.Manifest;
 import io.ottla.cluster.backup.BackupException.Failure;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.storage.bucket.BucketSettings;
@@ -120,7 +120,7 @@ final class BackupCoordinator {
    * @param takesOver whether to proceed even if the cluster is fenced
    * @return the new restore point, or empty if nothing has changed or snapshots are still needed
    */
-  Optional<Manifest> runRound(boolean isForced, boolean takesOver) throws IOException {
+  Optional<BackupManifest> runRound(boolean isForced, boolean takesOver) throws IOException {
     slowAtMs = host.clock().millis() + SLOW_ROUND.toMillis();
     try {
       if (session == null) {
@@ -130,7 +130,7 @@ final class BackupCoordinator {
         recollectAtMs = 0; // The other writer may have collected offloaded segments.
       }
       BackupSession current = session;
-      Optional<Manifest> manifest = advance(current, isForced);
+      Optional<BackupManifest> manifest = advance(current, isForced);
       consecutiveFailures = 0;
       report(stateOf(current), collectionError.or(current::snapshotError));
       return manifest;
@@ -149,7 +149,10 @@ final class BackupCoordinator {
         .isPresent()) {
       recollectAtMs = 0; // The previous coordinator may not have finished its collection.
     }
-    if (writer.base().filter(newest -> newest.kind() != Manifest.Kind.CONTINUOUS).isPresent()) {
+    if (writer
+        .base()
+        .filter(newest -> newest.kind() != BackupManifest.Kind.CONTINUOUS)
+        .isPresent()) {
       recollectAtMs = 0; // Finds missing offloaded segments, which a restore does not read.
     }
     return new BackupSession(participants, writer, Optional.empty());
@@ -165,7 +168,8 @@ final class BackupCoordinator {
         : BackupStatus.State.STARTING;
   }
 
-  private Optional<Manifest> advance(BackupSession current, boolean isForced) throws IOException {
+  private Optional<BackupManifest> advance(BackupSession current, boolean isForced)
+      throws IOException {
     long startMs = host.clock().millis();
     current.settle();
     finishCollection(current);
@@ -178,7 +182,7 @@ final class BackupCoordinator {
     if (newMark.isPresent()) {
       recollectAtMs = 0; // Set first, because the manifest may be committed by a later round.
     }
-    Optional<Manifest> manifest = Optional.empty();
+    Optional<BackupManifest> manifest = Optional.empty();
     if (isForced || isBehind || current.hasNewSnapshot() || newMark.isPresent()) {
       manifest = Optional.of(current.commit(newMark));
     }
@@ -197,7 +201,7 @@ final class BackupCoordinator {
   private OptionalLong nextLowWaterMark(BackupSession current) throws IOException {
     ManifestWriter writer = current.writer();
     GuardedClock clock = host.clock();
-    Manifest newest = writer.own().orElse(null);
+    BackupManifest newest = writer.own().orElse(null);
     if (newest == null
         || collection != null
         || clock.millis() - newest.collectedAtMs() < period.toMillis()) {
@@ -212,14 +216,14 @@ final class BackupCoordinator {
         writer
             .archive()
             .findLast(newest, manifest -> manifest.guardedTimeMs() <= cutoffMs)
-            .map(Manifest::number)
+            .map(BackupManifest::number)
             .orElse(0L);
     // Otherwise a snapshot that takes longer than the retention could never be committed.
     mark = Math.min(mark, current.oldestRunningGeneration());
     return OptionalLong.of(Math.max(mark, newest.lowWaterMark()));
   }
 
-  private void startCollection(ClusterArchive archive, Manifest newest) {
+  private void startCollection(ClusterArchive archive, BackupManifest newest) {
     recollectAtMs = Long.MAX_VALUE;
     collection = new CompletableFuture<>();
     PolledTasks.run(
@@ -275,12 +279,12 @@ final class BackupCoordinator {
       LOG.info("backup is active: cluster={} bucket={}", name, settings.bucket().location());
     }
     Optional<BackupSession> current = Optional.ofNullable(session);
-    Optional<Manifest> newest = current.flatMap(open -> open.writer().base());
+    Optional<BackupManifest> newest = current.flatMap(open -> open.writer().base());
     status =
         new BackupStatus(
             state,
-            newest.map(Manifest::number).orElse(status.restorePoint()),
-            newest.map(Manifest::timeMs).orElse(status.restorePointTimeMs()),
+            newest.map(BackupManifest::number).orElse(status.restorePoint()),
+            newest.map(BackupManifest::timeMs).orElse(status.restorePointTimeMs()),
             0,
             damagedKeys.size(),
             error);
@@ -294,7 +298,7 @@ final class BackupCoordinator {
         current
             .filter(_ -> state == BackupStatus.State.ACTIVE)
             .flatMap(open -> open.writer().own())
-            .map(Manifest::groups)
+            .map(BackupManifest::groups)
             .orElse(List.of());
     participants.announce(
         status(),

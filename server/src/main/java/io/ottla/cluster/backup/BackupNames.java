@@ -1,7 +1,7 @@
 package io.ottla.cluster.backup;
 
+import io.ottla.cluster.archive.BackupManifest;
 import io.ottla.cluster.archive.ClusterArchive;
-import io.ottla.cluster.archive.Manifest;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.storage.bucket.Bucket;
@@ -87,7 +87,7 @@ public final class BackupNames {
       throws IOException {
     for (ClusterArchive archive : ClusterArchive.list(bucket)) {
       if (matchesName.test(archive.name())
-          && archive.newest().filter(Manifest::isLive).isPresent()) {
+          && archive.newest().filter(BackupManifest::isLive).isPresent()) {
         return true;
       }
     }
@@ -103,7 +103,7 @@ public final class BackupNames {
   static void release(ClusterArchive archive, UUID writer, long nowMs) {
     Callable<Boolean> markDeleted =
         () -> {
-          Optional<Manifest> own;
+          Optional<BackupManifest> own;
           do { // The last coordinator may still have had a manifest in flight.
             own = archive.newest().filter(newest -> newest.writer().equals(writer));
           } while (own.isPresent() && !archive.commitFirst(own.get().deleted(nowMs)));

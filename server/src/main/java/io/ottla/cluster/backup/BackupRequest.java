@@ -3,7 +3,7 @@ package io.ottla.cluster.backup;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.cluster.api.PeerQueries;
-import io.ottla.cluster.archive.Manifest;
+import io.ottla.cluster.archive.BackupManifest;
 import io.ottla.cluster.archive.ObjectRef;
 import io.ottla.cluster.archive.SnapshotRef;
 import io.ottla.cluster.archive.WalObject;
@@ -172,9 +172,10 @@ sealed interface BackupRequest<R extends Record> extends PeerQueries.NodeQuery<R
   /** Asks the coordinator for a restore point whose cut begins after this request. */
   @JsonTypeName("backup_now")
   record BackUpNow(UUID cluster, UUID task, boolean takesOver)
-      implements BackupRequest<Outcome<Manifest>> {
+      implements BackupRequest<Outcome<BackupManifest>> {
     @Override
-    public Outcome<Manifest> execute(BackupParticipant participant) throws InterruptedException {
+    public Outcome<BackupManifest> execute(BackupParticipant participant)
+        throws InterruptedException {
       return participant.backUpNow(this);
     }
   }

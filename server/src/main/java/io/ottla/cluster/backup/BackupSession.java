@@ -1,7 +1,7 @@
 package io.ottla.cluster.backup;
 
+import io.ottla.cluster.archive.BackupManifest;
 import io.ottla.cluster.archive.GroupCut;
-import io.ottla.cluster.archive.Manifest;
 import io.ottla.cluster.archive.ObjectRef;
 import io.ottla.cluster.archive.WalObject;
 import io.ottla.cluster.backup.BackupException.Failure;
@@ -74,8 +74,8 @@ final class BackupSession {
   private List<GroupCut> continuedCut() {
     return writer
         .base()
-        .filter(manifest -> manifest.kind() == Manifest.Kind.CONTINUOUS)
-        .map(Manifest::groups)
+        .filter(manifest -> manifest.kind() == BackupManifest.Kind.CONTINUOUS)
+        .map(BackupManifest::groups)
         .orElse(List.of());
   }
 
@@ -182,14 +182,14 @@ final class BackupSession {
   private Optional<ObjectRef> baseSnapshot(int group) {
     return writer
         .base()
-        .map(Manifest::groups)
+        .map(BackupManifest::groups)
         .map(cut -> cut.get(group < cut.size() ? group : 1 + (group - 1) % (cut.size() - 1)))
         .map(cut -> cut.snapshot().object());
   }
 
   private Destination destination() {
     return new Destination(
-        url, writer.newestNumber(), writer.newest().map(Manifest::lowWaterMark).orElse(0L));
+        url, writer.newestNumber(), writer.newest().map(BackupManifest::lowWaterMark).orElse(0L));
   }
 
   /** Returns whether each group has a snapshot from which its WAL can continue. */
@@ -233,7 +233,7 @@ final class BackupSession {
    *
    * @param newLowWaterMark present if a garbage collection is to follow
    */
-  Manifest commit(OptionalLong newLowWaterMark) throws IOException {
+  BackupManifest commit(OptionalLong newLowWaterMark) throws IOException {
     Optional<Failure> delaying = delayingFailure(walBackoff);
     if (delaying.isPresent()) {
       throw delaying.get().toException();
@@ -251,7 +251,7 @@ final class BackupSession {
     List<GroupCut> groupCuts =
         cut.stream().map(position -> groups.get(position.group()).cutAt(position, wal)).toList();
     participants.local().beforeManifest(writer.id());
-    Manifest manifest = writer.append(timeMs, groupCuts, wal, newLowWaterMark);
+    BackupManifest manifest = writer.append(timeMs, groupCuts, wal, newLowWaterMark);
     groups.forEach(group -> group.onCommitted(manifest));
     return manifest;
   }

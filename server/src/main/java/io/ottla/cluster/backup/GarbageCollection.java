@@ -1,10 +1,10 @@
 package io.ottla.cluster.backup;
 
 import io.ottla.cluster.archive.ArchiveMemory;
+import io.ottla.cluster.archive.BackupManifest;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.DamagedArchiveException;
 import io.ottla.cluster.archive.GroupCut;
-import io.ottla.cluster.archive.Manifest;
 import io.ottla.cluster.archive.ObjectKeys;
 import io.ottla.cluster.archive.ObjectRef;
 import io.ottla.cluster.archive.RestorePoint;
@@ -35,7 +35,7 @@ final class GarbageCollection {
   private static final int MANIFESTS_PER_BATCH = 128;
 
   private final ClusterArchive archive;
-  private final Manifest newest;
+  private final BackupManifest newest;
   private final BooleanSupplier isCancelled;
 
   /** The keys below the low-water mark that are still needed. */
@@ -52,7 +52,7 @@ final class GarbageCollection {
    *
    * @param newest a committed manifest, whose low-water mark applies
    */
-  GarbageCollection(ClusterArchive archive, Manifest newest, BooleanSupplier isCancelled) {
+  GarbageCollection(ClusterArchive archive, BackupManifest newest, BooleanSupplier isCancelled) {
     this.archive = archive;
     this.newest = newest;
     this.memory = new ArchiveMemory(archive);
@@ -121,7 +121,7 @@ final class GarbageCollection {
               .limit(MANIFESTS_PER_BATCH)
               .boxed()
               .toList();
-      for (Manifest manifest :
+      for (BackupManifest manifest :
           ParallelIo.map(numbers, ClusterArchive.PARALLEL_REQUESTS, this::markOwnWal)) {
         markInheritedWal(manifest);
         markSnapshots(manifest);
@@ -130,13 +130,13 @@ final class GarbageCollection {
   }
 
   /** Runs on several threads. Returns the manifest without its WAL, so that a batch is small. */
-  private Manifest markOwnWal(long number) throws IOException {
-    Manifest manifest = archive.manifest(number);
+  private BackupManifest markOwnWal(long number) throws IOException {
+    BackupManifest manifest = archive.manifest(number);
     keepWal(ObjectKeys.manifest(number), manifest.wal());
     return manifest.withoutWal();
   }
 
-  private void markInheritedWal(Manifest manifest) throws IOException {
+  private void markInheritedWal(BackupManifest manifest) throws IOException {
     // Apart from its own WAL, a manifest needs none that its parent does not need.
     if (manifest.parent() < newest.lowWaterMark()) {
       String source = ObjectKeys.manifest(manifest.number());
@@ -149,7 +149,7 @@ final class GarbageCollection {
     }
   }
 
-  private void markSnapshots(Manifest manifest) throws IOException {
+  private void markSnapshots(BackupManifest manifest) throws IOException {
     Set<String> snapshots = new HashSet<>();
     for (GroupCut group : manifest.groups()) {
       String key = group.snapshot().object().key();
@@ -185,7 +185,7 @@ final class GarbageCollection {
     if (number.isEmpty()
         || !archive
             .intactManifest(number.getAsLong())
-            .map(Manifest::isFirstOfWriter)
+            .map(BackupManifest::isFirstOfWriter)
             .orElse(true)) {
       archive.delete(key);
     }

@@ -1,8 +1,8 @@
 package io.ottla.cluster.backup;
 
+import io.ottla.cluster.archive.BackupManifest;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.GroupCut;
-import io.ottla.cluster.archive.Manifest;
 import io.ottla.cluster.archive.SnapshotRef;
 import io.ottla.cluster.archive.WalObject;
 import io.ottla.cluster.backup.BackupRequest.LeaderReport;
@@ -179,7 +179,7 @@ final class GroupBackup {
         group, position.term(), position.index(), position.checksum(), snapshot(), walBytes);
   }
 
-  void onCommitted(Manifest manifest) {
+  void onCommitted(BackupManifest manifest) {
     previous = Optional.of(manifest.groups().get(group));
     uploaded = Optional.empty();
   }

@@ -1,9 +1,9 @@
 package io.ottla.cluster.backup;
 
+import io.ottla.cluster.archive.BackupManifest;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.DamagedArchiveException;
 import io.ottla.cluster.archive.GroupCut;
-import io.ottla.cluster.archive.Manifest;
 import io.ottla.cluster.archive.ObjectKeys;
 import io.ottla.cluster.archive.SnapshotRef;
 import io.ottla.cluster.archive.WalObject;
@@ -47,7 +47,7 @@ final class ManifestWriter {
   private long newestNumber;
 
   /** The newest intact manifest. It has its WAL only if this writer wrote it. */
-  private Optional<Manifest> newest;
+  private Optional<BackupManifest> newest;
 
   /**
    * Whether an operator has taken over, so that {@link #newest} is not of this cluster's history.
@@ -55,7 +55,7 @@ final class ManifestWriter {
   private boolean isForeign;
 
   /** A manifest that may or may not have been created. It is repeated before any other. */
-  private Optional<Manifest> inDoubt = Optional.empty();
+  private Optional<BackupManifest> inDoubt = Optional.empty();
 
   private boolean hasEnded;
 
@@ -64,7 +64,7 @@ final class ManifestWriter {
       ClusterArchive archive,
       OptionalLong term,
       long newestNumber,
-      Optional<Manifest> newest) {
+      Optional<BackupManifest> newest) {
     this.host = host;
     this.archive = archive;
     this.term = term;
@@ -80,7 +80,7 @@ final class ManifestWriter {
         archive,
         term,
         newestNumber,
-        archive.lastIntact(newestNumber).map(Manifest::withoutWal));
+        archive.lastIntact(newestNumber).map(BackupManifest::withoutWal));
   }
 
   /** Returns a writer for a one-off backup, which must not interfere with a continuous one. */
@@ -88,7 +88,7 @@ final class ManifestWriter {
     bucket.probe();
     ManifestWriter writer =
         read(host, ClusterArchive.of(bucket, host.identity()), OptionalLong.empty());
-    if (writer.newest.filter(Manifest::isLive).isPresent()) {
+    if (writer.newest.filter(BackupManifest::isLive).isPresent()) {
       throw new BackupException(
           BackupException.Cause.FENCED,
           bucket.location() + " has a continuous backup of this cluster: choose another location");
@@ -128,12 +128,12 @@ final class ManifestWriter {
           "it lacks restore points that this cluster wrote, so it may be the wrong bucket, an"
               + " outdated copy or an unmounted directory");
     }
-    if (newest.map(Manifest::number).orElse(0L) != newestNumber) {
+    if (newest.map(BackupManifest::number).orElse(0L) != newestNumber) {
       return Optional.of(
           "its newest manifest, " + ObjectKeys.manifest(newestNumber) + ", is corrupt");
     }
     return newest
-        .filter(manifest -> manifest.kind() != Manifest.Kind.STANDALONE)
+        .filter(manifest -> manifest.kind() != BackupManifest.Kind.STANDALONE)
         .filter(manifest -> !known.ids().contains(manifest.writer()))
         .map(
             _ ->
@@ -205,17 +205,17 @@ final class ManifestWriter {
   }
 
   /** Returns the newest intact manifest, whoever wrote it. */
-  Optional<Manifest> newest() {
+  Optional<BackupManifest> newest() {
     return newest;
   }
 
   /** Returns the newest manifest if it is an earlier state of this cluster. */
-  Optional<Manifest> base() {
+  Optional<BackupManifest> base() {
     return isForeign ? Optional.empty() : newest;
   }
 
   /** Returns the newest manifest if this writer wrote it. */
-  Optional<Manifest> own() {
+  Optional<BackupManifest> own() {
     return newest.filter(manifest -> manifest.writer().equals(id));
   }
 
@@ -233,7 +233,7 @@ final class ManifestWriter {
    * @param timeMs when the cut began, by the guarded clock
    * @param newLowWaterMark present if a garbage collection is to follow
    */
-  Manifest append(
+  BackupManifest append(
       long timeMs, List<GroupCut> groups, List<WalObject> wal, OptionalLong newLowWaterMark)
       throws IOException {
     if (isForeign) {
@@ -241,7 +241,7 @@ final class ManifestWriter {
     }
     ClusterView view = host.view();
     var counters =
-        new Manifest.Counters(
+        new BackupManifest.Counters(
             groups.stream().mapToLong(GroupCut::term).max().orElseThrow(),
             view.consumersRegistered(),
             view.producersRegistered());
@@ -249,18 +249,19 @@ final class ManifestWriter {
     long wallMs = timeMs + host.clock().wallClockSkew().toMillis();
     long skewMs = Math.abs(wallMs - guardedMs) < MIN_CLOCK_SKEW_MS ? 0 : wallMs - guardedMs;
     var manifest =
-        new Manifest(
+        new BackupManifest(
             newestNumber + 1,
-            base().map(Manifest::number).orElse(0L),
-            term.isPresent() ? Manifest.Kind.CONTINUOUS : Manifest.Kind.STANDALONE,
+            base().map(BackupManifest::number).orElse(0L),
+            term.isPresent() ? BackupManifest.Kind.CONTINUOUS : BackupManifest.Kind.STANDALONE,
             id,
             own().isEmpty(),
             guardedMs + skewMs,
             skewMs,
-            newLowWaterMark.orElse(newest.map(Manifest::lowWaterMark).orElse(newestNumber + 1)),
+            newLowWaterMark.orElse(
+                newest.map(BackupManifest::lowWaterMark).orElse(newestNumber + 1)),
             newLowWaterMark.isPresent()
                 ? timeMs
-                : newest.map(Manifest::collectedAtMs).orElse(timeMs),
+                : newest.map(BackupManifest::collectedAtMs).orElse(timeMs),
             newest.map(last -> last.counters().max(counters)).orElse(counters),
             groups,
             wal);
@@ -274,17 +275,19 @@ final class ManifestWriter {
    * unless it has begun a garbage collection that may delete those uploads.
    */
   private void skipForeignManifests() throws IOException {
-    Optional<Manifest> latest = archive.intactManifest(archive.newestNumber());
+    Optional<BackupManifest> latest = archive.intactManifest(archive.newestNumber());
     if (latest.isPresent()
-        && latest.map(Manifest::lowWaterMark).equals(newest.map(Manifest::lowWaterMark))) {
-      newest = latest.map(Manifest::withoutWal);
+        && latest
+            .map(BackupManifest::lowWaterMark)
+            .equals(newest.map(BackupManifest::lowWaterMark))) {
+      newest = latest.map(BackupManifest::withoutWal);
       newestNumber = latest.get().number();
     }
   }
 
   /** Completes an append whose outcome is unknown, and returns its manifest if there was one. */
-  Optional<Manifest> settle() throws IOException {
-    Manifest manifest = inDoubt.orElse(null);
+  Optional<BackupManifest> settle() throws IOException {
+    BackupManifest manifest = inDoubt.orElse(null);
     if (manifest == null) {
       return Optional.empty();
     }
@@ -303,15 +306,15 @@ final class ManifestWriter {
     return newest;
   }
 
-  private boolean hasNewDataSnapshot(Manifest manifest) {
+  private boolean hasNewDataSnapshot(BackupManifest manifest) {
     return base().isEmpty() || !dataSnapshots(base().get()).equals(dataSnapshots(manifest));
   }
 
-  private static List<SnapshotRef> dataSnapshots(Manifest manifest) {
+  private static List<SnapshotRef> dataSnapshots(BackupManifest manifest) {
     return manifest.groups().stream().skip(1).map(GroupCut::snapshot).toList();
   }
 
-  private boolean commit(Manifest manifest) throws IOException {
+  private boolean commit(BackupManifest manifest) throws IOException {
     try {
       return manifest.isFirstOfWriter() ? archive.commitFirst(manifest) : archive.commit(manifest);
     } catch (DamagedArchiveException e) {

@@ -1,6 +1,6 @@
 package io.ottla.cluster.backup;
 
-import io.ottla.cluster.archive.Manifest;
+import io.ottla.cluster.archive.BackupManifest;
 import io.ottla.storage.bucket.Bucket;
 import java.io.IOException;
 import java.time.Duration;
@@ -32,7 +32,7 @@ final class OneOffBackup implements AutoCloseable {
    * Returns the restore point, or empty while its snapshots are being uploaded. A call after a
    * failure keeps the snapshots that are complete.
    */
-  Optional<Manifest> advance() throws IOException {
+  Optional<BackupManifest> advance() throws IOException {
     if (session == null || session.writer().hasEnded()) {
       session =
           new BackupSession(

@@ -1,7 +1,7 @@
 package io.ottla.cluster.restore;
 
+import io.ottla.cluster.archive.BackupManifest;
 import io.ottla.cluster.archive.ClusterArchive;
-import io.ottla.cluster.archive.Manifest;
 import io.ottla.platform.concurrent.ParallelIo;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
@@ -42,7 +42,7 @@ public final class BackupCopier {
           Bucket bucket = new Bucket(to);
           bucket.probe();
           ClusterArchive target = new ClusterArchive(bucket, source.name(), source.id());
-          Optional<Manifest> newest = target.newest().map(Manifest::withoutWal);
+          Optional<BackupManifest> newest = target.newest().map(BackupManifest::withoutWal);
           if (newest.isPresent()) {
             requireEarlierCopy(target, newest.get(), backup.point().manifest());
           }
@@ -57,7 +57,8 @@ public final class BackupCopier {
                 copied.add(object.sizeBytes());
               });
           copied.finish();
-          Manifest manifest = backup.point().standaloneManifest(newest, backup.newest().counters());
+          BackupManifest manifest =
+              backup.point().standaloneManifest(newest, backup.newest().counters());
           boolean isRepeated =
               newest.isPresent()
                   && newest.get().timeMs() == manifest.timeMs()
@@ -74,16 +75,17 @@ public final class BackupCopier {
   /**
    * A copy must neither fence a server nor break the order of times, which selects restore points.
    */
-  private static void requireEarlierCopy(ClusterArchive target, Manifest newest, Manifest copied)
+  private static void requireEarlierCopy(
+      ClusterArchive target, BackupManifest newest, BackupManifest copied)
       throws RestoreRejectedException {
-    if (newest.kind() != Manifest.Kind.STANDALONE || newest.timeMs() > copied.timeMs()) {
+    if (newest.kind() != BackupManifest.Kind.STANDALONE || newest.timeMs() > copied.timeMs()) {
       throw new RestoreRejectedException(
           ServiceError.invalid(
               "to",
               "%s has a %s backup of cluster %s: copy to another location"
                   .formatted(
                       target.store().location(),
-                      newest.kind() == Manifest.Kind.STANDALONE ? "later" : "continuous",
+                      newest.kind() == BackupManifest.Kind.STANDALONE ? "later" : "continuous",
                       target.name())));
     }
   }

@@ -1,9 +1,9 @@
 package io.ottla.cluster.restore;
 
+import io.ottla.cluster.archive.BackupManifest;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.DamagedArchiveException;
 import io.ottla.cluster.archive.GroupCut;
-import io.ottla.cluster.archive.Manifest;
 import io.ottla.cluster.archive.ObjectKeys;
 import io.ottla.cluster.archive.ObjectRef;
 import io.ottla.cluster.archive.RestorePoint;
@@ -33,7 +33,7 @@ import java.util.random.RandomGenerator;
  * @param newest the newest manifest of its archive at the time of the selection, without its WAL
  * @param objects all objects of the restore point, except the manifests
  */
-public record SelectedBackup(RestorePoint point, Manifest newest, List<ObjectRef> objects) {
+public record SelectedBackup(RestorePoint point, BackupManifest newest, List<ObjectRef> objects) {
   /** Exceeds the number of elections that can have happened since the newest manifest. */
   private static final long TERM_GAP = 1_000;
 
@@ -63,7 +63,7 @@ public record SelectedBackup(RestorePoint point, Manifest newest, List<ObjectRef
       ObjectStore store, Optional<String> cluster, Optional<Instant> at, Operation<T> operation) {
     try {
       ClusterArchive archive = findArchive(store, cluster);
-      Manifest newest = newestOf(archive);
+      BackupManifest newest = newestOf(archive);
       long number = at.isPresent() ? findAt(archive, newest, at.get()) : newest.number();
       try (RestorePoint point = RestorePoint.load(archive, originalOf(archive, number, newest))) {
         return ServiceResult.ok(operation.run(new SelectedBackup(point, newest, point.objects())));
@@ -101,9 +101,9 @@ public record SelectedBackup(RestorePoint point, Manifest newest, List<ObjectRef
     List<ClusterArchive> undeleted = new ArrayList<>();
     List<String> descriptions = new ArrayList<>();
     for (ClusterArchive archive : matches) {
-      Manifest newest = newestOf(archive);
+      BackupManifest newest = newestOf(archive);
       descriptions.add("%s (until %s)".formatted(archive.directory(), timeOf(newest)));
-      if (newest.kind() != Manifest.Kind.DELETED) {
+      if (newest.kind() != BackupManifest.Kind.DELETED) {
         undeleted.add(archive);
       }
     }
@@ -122,13 +122,13 @@ public record SelectedBackup(RestorePoint point, Manifest newest, List<ObjectRef
    * Returns the newest manifest. If it is corrupt, the newest intact one stands in for it under its
    * number, so that earlier restore points remain usable.
    */
-  private static Manifest newestOf(ClusterArchive archive) throws IOException {
+  private static BackupManifest newestOf(ClusterArchive archive) throws IOException {
     long newestNumber = archive.newestNumber();
     try {
       return archive.manifest(newestNumber).withoutWal();
     } catch (DamagedArchiveException e) {
-      Manifest intact = archive.lastIntact(newestNumber - 1).orElseThrow(() -> e);
-      return new Manifest(
+      BackupManifest intact = archive.lastIntact(newestNumber - 1).orElseThrow(() -> e);
+      return new BackupManifest(
           newestNumber,
           intact.number(),
           intact.kind(),
@@ -144,12 +144,12 @@ public record SelectedBackup(RestorePoint point, Manifest newest, List<ObjectRef
     }
   }
 
-  private static long findAt(ClusterArchive archive, Manifest newest, Instant at)
+  private static long findAt(ClusterArchive archive, BackupManifest newest, Instant at)
       throws IOException {
     if (at.isAfter(timeOf(newest))) {
       return newest.number();
     }
-    Optional<Manifest> found =
+    Optional<BackupManifest> found =
         at.isBefore(Instant.EPOCH) ? Optional.empty() : archive.findAt(newest, at.toEpochMilli());
     if (found.isEmpty()) {
       throw new RestoreRejectedException(
@@ -163,10 +163,11 @@ public record SelectedBackup(RestorePoint point, Manifest newest, List<ObjectRef
   }
 
   /** Skips manifests that only repeat a cut, because their time overstates what it contains. */
-  private static Manifest originalOf(ClusterArchive archive, long number, Manifest newest)
-      throws IOException {
-    Manifest manifest = archive.manifest(number);
-    while ((manifest.kind() == Manifest.Kind.TAKE_OVER || manifest.kind() == Manifest.Kind.DELETED)
+  private static BackupManifest originalOf(
+      ClusterArchive archive, long number, BackupManifest newest) throws IOException {
+    BackupManifest manifest = archive.manifest(number);
+    while ((manifest.kind() == BackupManifest.Kind.TAKE_OVER
+            || manifest.kind() == BackupManifest.Kind.DELETED)
         && manifest.parent() >= newest.lowWaterMark()) {
       manifest = archive.manifest(manifest.parent());
     }
@@ -175,7 +176,7 @@ public record SelectedBackup(RestorePoint point, Manifest newest, List<ObjectRef
 
   /** Names the last restore point from before a damaged object whose own objects all exist. */
   private static String suggestEarlier(
-      ClusterArchive archive, Manifest newest, long damagedNumber, String damagedKey)
+      ClusterArchive archive, BackupManifest newest, long damagedNumber, String damagedKey)
       throws IOException {
     long number = damagedNumber;
     String key = damagedKey;
@@ -204,7 +205,7 @@ public record SelectedBackup(RestorePoint point, Manifest newest, List<ObjectRef
     }
   }
 
-  static Instant timeOf(Manifest manifest) {
+  static Instant timeOf(BackupManifest manifest) {
     return Instant.ofEpochMilli(manifest.timeMs());
   }
 
@@ -248,9 +249,9 @@ public record SelectedBackup(RestorePoint point, Manifest newest, List<ObjectRef
   }
 
   /** Returns a term and id counters above all that the original cluster can have used. */
-  public Manifest.Counters raisedCounters() {
-    Manifest.Counters used = newest.counters();
-    return new Manifest.Counters(
+  public BackupManifest.Counters raisedCounters() {
+    BackupManifest.Counters used = newest.counters();
+    return new BackupManifest.Counters(
         used.term() + TERM_GAP,
         Math.min(used.consumers() + ID_GAP, Integer.MAX_VALUE),
         Math.min(used.producers() + ID_GAP, Integer.MAX_VALUE));
@@ -261,11 +262,11 @@ public record SelectedBackup(RestorePoint point, Manifest newest, List<ObjectRef
    * cluster may have continued, and other such restores leave no trace. The term therefore also
    * rises by one per second since the newest manifest, and the ids start at a random position.
    */
-  public Manifest.Counters unrecordedCounters(long nowMs, RandomGenerator random) {
-    Manifest.Counters raised = raisedCounters();
+  public BackupManifest.Counters unrecordedCounters(long nowMs, RandomGenerator random) {
+    BackupManifest.Counters raised = raisedCounters();
     long ageSeconds = Math.clamp((nowMs - newest.timeMs()) / 1000, 0, MAX_BACKUP_AGE.toSeconds());
     long skippedIds = random.nextLong(RANDOM_ID_RANGE);
-    return new Manifest.Counters(
+    return new BackupManifest.Counters(
         raised.term() + ageSeconds,
         Math.min(raised.consumers() + skippedIds, Integer.MAX_VALUE),
         Math.min(raised.producers() + skippedIds, Integer.MAX_VALUE));
@@ -306,7 +307,7 @@ public record SelectedBackup(RestorePoint point, Manifest newest, List<ObjectRef
       requireUnchanged();
     }
     while (true) {
-      Manifest last = overridesWriter ? newestOf(point.archive()) : newest;
+      BackupManifest last = overridesWriter ? newestOf(point.archive()) : newest;
       if (last.lowWaterMark() > point.manifest().number()
           || last.counters().term() >= raisedCounters().term()) {
         throw new RestoreRejectedException(

@@ -2,9 +2,9 @@ package io.ottla.cluster.scan;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
-import io.ottla.content.EventContent;
-import io.ottla.content.Filter;
-import io.ottla.content.FilterIndex;
+import io.ottla.content.filter.EventContent;
+import io.ottla.content.filter.Filter;
+import io.ottla.content.filter.FilterIndex;
 import io.ottla.state.queue.ScanRules;
 import io.ottla.state.queue.ScanTable.ScannedQueue;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package io.ottla.http.codec;
 
-import io.ottla.content.Filter;
+import io.ottla.content.filter.Filter;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.IsoTime;
 import io.ottla.http.json.JsonTree;

@@ -6,7 +6,7 @@ import io.ottla.cluster.listener.ExtraListener;
 import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.membership.Membership;
 import io.ottla.cluster.membership.NodeConfig;
-import io.ottla.content.Filter;
+import io.ottla.content.filter.Filter;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Grant;
 import io.ottla.storage.bucket.BucketUrl;

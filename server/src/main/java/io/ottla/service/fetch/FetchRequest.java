@@ -1,6 +1,6 @@
 package io.ottla.service.fetch;
 
-import io.ottla.content.Filter;
+import io.ottla.content.filter.Filter;
 import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.state.group.model.StartFrom;
 import java.util.Optional;

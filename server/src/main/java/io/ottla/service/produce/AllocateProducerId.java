@@ -49,8 +49,8 @@ public final class AllocateProducerId {
    * Returns a view of this service that resolves clusters through another resolver. The id blocks
    * are shared.
    */
-  public AllocateProducerId withDirectory(TopicResolver newDirectory) {
-    return new AllocateProducerId(newDirectory, blocksByCluster);
+  public AllocateProducerId withResolver(TopicResolver newResolver) {
+    return new AllocateProducerId(newResolver, blocksByCluster);
   }
 
   /**

@@ -66,8 +66,8 @@ public final class ProduceEvents {
    * Returns a view of this service that resolves and authorizes topics through another resolver.
    * All other state is shared.
    */
-  public ProduceEvents withDirectory(TopicResolver newDirectory) {
-    return new ProduceEvents(newDirectory, clock, partitioner, metrics);
+  public ProduceEvents withResolver(TopicResolver newResolver) {
+    return new ProduceEvents(newResolver, clock, partitioner, metrics);
   }
 
   /** Returns the produce metrics of this service and all its views. */

@@ -1,7 +1,7 @@
 package io.ottla.service.produce;
 
 import io.ottla.cluster.api.SchemaLookup;
-import io.ottla.content.FilterThrottle;
+import io.ottla.content.filter.FilterThrottle;
 import io.ottla.content.schema.ParsedSchema;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;

@@ -3,9 +3,9 @@ package io.ottla.service.queue;
 import io.ottla.cluster.api.LeaderCallException;
 import io.ottla.cluster.api.ValueDecoder;
 import io.ottla.cluster.api.ValueDecoder.SchemaProvider;
-import io.ottla.content.EventContent;
-import io.ottla.content.Filter;
-import io.ottla.content.FilterThrottle;
+import io.ottla.content.filter.EventContent;
+import io.ottla.content.filter.Filter;
+import io.ottla.content.filter.FilterThrottle;
 import io.ottla.service.fetch.reader.RecordCollector;
 import io.ottla.storage.record.StoredRecord;
 

@@ -2,7 +2,7 @@ package io.ottla.service.queue;
 
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.QueueQuery;
-import io.ottla.content.Filter;
+import io.ottla.content.filter.Filter;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.fetch.reader.DecodedBatch;
 import io.ottla.service.fetch.reader.RecentBatches;

@@ -1,6 +1,6 @@
 package io.ottla.service.search;
 
-import io.ottla.content.Filter;
+import io.ottla.content.filter.Filter;
 import io.ottla.security.authentication.QuotaTracker;
 import java.util.Optional;
 import java.util.OptionalInt;

@@ -19,18 +19,18 @@ import org.junit.jupiter.api.Test;
 class ArchiveFormatsTest {
   private static final UUID ID = new UUID(1, 2);
   private static final ObjectRef OBJECT = new ObjectRef("key", 1, "hash");
-  private static final Manifest MANIFEST =
-      new Manifest(
+  private static final BackupManifest MANIFEST =
+      new BackupManifest(
           2,
           1,
-          Manifest.Kind.CONTINUOUS,
+          BackupManifest.Kind.CONTINUOUS,
           ID,
           false,
           3,
           14,
           1,
           4,
-          new Manifest.Counters(5, 6, 7),
+          new BackupManifest.Counters(5, 6, 7),
           List.of(new GroupCut(0, 5, 9, 10, new SnapshotRef(OBJECT, 8, 11, 12), 13)),
           List.of(new WalObject(OBJECT, List.of(new WalObject.Range(0, 8, 9, 1)))));
 
@@ -59,13 +59,13 @@ class ArchiveFormatsTest {
   @Test
   void everyChangedByteAndTruncationOfAManifestIsDamage() throws IOException {
     byte[] intact = ArchiveJson.encode(MANIFEST);
-    assertThat(ArchiveJson.decode("key", intact, Manifest.class)).isEqualTo(MANIFEST);
+    assertThat(ArchiveJson.decode("key", intact, BackupManifest.class)).isEqualTo(MANIFEST);
 
     for (int position = 0; position < intact.length; position++) {
       byte[] changed = intact.clone();
       changed[position] ^= 1;
       for (byte[] damaged : List.of(changed, Arrays.copyOf(intact, position))) {
-        assertThatThrownBy(() -> ArchiveJson.decode("key", damaged, Manifest.class))
+        assertThatThrownBy(() -> ArchiveJson.decode("key", damaged, BackupManifest.class))
             .isInstanceOf(DamagedArchiveException.class);
       }
     }
@@ -110,17 +110,17 @@ class ArchiveFormatsTest {
         .hasMessageContainingAll("object key", "exceeds the maximum");
   }
 
-  private static Manifest decodeManifest(int level, String content) throws IOException {
+  private static BackupManifest decodeManifest(int level, String content) throws IOException {
     return decodeManifest("\"version\":" + FormatVersion.CURRENT + ",\"level\":" + level, content);
   }
 
-  private static Manifest decodeManifest(String markers, String content) throws IOException {
+  private static BackupManifest decodeManifest(String markers, String content) throws IOException {
     String body = markers + ",\"content\":" + content + "}";
     String text =
         "{\"sha256\":\""
             + ObjectRef.sha256Of(ByteBuffer.wrap(body.getBytes(StandardCharsets.UTF_8)))
             + "\","
             + body;
-    return ArchiveJson.decode("key", text.getBytes(StandardCharsets.UTF_8), Manifest.class);
+    return ArchiveJson.decode("key", text.getBytes(StandardCharsets.UTF_8), BackupManifest.class);
   }
 }

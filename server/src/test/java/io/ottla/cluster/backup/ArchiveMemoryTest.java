@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.hash.Hashing;
+import io.ottla.cluster.archive.BackupManifest;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.GroupCut;
-import io.ottla.cluster.archive.Manifest;
 import io.ottla.cluster.archive.ObjectKeys;
 import io.ottla.cluster.archive.ObjectRef;
 import io.ottla.cluster.archive.Snapshot;
@@ -112,7 +112,7 @@ class ArchiveMemoryTest {
       ParallelIo.forEach(Collections.nCopies(16, manifests), 16, archive::manifest);
 
       // The collection reads all of them, but needs none of their objects in memory.
-      Manifest newest = commit(manifests + 1, 1, cutsAt(List.of(snapshot)), List.of());
+      BackupManifest newest = commit(manifests + 1, 1, cutsAt(List.of(snapshot)), List.of());
       assertThat(collect(newest)).isOne();
     }
 
@@ -124,7 +124,7 @@ class ArchiveMemoryTest {
       commit(2, 2, cutsAt(snapshots), List.of());
       assertThat(countObjects().toString()).containsPattern("snapshot/\\S+" + TOO_LARGE);
 
-      Manifest newest = commit(3, 2, cutsAt(snapshots.subList(0, 2)), List.of());
+      BackupManifest newest = commit(3, 2, cutsAt(snapshots.subList(0, 2)), List.of());
       assertThatThrownBy(() -> collect(newest)).hasMessageContainingAll("snapshot/", TOO_LARGE);
 
       // Failures and successes both release their memory.
@@ -163,7 +163,7 @@ class ArchiveMemoryTest {
       }
       SnapshotRef snapshot = upload(partitions, segments(90_000));
       commitWal(1, 12_000, snapshot);
-      Manifest newest = commit(2, 2, archive.manifest(1).groups(), List.of());
+      BackupManifest newest = commit(2, 2, archive.manifest(1).groups(), List.of());
 
       var missing =
           SelectedBackup.use(
@@ -178,7 +178,7 @@ class ArchiveMemoryTest {
     }
 
     /** Returns the number of missing objects. Only manifests and snapshots exist here. */
-    private int collect(Manifest newest) throws IOException {
+    private int collect(BackupManifest newest) throws IOException {
       return new GarbageCollection(archive, newest, () -> false).run().size();
     }
 
@@ -213,21 +213,21 @@ class ArchiveMemoryTest {
       commit(number, 1, List.of(new GroupCut(0, 1, number * objects, 0, snapshot, 0)), wal);
     }
 
-    private Manifest commit(
+    private BackupManifest commit(
         long number, long lowWaterMark, List<GroupCut> groups, List<WalObject> wal)
         throws IOException {
       var manifest =
-          new Manifest(
+          new BackupManifest(
               number,
               number - 1,
-              Manifest.Kind.CONTINUOUS,
+              BackupManifest.Kind.CONTINUOUS,
               ID,
               false,
               number,
               0,
               lowWaterMark,
               0,
-              new Manifest.Counters(1, 0, 0),
+              new BackupManifest.Counters(1, 0, 0),
               groups,
               wal);
       assertThat(archive.commit(manifest)).isTrue();

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.cluster.archive.BackupManifest;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.GroupCut;
-import io.ottla.cluster.archive.Manifest;
 import io.ottla.cluster.archive.ObjectKeys;
 import io.ottla.cluster.archive.ObjectRef;
 import io.ottla.cluster.archive.RestorePoint;
@@ -124,7 +124,7 @@ class BackupCoordinatorTest {
     cluster.journals.get(3).payloadBytes = 2 << 20;
     IntStream.range(0, 9).forEach(_ -> cluster.write(3));
 
-    Manifest manifest = cluster.writeAndBackUp();
+    BackupManifest manifest = cluster.writeAndBackUp();
 
     assertThat(manifest.wal()).hasSize(7);
     assertBackedUp(cluster);
@@ -177,7 +177,7 @@ class BackupCoordinatorTest {
 
   @Test
   void outageLongerThanTheJournalEndsWithASnapshotOfThatGroup() throws IOException {
-    Manifest before = archive.manifest(2);
+    BackupManifest before = archive.manifest(2);
     store.inject(Fault.UNAVAILABLE);
     assertThatThrownBy(cluster::writeAndBackUp).isInstanceOf(BucketException.class);
     assertThat(cluster.coordinator().status().state()).isEqualTo(State.FAILING);
@@ -186,7 +186,7 @@ class BackupCoordinatorTest {
 
     cluster.journals.get(1).purge();
     store.heal();
-    Manifest after = cluster.writeAndBackUp();
+    BackupManifest after = cluster.writeAndBackUp();
 
     assertThat(after.groups().get(1).snapshot()).isNotEqualTo(before.groups().get(1).snapshot());
     assertThat(after.groups().get(2).snapshot()).isEqualTo(before.groups().get(2).snapshot());
@@ -302,7 +302,7 @@ class BackupCoordinatorTest {
   @ValueSource(ints = {-365, 365})
   void restorePointsFollowTheWallClockButDoNotExpireByIt(int stepDays) throws IOException {
     cluster.wallClockStepMs = stepDays * DAY.toMillis();
-    Manifest stepped = cluster.writeAndBackUp();
+    BackupManifest stepped = cluster.writeAndBackUp();
     assertThat(stepped.timeMs()).isEqualTo(cluster.nowMs.get() + cluster.wallClockStepMs);
     runForDays(cluster, 2);
     assertThat(archive.newest().orElseThrow().lowWaterMark()).isOne();
@@ -310,7 +310,7 @@ class BackupCoordinatorTest {
     cluster.wallClockStepMs = 0;
     runForDays(cluster, 3);
 
-    Manifest newest = archive.newest().orElseThrow();
+    BackupManifest newest = archive.newest().orElseThrow();
     assertThat(newest.timeMs()).isEqualTo(cluster.nowMs.get());
     assertThat(newest.lowWaterMark()).isGreaterThan(stepped.number());
   }
@@ -392,7 +392,7 @@ class BackupCoordinatorTest {
 
   @Test
   void restoreFencesTheOldServerUntilAnOperatorTakesOver() throws IOException {
-    Manifest newest = archive.manifest(2);
+    BackupManifest newest = archive.manifest(2);
     archive.commitFirst(newest.takeOver(newest, UUID.randomUUID(), 0, newest.counters()));
     assertFenced(cluster);
 
@@ -443,7 +443,7 @@ class BackupCoordinatorTest {
   @Test
   void deletionOfACloneThatNeverComparedItsJournalsLeavesTheBackupLive() throws IOException {
     SimulatedCluster clone = cluster.copy(store);
-    Manifest newest = cluster.writeAndBackUp();
+    BackupManifest newest = cluster.writeAndBackUp();
     clone.journals.get(1).hasLeader = false;
     clone.tryRound();
 
@@ -454,7 +454,7 @@ class BackupCoordinatorTest {
 
   @Test
   void onlyTheProcessThatWroteTheNewestManifestEndsTheBackup() throws IOException {
-    Manifest newest = cluster.writeAndBackUp();
+    BackupManifest newest = cluster.writeAndBackUp();
 
     cluster.copy(store).participant(1).recordDeletion();
     assertThat(archive.newest()).contains(newest);
@@ -534,7 +534,7 @@ class BackupCoordinatorTest {
           }
         };
 
-    Manifest manifest = cluster.writeAndBackUp();
+    BackupManifest manifest = cluster.writeAndBackUp();
 
     assertThat(manifest.groups()).hasSize(7);
     assertThat(bases).containsEntry(5, manifest.groups().get(2).snapshot().object());
@@ -633,7 +633,7 @@ class BackupCoordinatorTest {
       injectRandomFault(random);
       cluster.write(random.nextInt(4));
       int acknowledged = cluster.history.size();
-      Optional<Manifest> manifest = cluster.tryRound();
+      Optional<BackupManifest> manifest = cluster.tryRound();
       if (manifest.isPresent()) {
         assertThat(SimulatedCluster.restore(archive, manifest.get()))
             .hasSizeGreaterThanOrEqualTo(acknowledged);
@@ -666,7 +666,7 @@ class BackupCoordinatorTest {
   }
 
   private void assertRetainedPointsArePrefixes() throws IOException {
-    Manifest newest = archive.newest().orElseThrow();
+    BackupManifest newest = archive.newest().orElseThrow();
     for (long number = newest.lowWaterMark(); number <= newest.number(); number++) {
       List<Long> restored = SimulatedCluster.restore(archive, archive.manifest(number));
       assertThat(restored).isEqualTo(cluster.history.subList(0, restored.size()));

@@ -3,8 +3,8 @@ package io.ottla.cluster.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.cluster.archive.BackupManifest;
 import io.ottla.cluster.archive.ClusterArchive;
-import io.ottla.cluster.archive.Manifest;
 import io.ottla.storage.bucket.MemoryStore;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicLong;
@@ -20,7 +20,7 @@ class ConsistentCutsTest {
 
   @Test
   void cutWithoutAConcurrentCommitDelaysNoProposals() throws IOException {
-    Manifest manifest = cluster.writeAndBackUp();
+    BackupManifest manifest = cluster.writeAndBackUp();
 
     assertThat(cluster.writeBarrier(1).durations().snapshot().sum()).isZero();
     assertThat(SimulatedCluster.restore(archive, manifest)).isEqualTo(cluster.history);
@@ -36,7 +36,7 @@ class ConsistentCutsTest {
           cluster.writeToAll();
         };
 
-    Manifest manifest = cluster.writeAndBackUp();
+    BackupManifest manifest = cluster.writeAndBackUp();
 
     assertThat(cluster.writeBarrier(1).durations().snapshot().sum()).isPositive();
     assertThat(SimulatedCluster.restore(archive, manifest)).isEqualTo(cluster.history);

@@ -1,9 +1,9 @@
 package io.ottla.cluster.backup;
 
 import io.ottla.cluster.api.PeerQueries;
+import io.ottla.cluster.archive.BackupManifest;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.GroupCut;
-import io.ottla.cluster.archive.Manifest;
 import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.platform.concurrent.ParallelIo;
 import io.ottla.platform.result.ErrorCode;
@@ -188,13 +188,13 @@ final class SimulatedCluster {
     return nodes.get(node - 1).host().writeBarrier();
   }
 
-  Optional<Manifest> round() throws IOException {
+  Optional<BackupManifest> round() throws IOException {
     advance(Duration.ofSeconds(5));
     return coordinator.runRound(false, false);
   }
 
   /** Runs a round, and returns empty if it fails. */
-  Optional<Manifest> tryRound() {
+  Optional<BackupManifest> tryRound() {
     try {
       return round();
     } catch (IOException e) {
@@ -203,13 +203,13 @@ final class SimulatedCluster {
   }
 
   /** Writes to each group, and returns the restore point that follows. */
-  Manifest writeAndBackUp() throws IOException {
+  BackupManifest writeAndBackUp() throws IOException {
     writeToAll();
     return round().orElseThrow();
   }
 
   /** Returns the sorted numbers in a restore point. */
-  static List<Long> restore(ClusterArchive archive, Manifest manifest) throws IOException {
+  static List<Long> restore(ClusterArchive archive, BackupManifest manifest) throws IOException {
     List<Long> values = new ArrayList<>();
     Set<Integer> groups = new HashSet<>();
     for (GroupCut group : manifest.groups()) {

@@ -2,9 +2,9 @@ package io.ottla.cluster.restore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.cluster.archive.BackupManifest;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.GroupCut;
-import io.ottla.cluster.archive.Manifest;
 import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.Snapshot;
 import io.ottla.cluster.directory.space.DiskReserve;
@@ -25,10 +25,10 @@ public final class ReplayEquality {
    */
   public static void verify(ObjectStore store, Path scratch) throws IOException {
     ClusterArchive archive = ClusterArchive.list(store).getFirst();
-    Manifest newest = archive.newest().orElseThrow();
+    BackupManifest newest = archive.newest().orElseThrow();
     for (GroupCut cut : newest.groups()) {
       int group = cut.group();
-      Manifest before = newest;
+      BackupManifest before = newest;
       while (before.groups().get(group).snapshot().equals(cut.snapshot())) {
         before = archive.manifest(before.parent());
       }

@@ -2,9 +2,9 @@ package io.ottla.cluster.restore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.cluster.archive.BackupManifest;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.GroupCut;
-import io.ottla.cluster.archive.Manifest;
 import io.ottla.cluster.archive.ObjectKeys;
 import io.ottla.cluster.archive.ObjectRef;
 import io.ottla.cluster.archive.Snapshot;
@@ -176,7 +176,7 @@ final class ScriptedBackup {
   }
 
   /** Writes the next manifest, whose time is its number in seconds. */
-  Manifest cut() throws IOException {
+  BackupManifest cut() throws IOException {
     List<WalObject.Range> ranges = new ArrayList<>();
     List<GroupCut> cuts = new ArrayList<>();
     for (int group = 0; group <= GROUPS; group++) {
@@ -190,17 +190,17 @@ final class ScriptedBackup {
     wal.reset();
     long number = ++manifests;
     var manifest =
-        new Manifest(
+        new BackupManifest(
             number,
             number - 1,
-            Manifest.Kind.CONTINUOUS,
+            BackupManifest.Kind.CONTINUOUS,
             archive.id(),
             number == 1,
             number * 1000,
             0,
             1,
             0,
-            new Manifest.Counters(1, 0, 0),
+            new BackupManifest.Counters(1, 0, 0),
             cuts,
             List.of(new WalObject(object, ranges)));
     assertThat(archive.commit(manifest)).isTrue();

@@ -6,8 +6,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.cluster.archive.BackupManifest;
 import io.ottla.cluster.archive.ClusterArchive;
-import io.ottla.cluster.archive.Manifest;
 import io.ottla.cluster.archive.ObjectKeys;
 import io.ottla.cluster.archive.ObjectRef;
 import io.ottla.cluster.archive.WalObject;
@@ -59,7 +59,7 @@ class SelectedBackupTest {
   private static final Optional<String> ONLY_CLUSTER = Optional.empty();
   private static final Optional<Instant> NEWEST = Optional.empty();
 
-  private final List<Manifest> manifests = new ArrayList<>();
+  private final List<BackupManifest> manifests = new ArrayList<>();
   private ScriptedBackup backup;
   @TempDir Path scratch;
 
@@ -195,11 +195,11 @@ class SelectedBackupTest {
 
   @Test
   void oversizedWalObjectIsDamage() throws IOException {
-    Manifest first = manifests.getFirst();
+    BackupManifest first = manifests.getFirst();
     var wal =
         new WalObject(new ObjectRef("wal/large", 17 << 20, ""), first.wal().getFirst().ranges());
     var forged =
-        new Manifest(
+        new BackupManifest(
             4,
             0,
             first.kind(),
@@ -268,9 +268,9 @@ class SelectedBackupTest {
       backup.store.overwrite(
           backup.archive.directory() + "/" + ObjectKeys.manifest(number), new byte[1]);
     }
-    Manifest last = manifests.getLast();
+    BackupManifest last = manifests.getLast();
     var oldest =
-        new Manifest(
+        new BackupManifest(
             1L << 39,
             0,
             last.kind(),
@@ -351,7 +351,7 @@ class SelectedBackupTest {
     assertThatThrownBy(() -> concurrent.takeOver(UUID.randomUUID(), 9000, true))
         .hasMessageContaining("another restore");
     assertThat(select(at(1)).raisedCounters())
-        .isEqualTo(new Manifest.Counters(2001, 2_000_000, 2_000_000));
+        .isEqualTo(new BackupManifest.Counters(2001, 2_000_000, 2_000_000));
   }
 
   @Test

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.append.Event;
+import io.ottla.cluster.archive.BackupManifest;
 import io.ottla.cluster.archive.ClusterArchive;
-import io.ottla.cluster.archive.Manifest;
 import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.Snapshot;
 import io.ottla.cluster.archive.Snapshot.StoredFile;
@@ -82,7 +82,7 @@ class ContinuousBackupTest {
   }
 
   /** Replays the data group from the store alone, and compares its segment with the broker's. */
-  private void assertRestorable(ObjectStore source, Cluster cluster, Manifest manifest)
+  private void assertRestorable(ObjectStore source, Cluster cluster, BackupManifest manifest)
       throws IOException {
     ClusterArchive archive = ClusterArchive.of(source, cluster.identity());
     Snapshot snapshot = archive.snapshot(manifest.groups().get(1));
@@ -104,8 +104,8 @@ class ContinuousBackupTest {
         .hasSameBinaryContentAs(segmentIn(cluster.brokers().getFirst().directory()));
   }
 
-  private static StoredFile storedSegment(ObjectStore source, Cluster cluster, Manifest manifest)
-      throws IOException {
+  private static StoredFile storedSegment(
+      ObjectStore source, Cluster cluster, BackupManifest manifest) throws IOException {
     int group = cluster.view().topic("t").orElseThrow().groupOfPartition().getFirst();
     return ClusterArchive.of(source, cluster.identity())
         .snapshot(manifest.groups().get(group))
@@ -140,7 +140,7 @@ class ContinuousBackupTest {
   void journalIsRetainedDuringAnOutageButOnlyUpToItsLimit() throws IOException {
     try (TestDeployment server = open("data")) {
       Cluster cluster = createCluster(server);
-      Manifest first = value(cluster.backup().backUpNow(false));
+      BackupManifest first = value(cluster.backup().backUpNow(false));
 
       store.inject(Fault.STALL);
       var stalled =
@@ -150,7 +150,7 @@ class ContinuousBackupTest {
       publishLarge(server, cluster, 8);
       store.heal();
       value(stalled.join());
-      Manifest continued = value(cluster.backup().backUpNow(false));
+      BackupManifest continued = value(cluster.backup().backUpNow(false));
       assertThat(continued.groups().get(1).snapshot()).isEqualTo(first.groups().get(1).snapshot());
       assertRestorable(objects, cluster, continued);
 
@@ -159,7 +159,7 @@ class ContinuousBackupTest {
       assertThat(error(cluster.backup().backUpNow(false)).code())
           .isEqualTo(ErrorCode.BUCKET_UNAVAILABLE);
       store.heal();
-      Manifest resumed = value(cluster.backup().backUpNow(false));
+      BackupManifest resumed = value(cluster.backup().backUpNow(false));
       assertThat(resumed.groups().get(1).snapshot()).isNotEqualTo(first.groups().get(1).snapshot());
       assertRestorable(objects, cluster, resumed);
     }
@@ -168,7 +168,7 @@ class ContinuousBackupTest {
   @Test
   @Tag("soak")
   void backupContinuesAfterARestartAndReservesItsNameUntilTheClusterIsDeleted() throws IOException {
-    Manifest first;
+    BackupManifest first;
     try (TestDeployment server = open("data")) {
       first = value(createCluster(server).backup().backUpNow(false));
       events.publish(server, 1);
@@ -178,7 +178,7 @@ class ContinuousBackupTest {
         TestDeployment empty = open("empty")) {
       server.awaitReady();
       Cluster cluster = server.deployment().find("c").orElseThrow();
-      Manifest next = value(cluster.backup().backUpNow(false));
+      BackupManifest next = value(cluster.backup().backUpNow(false));
       assertThat(next.groups().get(1).snapshot()).isEqualTo(first.groups().get(1).snapshot());
       assertRestorable(objects, cluster, next);
       assertThat(
@@ -201,7 +201,7 @@ class ContinuousBackupTest {
     try (TestDeployment server = TestDeployment.open(directory.resolve("data"));
         ObjectStore source = new DirectoryStore(target)) {
       Cluster cluster = createCluster(server);
-      Supplier<Manifest> backUp = () -> value(cluster.backup().backUpTo(target.toString()));
+      Supplier<BackupManifest> backUp = () -> value(cluster.backup().backUpTo(target.toString()));
       StoredFile first = storedSegment(source, cluster, backUp.get());
       assertThat(storedSegment(source, cluster, backUp.get())).isEqualTo(first);
 
@@ -274,7 +274,7 @@ class ContinuousBackupTest {
       }
       corruptLastBytes(segment);
 
-      Manifest manifest = value(cluster.backup().backUpTo(target.toString()));
+      BackupManifest manifest = value(cluster.backup().backUpTo(target.toString()));
 
       StoredFile stored = storedSegment(source, cluster, manifest);
       assertThat(stored.isCorrupt()).isFalse();
@@ -292,7 +292,7 @@ class ContinuousBackupTest {
       Cluster cluster = createCluster(server);
       corruptLastBytes(segmentIn(cluster.brokers().getFirst().directory()));
 
-      Manifest manifest = value(cluster.backup().backUpTo(target.toString()));
+      BackupManifest manifest = value(cluster.backup().backUpTo(target.toString()));
 
       assertThat(storedSegment(source, cluster, manifest).isCorrupt()).isTrue();
     }

@@ -7,7 +7,7 @@ import io.ottla.cluster.listener.ServerAddress;
 import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.DeploymentConfig;
-import io.ottla.content.Filter;
+import io.ottla.content.filter.Filter;
 import io.ottla.http.server.HttpServer;
 import io.ottla.http.wire.head.AllowedOrigins;
 import io.ottla.platform.disk.Disk;

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.content.Filter;
-import io.ottla.content.Filter.Verdict;
+import io.ottla.content.filter.Filter;
+import io.ottla.content.filter.Filter.Verdict;
 import io.ottla.platform.memory.MemoryPool;
 import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ServiceResult;

@@ -2,7 +2,7 @@ package io.ottla.kafka.server;
 
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.TestDeployment;
-import io.ottla.content.Filter;
+import io.ottla.content.filter.Filter;
 import io.ottla.kafka.request.ListenerBroker;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.Services;

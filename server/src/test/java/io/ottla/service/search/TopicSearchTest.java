@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.api.LaggingSchemas;
 import io.ottla.cluster.api.TestSchemas;
-import io.ottla.content.ReadFilter;
+import io.ottla.content.filter.ReadFilter;
 import io.ottla.security.authentication.QuotaTracker;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.fetch.reader.FilteredScan;

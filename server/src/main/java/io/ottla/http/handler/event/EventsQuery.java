@@ -1,6 +1,6 @@
 package io.ottla.http.handler.event;
 
-import io.ottla.content.Filter;
+import io.ottla.content.filter.Filter;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.problem.Problem;

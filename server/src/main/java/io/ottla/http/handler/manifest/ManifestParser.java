@@ -2,10 +2,10 @@ package io.ottla.http.handler.manifest;
 
 import io.ottla.http.codec.Fields;
 import io.ottla.http.handler.TopicRoutes;
-import io.ottla.http.handler.incoming.IncomingWebhookFields;
 import io.ottla.http.handler.queue.QueueRoutes;
-import io.ottla.http.handler.queue.WebhookRoutes;
 import io.ottla.http.handler.registry.SchemaFields;
+import io.ottla.http.handler.webhook.WebhookRoutes;
+import io.ottla.http.handler.webhook.incoming.IncomingWebhookFields;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KnownFields;
 import io.ottla.platform.result.ServiceError;

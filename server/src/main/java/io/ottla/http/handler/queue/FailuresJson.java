@@ -18,7 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /** The fields of a queue's description that explain failures and blocked partitions. */
-record FailuresJson(List<FailureJson> recentFailures, List<BlockingJson> blockedBy) {
+public record FailuresJson(List<FailureJson> recentFailures, List<BlockingJson> blockedBy) {
   record FailureJson(
       String topic, int partition, long offset, int delivery, Instant at, String reason) {
     static FailureJson of(QueuePartition partition, Failure failure) {
@@ -46,7 +46,7 @@ record FailuresJson(List<FailureJson> recentFailures, List<BlockingJson> blocked
     }
   }
 
-  static FailuresJson of(ServedQueue queue) throws ProblemException {
+  public static FailuresJson of(ServedQueue queue) throws ProblemException {
     List<Failures> byPartition = orProblem(queue.failures());
     List<FailureJson> recent = new ArrayList<>();
     List<BlockingJson> blocking = new ArrayList<>();

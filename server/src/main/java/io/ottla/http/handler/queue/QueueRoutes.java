@@ -58,7 +58,7 @@ public final class QueueRoutes {
   record QueueListJson(List<QueueJson> queues) {}
 
   @JsonPropertyOrder({"name", "cluster", "topics", "sums"})
-  record QueueJson(
+  public record QueueJson(
       String name,
       String cluster,
       List<String> topics,
@@ -78,7 +78,7 @@ public final class QueueRoutes {
       @JsonUnwrapped FailuresJson failures,
       List<QueueKeyRoutes.BlockedKeyJson> blockedKeys,
       Map<String, CountsJson> byTopic) {
-    static QueueJson of(Services services, Permissions permissions, ServedQueue servedQueue)
+    public static QueueJson of(Services services, Permissions permissions, ServedQueue servedQueue)
         throws ProblemException {
       Map<String, CountsJson> byTopic = new LinkedHashMap<>();
       Queue queue = orProblem(servedQueue.awaitReady()).queue();
@@ -181,7 +181,7 @@ public final class QueueRoutes {
                 Optional.empty())));
   }
 
-  static ServedQueue create(
+  public static ServedQueue create(
       Queues queues, Fields fields, QueueSettings defaults, Optional<Webhook> webhook)
       throws InvalidJsonException, ProblemException {
     String name = fields.requiredText("name");
@@ -235,7 +235,7 @@ public final class QueueRoutes {
     return fields;
   }
 
-  static List<String> parseTopics(Fields fields) throws InvalidJsonException {
+  public static List<String> parseTopics(Fields fields) throws InvalidJsonException {
     List<String> topics = fields.texts("topics");
     if (topics.isEmpty() || topics.size() > Queues.MAX_TOPICS) {
       throw fields.invalid("topics", "must list 1 to " + Queues.MAX_TOPICS + " topics");
@@ -332,7 +332,8 @@ public final class QueueRoutes {
   }
 
   /** Looks up the queue named in the path and authorizes the action on it. */
-  static ServedQueue findQueue(Services services, Request request, Fields fields, Action action)
+  public static ServedQueue findQueue(
+      Services services, Request request, Fields fields, Action action)
       throws InvalidJsonException, ProblemException {
     return orProblem(
         services

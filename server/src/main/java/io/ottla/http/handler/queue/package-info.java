@@ -1,4 +1,4 @@
-/** Routes for queues, queue workers and webhooks. Handlers run on the request's thread. */
+/** Routes for queues and their workers. Handlers run on the request's thread. */
 @NullMarked
 package io.ottla.http.handler.queue;
 

@@ -87,8 +87,8 @@ final class DescribeConfigs implements Handler<DescribeConfigsRequestData> {
     if (resource.resourceType() == TOPIC) {
       return describeTopic(call, resource.resourceName());
     }
-    if (resource.resourceType() == GroupSettings.GROUP) {
-      return ServiceResult.ok(GroupSettings.describe(call, resource.resourceName()));
+    if (resource.resourceType() == ShareGroupConfigs.GROUP) {
+      return ServiceResult.ok(ShareGroupConfigs.describe(call, resource.resourceName()));
     }
     if (resource.resourceType() == BROKER) {
       return describeBroker(call, resource.resourceName());

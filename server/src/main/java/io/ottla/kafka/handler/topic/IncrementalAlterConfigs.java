@@ -44,7 +44,7 @@ final class IncrementalAlterConfigs implements Handler<IncrementalAlterConfigsRe
     var response = new IncrementalAlterConfigsResponseData();
     for (AlterConfigsResource resource : call.body().resources()) {
       ResourceOutcome outcome =
-          resource.resourceType() == GroupSettings.GROUP
+          resource.resourceType() == ShareGroupConfigs.GROUP
               ? alterGroup(call, resource)
               : SettingChanges.alter(
                   call,
@@ -66,7 +66,7 @@ final class IncrementalAlterConfigs implements Handler<IncrementalAlterConfigsRe
 
   private static ResourceOutcome alterGroup(
       Call<IncrementalAlterConfigsRequestData> call, AlterConfigsResource resource) {
-    ServiceResult<?> result = GroupSettings.alter(call, resource, call.body().validateOnly());
+    ServiceResult<?> result = ShareGroupConfigs.alter(call, resource, call.body().validateOnly());
     return result instanceof ServiceResult.Rejected<?>(ServiceError error)
             && error.code() == ErrorCode.FORBIDDEN
         ? new ResourceOutcome(Errors.GROUP_AUTHORIZATION_FAILED, error.detail())

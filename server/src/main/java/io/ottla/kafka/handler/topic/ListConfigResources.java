@@ -28,7 +28,7 @@ final class ListConfigResources implements Handler<ListConfigResourcesRequestDat
           DescribeConfigs.BROKER,
           DescribeConfigs.BROKER_LOGGER,
           DescribeConfigs.CLIENT_METRICS,
-          GroupSettings.GROUP);
+          ShareGroupConfigs.GROUP);
 
   @Override
   public Response handle(Call<ListConfigResourcesRequestData> call) {
@@ -65,7 +65,7 @@ final class ListConfigResources implements Handler<ListConfigResourcesRequestDat
           call.broker().endpoints().stream()
               .filter(BrokerEndpoint::isReachable)
               .map(broker -> Integer.toString(broker.id()));
-      case GroupSettings.GROUP ->
+      case ShareGroupConfigs.GROUP ->
           call.services().queues(call.permissions(), Action.DESCRIBE).listCached(cluster).stream()
               .map(served -> served.queue().name());
       default -> Stream.empty();

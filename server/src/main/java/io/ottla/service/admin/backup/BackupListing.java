@@ -1,9 +1,9 @@
 package io.ottla.service.admin.backup;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.ottla.cluster.archive.BackupManifest;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.DamagedArchiveException;
-import io.ottla.cluster.archive.Manifest;
 import io.ottla.cluster.backup.BackupStatus;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.platform.concurrent.ParallelIo;
@@ -133,7 +133,7 @@ public record BackupListing(String bucket, List<Entry> clusters, Optional<String
 
   private static Entry readEntry(ClusterArchive archive) throws IOException {
     try {
-      Optional<Manifest> newest = archive.newest().map(Manifest::withoutWal);
+      Optional<BackupManifest> newest = archive.newest().map(BackupManifest::withoutWal);
       if (newest.isEmpty()) {
         return unusableEntry(archive, State.INCOMPLETE, Optional.empty());
       }
@@ -156,7 +156,7 @@ public record BackupListing(String bucket, List<Entry> clusters, Optional<String
     }
   }
 
-  private static Optional<Instant> timeOf(Manifest manifest) {
+  private static Optional<Instant> timeOf(BackupManifest manifest) {
     return Optional.of(Instant.ofEpochMilli(manifest.timeMs()));
   }
 

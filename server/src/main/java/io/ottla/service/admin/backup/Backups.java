@@ -1,7 +1,7 @@
 package io.ottla.service.admin.backup;
 
+import io.ottla.cluster.archive.BackupManifest;
 import io.ottla.cluster.archive.ClusterArchive;
-import io.ottla.cluster.archive.Manifest;
 import io.ottla.cluster.backup.BackupStatus;
 import io.ottla.cluster.backup.ClusterArchiver;
 import io.ottla.cluster.restore.BackupCopier;
@@ -135,7 +135,7 @@ public final class Backups {
   }
 
   private ServiceResult<CompletedBackup> upload(
-      Cluster cluster, Function<ClusterArchiver, ServiceResult<Manifest>> backUp) {
+      Cluster cluster, Function<ClusterArchiver, ServiceResult<BackupManifest>> backUp) {
     ClusterArchiver archiver = cluster.backup();
     try (var _ = track(cluster.name(), () -> BackupProgress.of(archiver.snapshotProgress()))) {
       return backUp.apply(archiver).map(manifest -> completed(cluster.name(), manifest));
@@ -158,7 +158,7 @@ public final class Backups {
     }
   }
 
-  private static CompletedBackup completed(String cluster, Manifest manifest) {
+  private static CompletedBackup completed(String cluster, BackupManifest manifest) {
     return new CompletedBackup(cluster, manifest.number(), Instant.ofEpochMilli(manifest.timeMs()));
   }
 
@@ -274,7 +274,7 @@ public final class Backups {
 
   private static boolean mayBeInUseElsewhere(ClusterArchive archive) throws IOException {
     long newest = archive.newestNumber();
-    return newest == 0 || archive.intactManifest(newest).map(Manifest::isLive).orElse(true);
+    return newest == 0 || archive.intactManifest(newest).map(BackupManifest::isLive).orElse(true);
   }
 
   private static ServiceResult<ClusterArchive> find(Bucket bucket, String name) {

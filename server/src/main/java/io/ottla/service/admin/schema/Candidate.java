@@ -3,7 +3,7 @@ package io.ottla.service.admin.schema;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.ottla.cluster.api.CompiledSchemas;
-import io.ottla.content.FilterThrottle;
+import io.ottla.content.filter.FilterThrottle;
 import io.ottla.content.schema.ParsedSchema;
 import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;

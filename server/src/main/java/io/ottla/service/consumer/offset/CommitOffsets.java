@@ -55,7 +55,7 @@ public final class CommitOffsets {
    * Returns a view of this service that resolves and authorizes topics through another resolver.
    * All other state is shared.
    */
-  public CommitOffsets withDirectory(TopicResolver resolver) {
+  public CommitOffsets withResolver(TopicResolver resolver) {
     return new CommitOffsets(resolver, coordinators, latencyNanos);
   }
 

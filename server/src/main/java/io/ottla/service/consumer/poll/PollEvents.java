@@ -56,7 +56,7 @@ public final class PollEvents {
    * Returns a view of this service that resolves and authorizes topics through another resolver.
    * All other state is shared.
    */
-  public PollEvents withDirectory(TopicResolver resolver) {
+  public PollEvents withResolver(TopicResolver resolver) {
     return new PollEvents(resolver, coordinators, batchReader, latencyNanos);
   }
 

@@ -1,7 +1,7 @@
 package io.ottla.service.consumer.poll;
 
 import io.ottla.cluster.api.LeaderRetry;
-import io.ottla.content.Filter;
+import io.ottla.content.filter.Filter;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;

@@ -52,8 +52,8 @@ public final class StreamEvents {
    * Returns a view of this service that resolves and authorizes topics through other resolvers. All
    * other state is shared.
    */
-  public StreamEvents withDirectory(TopicResolver newDirectory, ReadResolver newReadResolver) {
-    return new StreamEvents(newDirectory, newReadResolver, coordinators, batchReader, linger);
+  public StreamEvents withResolver(TopicResolver newResolver, ReadResolver newReadResolver) {
+    return new StreamEvents(newResolver, newReadResolver, coordinators, batchReader, linger);
   }
 
   /** Opens a consumer stream. The request's limits apply to each chunk. */

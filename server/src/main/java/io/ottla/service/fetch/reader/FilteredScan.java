@@ -2,10 +2,10 @@ package io.ottla.service.fetch.reader;
 
 import io.ottla.cluster.api.LeaderCallException;
 import io.ottla.cluster.api.ValueDecoder;
-import io.ottla.content.EventContent;
-import io.ottla.content.Filter.Verdict;
-import io.ottla.content.FilterThrottle;
-import io.ottla.content.ReadFilter;
+import io.ottla.content.filter.EventContent;
+import io.ottla.content.filter.Filter.Verdict;
+import io.ottla.content.filter.FilterThrottle;
+import io.ottla.content.filter.ReadFilter;
 import io.ottla.security.authentication.QuotaTracker;
 import io.ottla.storage.record.StoredRecord;
 import java.util.UUID;

@@ -1,7 +1,7 @@
 package io.ottla.service.fetch.reader;
 
-import io.ottla.content.Filter.Verdict;
-import io.ottla.content.ReadFilter;
+import io.ottla.content.filter.Filter.Verdict;
+import io.ottla.content.filter.ReadFilter;
 import io.ottla.security.authentication.QuotaTracker;
 import io.ottla.security.authorization.EndUserPermits;
 import io.ottla.security.authorization.Permissions;

@@ -3,7 +3,7 @@ package io.ottla.service.fetch.reader;
 import io.ottla.cluster.api.LeaderCallException;
 import io.ottla.cluster.api.ValueDecoder;
 import io.ottla.cluster.api.ValueDecoder.SchemaProvider;
-import io.ottla.content.FilterThrottle;
+import io.ottla.content.filter.FilterThrottle;
 import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;

@@ -128,7 +128,9 @@ class TopicConfigApisTest {
   void groupConfigsSupportOnlySetAndDelete() {
     for (byte operation = SET; operation <= SUBTRACT + 1; operation++) {
       var resource =
-          new AlterConfigsResource().setResourceType(GroupSettings.GROUP).setResourceName("jobs");
+          new AlterConfigsResource()
+              .setResourceType(ShareGroupConfigs.GROUP)
+              .setResourceName("jobs");
       resource
           .configs()
           .add(

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.api.LaggingSchemas;
 import io.ottla.cluster.api.TestSchemas;
-import io.ottla.content.EventContent;
-import io.ottla.content.Filter;
-import io.ottla.content.ReadFilter;
+import io.ottla.content.filter.EventContent;
+import io.ottla.content.filter.Filter;
+import io.ottla.content.filter.ReadFilter;
 import io.ottla.security.authentication.QuotaTracker;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;

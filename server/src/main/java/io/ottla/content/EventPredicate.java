@@ -1,7 +1,0 @@
-package io.ottla.content;
-
-/** A condition on events that a {@link FilterIndex} can index. Implementations are immutable. */
-public interface EventPredicate {
-  /** Returns equalities that hold for every event that matches. */
-  RequiredEqualities requiredEqualities();
-}

@@ -1,0 +1,118 @@
+package io.ottla.content.filter;
+
+import io.ottla.storage.record.DecodedValue;
+import io.ottla.storage.record.Header;
+import io.ottla.storage.record.StoredRecord;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An event as filters see it. Each part is decoded on first use, and then shared by all filters
+ * that are evaluated on this instance. A decoded value can be many times larger than the record, so
+ * do not retain instances. Not thread-safe.
+ */
+public final class EventContent {
+  private final String topic;
+  private final StoredRecord record;
+  private final long keyAndHeaderBytes;
+  private @Nullable Object key;
+  private @Nullable Map<String, Object> headers;
+  private boolean isValueShared;
+  private boolean isValueParsed;
+  private Optional<SizedValue> entireValue = Optional.empty();
+
+  /** Creates the view of a record in the topic with the given name. */
+  public EventContent(String topic, StoredRecord record) {
+    this.topic = topic;
+    this.record = record;
+    long bytes = record.key() == null ? 0 : record.key().remaining();
+    for (Header header : record.headers()) {
+      bytes += header.name().length() + (header.value() == null ? 0 : header.value().length);
+    }
+    this.keyAndHeaderBytes = bytes;
+  }
+
+  /** Returns the total size of the key, value and headers. */
+  public long sizeBytes() {
+    return keyAndHeaderBytes + valueBytes();
+  }
+
+  /** Returns whether the value has a schema id, but could not be decoded. */
+  public boolean isUndecodable() {
+    return record.decoded() instanceof DecodedValue.Failed;
+  }
+
+  private int valueBytes() {
+    ByteBuffer value = record.readableValue();
+    return value == null ? 0 : value.remaining();
+  }
+
+  long keyAndHeaderBytes() {
+    return keyAndHeaderBytes;
+  }
+
+  int headerCount() {
+    return record.headers().size();
+  }
+
+  /** Returns a variable other than the value, or empty if there is none with this name. */
+  Optional<Object> attribute(String name) {
+    return switch (name) {
+      case FieldPath.TOPIC -> Optional.of(topic);
+      case FieldPath.KEY -> Optional.of(key());
+      case FieldPath.HEADERS -> Optional.of(headers());
+      case FieldPath.TIMESTAMP -> Optional.of(record.timestampMs());
+      default -> Optional.empty();
+    };
+  }
+
+  private Object key() {
+    if (key == null) {
+      key = CelValues.ofBytes(record.key());
+    }
+    return key;
+  }
+
+  /** Returns the last header of each name, like Kafka's {@code Headers.lastHeader}. */
+  private Map<String, Object> headers() {
+    if (headers == null) {
+      headers = new HashMap<>();
+      for (Header header : record.headers()) {
+        headers.put(header.name(), CelValues.ofBytes(header.value()));
+      }
+    }
+    return headers;
+  }
+
+  /** Returns the entire value, or empty if it has too many elements. */
+  Optional<SizedValue> entireValue() {
+    if (!isValueParsed) {
+      entireValue = value(Projection.ENTIRE);
+      isValueParsed = true;
+    }
+    return entireValue;
+  }
+
+  /**
+   * Like {@link #entireValue}, but empty for the first filter, which is often the only one and
+   * parses just its own fields.
+   */
+  Optional<SizedValue> sharedValue() {
+    if (isValueShared || isValueParsed) {
+      return entireValue();
+    }
+    isValueShared = true;
+    return Optional.empty();
+  }
+
+  /** Parses parts of the value, without caching. Returns empty if they have too many elements. */
+  Optional<SizedValue> value(Projection projection) {
+    Object decoded = CelValues.ofBytes(record.readableValue());
+    return decoded instanceof String text
+        ? ValueParser.parse(text, projection)
+        : Optional.of(new SizedValue(decoded, 1, valueBytes()));
+  }
+}

@@ -1,0 +1,190 @@
+package io.ottla.content.filter;
+
+import dev.cel.runtime.CelEvaluationException;
+import dev.cel.runtime.CelRuntime;
+import dev.cel.runtime.CelVariableResolver;
+import io.ottla.platform.result.ServiceResult;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A compiled condition on events, in a subset of the <a href="https://cel.dev">Common Expression
+ * Language</a>. {@code docs/filters.md} describes the language. Immutable.
+ *
+ * <p>cel-java has no cost limit. The subset has no loops and cannot build values larger than its
+ * input, so the cost of an evaluation is at most proportional to the size of the filter times the
+ * size of the data that it uses. That product is checked before each evaluation. A verdict
+ * therefore depends only on the filter, its claims and the event, and never on the load.
+ */
+public final class Filter implements EventPredicate {
+  /** The maximum length of a filter, in UTF-16 code units. */
+  public static final int MAX_CHARS = 1_024;
+
+  /** The maximum cost of one evaluation. A unit takes a few nanoseconds in the worst case. */
+  private static final long MAX_COST = 200_000_000;
+
+  private static final int OVERHEAD_BYTES = 512;
+
+  /** Measured on chains of operators, which need the most. */
+  private static final int COMPILED_BYTES_PER_CHAR = 168;
+
+  private final String text;
+  private final FilterAnalysis analysis;
+  private final Map<String, Object> claims;
+
+  /** Null until a restored filter is first evaluated. Racing threads compute equal programs. */
+  private volatile CelRuntime.@Nullable Program program;
+
+  /** The result of evaluating a filter. */
+  public enum Verdict {
+    MATCH,
+    NO_MATCH,
+    /**
+     * The event does not match, because a field is missing, has the wrong type or is too large for
+     * this filter.
+     */
+    ERROR
+  }
+
+  Filter(
+      String text,
+      CelRuntime.@Nullable Program program,
+      FilterAnalysis analysis,
+      Map<String, Object> claims) {
+    this.text = text;
+    this.program = program;
+    this.analysis = analysis;
+    this.claims = claims;
+  }
+
+  /**
+   * Compiles a client's filter. This takes about a millisecond unless the filter is cached. A long
+   * filter takes longer, and may wait for other long ones.
+   *
+   * @return {@code INVALID_FILTER}, with the line and column, if the text is malformed or outside
+   *     the subset
+   */
+  public static ServiceResult<Filter> compile(String text) {
+    return FilterCompiler.compileCached(text);
+  }
+
+  /**
+   * Returns a filter that {@link #compile} has accepted before. Most of the compilation is deferred
+   * until its first evaluation, so thousands can be indexed quickly.
+   */
+  public static Filter restore(String text) {
+    return FilterCompiler.restore(text);
+  }
+
+  /** Like {@link #compile}, for an optional filter. */
+  public static ServiceResult<Optional<Filter>> compileIfPresent(Optional<String> text) {
+    return text.isPresent()
+        ? compile(text.get()).map(Optional::of)
+        : ServiceResult.ok(Optional.empty());
+  }
+
+  /** Like {@link #compile}, but for the filter of a grant, which may also use {@code auth}. */
+  public static ServiceResult<Filter> compileForGrant(String text) {
+    return FilterCompiler.compile(text, true);
+  }
+
+  /**
+   * Returns this filter with {@code auth} bound to the given claims. They are never parsed as part
+   * of the expression.
+   *
+   * @param newClaims JSON values: strings, booleans, numbers, lists and maps. Null values are
+   *     treated as absent
+   */
+  public Filter withClaims(Map<String, ?> newClaims) {
+    return new Filter(text, program, analysis, CelValues.ofClaims(newClaims));
+  }
+
+  /** Returns the estimated heap size of this filter. */
+  public int memoryBytes() {
+    return OVERHEAD_BYTES + COMPILED_BYTES_PER_CHAR * text.length();
+  }
+
+  /** Returns the text from which this filter was compiled. */
+  public String text() {
+    return text;
+  }
+
+  /** Returns whether the filter refers to the event's value. */
+  public boolean usesValue() {
+    return analysis.usesValue();
+  }
+
+  /** Evaluates this filter. Does not block, but see {@link FilterThrottle}. */
+  public Verdict evaluate(EventContent event) {
+    Optional<SizedValue> value = affordableValue(event);
+    if (value.isEmpty()) {
+      return Verdict.ERROR;
+    }
+    return run(name -> resolve(name, event, value));
+  }
+
+  /** Like {@link #evaluate}, but returns {@code ERROR} if the verdict depends on the value. */
+  public Verdict evaluateWithoutValue(EventContent event) {
+    return affordableValue(event).isEmpty()
+        ? Verdict.ERROR
+        : run(name -> resolve(name, event, Optional.empty()));
+  }
+
+  private Verdict run(CelVariableResolver variables) {
+    if (analysis.missingFieldCheck().isError(variables)) {
+      return Verdict.ERROR;
+    }
+    try {
+      Object result = program().eval(variables);
+      if (result instanceof Boolean matches) {
+        return matches ? Verdict.MATCH : Verdict.NO_MATCH;
+      }
+      return Verdict.ERROR;
+    } catch (CelEvaluationException e) {
+      return Verdict.ERROR;
+    }
+  }
+
+  /** Returns the value to evaluate, or empty if that would cost too much. */
+  private Optional<SizedValue> affordableValue(EventContent event) {
+    long budget = MAX_COST - analysis.cost(event.headerCount(), event.keyAndHeaderBytes());
+    Predicate<SizedValue> isAffordable =
+        value -> analysis.cost(value.elements(), value.chars()) <= budget;
+    if (!analysis.usesValue()) {
+      return Optional.of(SizedValue.NULL).filter(isAffordable);
+    }
+    return event
+        .sharedValue()
+        .filter(isAffordable)
+        .or(() -> event.value(analysis.projection()).filter(isAffordable));
+  }
+
+  private CelRuntime.Program program() {
+    CelRuntime.Program current = program;
+    if (current == null) {
+      current = FilterCompiler.compile(text, false).toOptional().orElseThrow().program();
+      program = current;
+    }
+    return current;
+  }
+
+  private Optional<Object> resolve(String name, EventContent event, Optional<SizedValue> value) {
+    return switch (name) {
+      case FieldPath.VALUE -> value.map(SizedValue::value);
+      case FieldPath.AUTH -> Optional.of(claims);
+      default -> event.attribute(name);
+    };
+  }
+
+  @Override
+  public RequiredEqualities requiredEqualities() {
+    return RequiredEqualities.of(analysis.root(), claims);
+  }
+
+  @Override
+  public String toString() {
+    return text;
+  }
+}

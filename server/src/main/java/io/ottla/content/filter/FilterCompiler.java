@@ -1,0 +1,175 @@
+package io.ottla.content.filter;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import dev.cel.common.CelAbstractSyntaxTree;
+import dev.cel.common.CelIssue;
+import dev.cel.common.CelOptions;
+import dev.cel.common.CelSource;
+import dev.cel.common.CelSourceLocation;
+import dev.cel.common.CelValidationException;
+import dev.cel.common.types.MapType;
+import dev.cel.common.types.SimpleType;
+import dev.cel.compiler.CelCompiler;
+import dev.cel.compiler.CelCompilerFactory;
+import dev.cel.parser.CelStandardMacro;
+import dev.cel.runtime.CelEvaluationException;
+import dev.cel.runtime.CelRuntime;
+import dev.cel.runtime.CelRuntimeFactory;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ErrorDetail;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+
+/** Compiles filters with cel-java, which is initialized on first use. Thread-safe. */
+final class FilterCompiler {
+  private static final int MAX_NESTING_DEPTH = 32;
+  private static final long CACHE_BYTES = 16 * 1024 * 1024;
+
+  /** The length up to which a filter compiles too quickly to need a permit. */
+  private static final int UNTHROTTLED_CHARS = 128;
+
+  /**
+   * A long filter can take tens of milliseconds, during which a virtual thread is not preempted.
+   */
+  private static final Semaphore PERMITS = new Semaphore(FilterThrottle.MAX_PROCESSORS, true);
+
+  private static final CelOptions OPTIONS =
+      CelOptions.current()
+          .enableHeterogeneousNumericComparisons(true)
+          .maxParseRecursionDepth(MAX_NESTING_DEPTH)
+          // The alternative, ANTLR, has a global cache that grows with the variety of its input.
+          .enablePrattParser(true)
+          .build();
+
+  private static final CelCompiler COMPILER =
+      CelCompilerFactory.standardCelCompilerBuilder()
+          .setOptions(OPTIONS)
+          .setStandardMacros(CelStandardMacro.HAS)
+          .addVar(FieldPath.TOPIC, SimpleType.STRING)
+          .addVar(FieldPath.KEY, SimpleType.DYN)
+          .addVar(FieldPath.HEADERS, MapType.create(SimpleType.STRING, SimpleType.DYN))
+          .addVar(FieldPath.TIMESTAMP, SimpleType.INT)
+          .addVar(FieldPath.VALUE, SimpleType.DYN)
+          .addVar(FieldPath.AUTH, MapType.create(SimpleType.STRING, SimpleType.DYN))
+          .setResultType(SimpleType.BOOL)
+          .build();
+
+  private static final CelRuntime RUNTIME =
+      CelRuntimeFactory.plannerRuntimeBuilder().setOptions(OPTIONS).build();
+
+  private static final Cache<String, Filter> CACHE =
+      Caffeine.newBuilder()
+          .maximumWeight(CACHE_BYTES)
+          .<String, Filter>weigher((_, filter) -> filter.memoryBytes())
+          .executor(Runnable::run)
+          .build();
+
+  private FilterCompiler() {}
+
+  /** Compiles a filter that may not use {@code auth}, or returns it from the cache. */
+  static ServiceResult<Filter> compileCached(String text) {
+    Filter cached = CACHE.getIfPresent(text);
+    if (cached != null) {
+      return ServiceResult.ok(cached);
+    }
+    ServiceResult<Filter> result =
+        text.length() <= UNTHROTTLED_CHARS ? compile(text, false) : compileThrottled(text);
+    result.toOptional().ifPresent(filter -> CACHE.put(text, filter));
+    return result;
+  }
+
+  /** See {@link Filter#restore}. */
+  static Filter restore(String text) {
+    Filter cached = CACHE.getIfPresent(text);
+    if (cached != null) {
+      return cached;
+    }
+    // The caller may restore thousands in a row.
+    FilterThrottle.yieldIfVirtual();
+    try {
+      CelAbstractSyntaxTree parsed = COMPILER.parse(text).getAst();
+      FilterAnalysis analysis = FilterAnalysis.of(parsed.getExpr(), false);
+      return new Filter(text, null, analysis, Map.of());
+    } catch (CelValidationException | FilterAnalysis.UnsupportedExpressionException e) {
+      throw new IllegalStateException("a stored filter is invalid", e);
+    }
+  }
+
+  private static ServiceResult<Filter> compileThrottled(String text) {
+    PERMITS.acquireUninterruptibly();
+    try {
+      return compile(text, false);
+    } finally {
+      PERMITS.release();
+    }
+  }
+
+  static ServiceResult<Filter> compile(String text, boolean allowsAuth) {
+    if (text.length() > Filter.MAX_CHARS) {
+      return invalid(
+          CelSourceLocation.of(1, Filter.MAX_CHARS),
+          "a filter may have at most " + Filter.MAX_CHARS + " characters");
+    }
+    if (!UTF_8.newEncoder().canEncode(text)) {
+      return invalid(CelSourceLocation.NONE, "the text has an unpaired surrogate");
+    }
+    try {
+      return checkAndPlan(text, COMPILER.parse(text).getAst(), allowsAuth);
+    } catch (CelValidationException e) {
+      CelIssue issue = e.getErrors().getFirst();
+      return invalid(issue.getSourceLocation(), issue.getMessage());
+    }
+  }
+
+  /** Checks the subset before the types, whose errors are harder to understand. */
+  private static ServiceResult<Filter> checkAndPlan(
+      String text, CelAbstractSyntaxTree parsed, boolean allowsAuth) throws CelValidationException {
+    try {
+      FilterAnalysis analysis = FilterAnalysis.of(parsed.getExpr(), allowsAuth);
+      CelRuntime.Program program =
+          RUNTIME.createProgram(withDynamicDispatch(COMPILER.check(parsed).getAst()));
+      return ServiceResult.ok(new Filter(text, program, analysis, Map.of()));
+    } catch (FilterAnalysis.UnsupportedExpressionException e) {
+      CelSource source = parsed.getSource();
+      CelSourceLocation location =
+          Optional.ofNullable(source.getPositionsMap().get(e.expressionId()))
+              .flatMap(source::getOffsetLocation)
+              .orElse(CelSourceLocation.NONE);
+      return invalid(location, e.getMessage());
+    } catch (CelEvaluationException e) {
+      return invalid(CelSourceLocation.NONE, e.getMessage());
+    }
+  }
+
+  /**
+   * Makes each call select its overload by the actual arguments. For an operand such as {@code
+   * value['a']}, cel-java's checker keeps only the first overload that could apply.
+   */
+  private static CelAbstractSyntaxTree withDynamicDispatch(CelAbstractSyntaxTree checked) {
+    var references = new HashMap<>(checked.getReferenceMap());
+    references.values().removeIf(reference -> !reference.overloadIds().isEmpty());
+    return CelAbstractSyntaxTree.newCheckedAst(
+        checked.getExpr(), checked.getSource(), references, checked.getTypeMap());
+  }
+
+  private static ServiceResult<Filter> invalid(CelSourceLocation location, String reason) {
+    // CEL counts lines from one and columns from zero. Both are negative if unknown.
+    int line = Math.max(1, location.getLine());
+    int column = Math.max(0, location.getColumn()) + 1;
+    String position = (line > 1 ? "line " + line + ", " : "") + "column " + column;
+    return ServiceResult.rejected(
+        ServiceError.of(
+                ErrorCode.INVALID_FILTER,
+                "invalid filter at " + position + ": " + ServiceError.abbreviate(reason))
+            .inField("filter")
+            .with(new ErrorDetail.Line(line))
+            .with(new ErrorDetail.Column(column)));
+  }
+}

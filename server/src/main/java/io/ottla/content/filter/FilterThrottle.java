@@ -1,0 +1,87 @@
+package io.ottla.content.filter;
+
+import java.time.Duration;
+import java.util.concurrent.Semaphore;
+
+/**
+ * Limits the evaluation of filters to half of the processors. Virtual threads are not preempted, so
+ * a few scans could otherwise occupy all carrier threads. This also bounds the number of large
+ * values that are parsed at once.
+ *
+ * <p>Scans hold one of the process's permits for about two milliseconds at a time, and get them in
+ * arrival order. The first few small events of a scan need no permit, so that live events do not
+ * wait behind long scans.
+ *
+ * <p>Each scan uses its own instance. Not thread-safe.
+ */
+public final class FilterThrottle {
+  static final int MAX_PROCESSORS = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
+
+  private static final Semaphore PERMITS = new Semaphore(MAX_PROCESSORS, true);
+  private static final long TIME_SLICE_NANOS = Duration.ofMillis(2).toNanos();
+  private static final int UNTHROTTLED_BYTES = 16 * 1024;
+
+  /** Added to the size of each event, so that at most 32 evaluations need no permit. */
+  private static final int EVALUATION_OVERHEAD_BYTES = 512;
+
+  private long evaluatedBytes;
+  private boolean hasPermit;
+  private long sliceStartNanos = System.nanoTime();
+
+  /** Blocks until the caller may evaluate a filter on the event. */
+  public void beforeEvaluating(EventContent event) {
+    beforeEvaluating(event.sizeBytes());
+  }
+
+  /** Blocks until the caller may evaluate a filter on an event of the given size. */
+  public void beforeEvaluating(long eventBytes) {
+    evaluatedBytes += EVALUATION_OVERHEAD_BYTES + eventBytes;
+    if (hasPermit) {
+      yieldIfSliceEnded();
+    }
+    if (!hasPermit && evaluatedBytes > UNTHROTTLED_BYTES) {
+      PERMITS.acquireUninterruptibly();
+      hasPermit = true;
+      sliceStartNanos = System.nanoTime();
+    }
+  }
+
+  /**
+   * Blocks until the caller may decode or validate a value with a schema. Small values need no
+   * permit, so that ordinary reads and publishes do not wait behind scans. Their caller only yields
+   * after each time slice.
+   */
+  public void beforeConverting(int valueBytes) {
+    yieldIfSliceEnded();
+    if (valueBytes > UNTHROTTLED_BYTES) {
+      beforeEvaluating(valueBytes);
+    }
+  }
+
+  private void yieldIfSliceEnded() {
+    if (System.nanoTime() - sliceStartNanos > TIME_SLICE_NANOS) {
+      release();
+      yieldIfVirtual();
+      sliceStartNanos = System.nanoTime();
+    }
+  }
+
+  /**
+   * Releases the permit, if one is held. Must be called before blocking, and in a {@code finally}
+   * block. The scan can continue afterwards.
+   */
+  public void release() {
+    if (hasPermit) {
+      hasPermit = false;
+      PERMITS.release();
+    }
+  }
+
+  /** Lets other requests run even if there is only one carrier thread. */
+  @SuppressWarnings("ThreadPriorityCheck")
+  public static void yieldIfVirtual() {
+    if (Thread.currentThread().isVirtual()) {
+      Thread.yield();
+    }
+  }
+}

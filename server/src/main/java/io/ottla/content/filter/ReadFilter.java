@@ -1,0 +1,73 @@
+package io.ottla.content.filter;
+
+import io.ottla.content.filter.Filter.Verdict;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Selects the events of one read: those that the principal may see and that match the request's
+ * filter. Immutable.
+ *
+ * <p>The requested filter must be evaluated only on events that the principal may see. Its errors
+ * and its running time would otherwise reveal the content of other events.
+ *
+ * @param granted the filters of the principal's read grants, of which one must match. Absent if it
+ *     may see all events
+ * @param requested the client's own filter
+ */
+public record ReadFilter(Optional<List<Filter>> granted, Optional<Filter> requested)
+    implements EventPredicate {
+  /** Selects every event. */
+  public static final ReadFilter NONE = of(Optional.empty());
+
+  /** Returns the filter for a principal that may see all events. */
+  public static ReadFilter of(Optional<Filter> requested) {
+    return new ReadFilter(Optional.empty(), requested);
+  }
+
+  /** Returns the estimated heap size of the requested filter. Those of grants are shared. */
+  public int memoryBytes() {
+    return requested.map(Filter::memoryBytes).orElse(0);
+  }
+
+  /** Returns whether any of the filters refers to the event's value. */
+  public boolean usesValue() {
+    return requested.filter(Filter::usesValue).isPresent()
+        || granted.orElse(List.of()).stream().anyMatch(Filter::usesValue);
+  }
+
+  /** Returns whether there is nothing to evaluate. */
+  public boolean selectsAll() {
+    return granted.isEmpty() && requested.isEmpty();
+  }
+
+  /**
+   * Returns {@code MATCH} if the principal may see the event, and otherwise {@code ERROR} if the
+   * filter of any grant failed. The bytes of an undecodable value never grant access.
+   */
+  public Verdict evaluateGranted(EventContent event) {
+    if (granted.isEmpty()) {
+      return Verdict.MATCH;
+    }
+    boolean hasError = false;
+    for (Filter filter : granted.get()) {
+      Verdict verdict =
+          event.isUndecodable() ? filter.evaluateWithoutValue(event) : filter.evaluate(event);
+      if (verdict == Verdict.MATCH) {
+        return verdict;
+      }
+      hasError |= verdict == Verdict.ERROR;
+    }
+    return hasError ? Verdict.ERROR : Verdict.NO_MATCH;
+  }
+
+  @Override
+  public RequiredEqualities requiredEqualities() {
+    return granted
+        .map(List::stream)
+        .orElseGet(requested::stream)
+        .map(Filter::requiredEqualities)
+        .reduce(RequiredEqualities::or)
+        .orElse(RequiredEqualities.NONE);
+  }
+}

@@ -1,8 +1,0 @@
-/**
- * The routes that manage incoming webhooks and receive their requests. Called by the dispatcher, on
- * the connection's thread.
- */
-@NullMarked
-package io.ottla.http.handler.incoming;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,416 @@
+package io.ottla.http.handler.webhook;
+
+import static io.ottla.http.routing.RequestHandler.orProblem;
+import static io.ottla.security.authorization.Action.DESCRIBE;
+import static io.ottla.security.authorization.Action.MANAGE_WEBHOOK;
+
+import com.fasterxml.jackson.annotation.JsonPropertyOrder;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import io.ottla.http.codec.Fields;
+import io.ottla.http.handler.queue.QueueRoutes;
+import io.ottla.http.handler.queue.QueueRoutes.QueueJson;
+import io.ottla.http.json.InvalidJsonException;
+import io.ottla.http.problem.ProblemException;
+import io.ottla.http.routing.Deduplication;
+import io.ottla.http.routing.Request;
+import io.ottla.http.routing.Route;
+import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.authorization.Action;
+import io.ottla.service.Services;
+import io.ottla.service.queue.Queues;
+import io.ottla.service.queue.ServedQueue;
+import io.ottla.service.webhook.AttemptLogs;
+import io.ottla.service.webhook.ResendEvents;
+import io.ottla.service.webhook.WebhookState;
+import io.ottla.service.webhook.WebhookUpdate;
+import io.ottla.service.webhook.Webhooks;
+import io.ottla.state.group.model.StartFrom;
+import io.ottla.state.metadata.Queue;
+import io.ottla.state.metadata.Queue.QueueSettings;
+import io.ottla.state.metadata.Webhook;
+import io.ottla.state.webhook.AttemptQuery;
+import io.ottla.state.webhook.AttemptQuery.AttemptPage;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+
+/**
+ * Routes that manage webhooks. A webhook's dead letters are managed through the queue routes.
+ * Thread-safe.
+ */
+public final class WebhookRoutes {
+  /** The fields that a webhook has in addition to those of a queue. */
+  public static final Set<String> ENDPOINT_FIELDS =
+      Set.of("url", "secret", "headers", "forward_headers", "ca_certificate", "restricted");
+
+  private static final Set<String> CLUSTER_FIELD = Set.of("cluster");
+  private static final Set<String> LIST_FIELDS =
+      Set.of("cluster", "search", "topic", "state", "condition", "with_summary", "limit", "after");
+  private static final int DEFAULT_WEBHOOKS_PER_PAGE = 100;
+  private static final int MAX_WEBHOOKS_PER_PAGE = 1000;
+  private static final int DEFAULT_ATTEMPTS_PER_PAGE = 50;
+
+  private final Services services;
+
+  public WebhookRoutes(Services services) {
+    this.services = services;
+  }
+
+  public List<Route> routes() {
+    return List.of(
+        Route.of("POST", "/webhook", this::create).requires(MANAGE_WEBHOOK),
+        Route.listing("/webhook", this::list).requires(DESCRIBE),
+        Route.listing("/webhook/{name}", this::describe).requires(DESCRIBE),
+        Route.of("PATCH", "/webhook/{name}", this::alter).requires(MANAGE_WEBHOOK),
+        Route.of("DELETE", "/webhook/{name}", this::delete).requires(MANAGE_WEBHOOK),
+        Route.listing("/webhook/{name}/attempts", this::attempts)
+            .deduplicatesBy(Deduplication.ID)
+            .requires(DESCRIBE),
+        Route.of("POST", "/webhook/{name}/resend", this::resend).requires(MANAGE_WEBHOOK),
+        Route.of("POST", "/webhook/{name}/test", this::test).requires(MANAGE_WEBHOOK));
+  }
+
+  /**
+   * JSON representation of a webhook. The fields from {@code url} to {@code caCertificate} are
+   * visible only to principals that may manage it.
+   */
+  @JsonPropertyOrder("queue")
+  record WebhookJson(
+      @JsonUnwrapped QueueJson queue,
+      Optional<String> url,
+      Optional<String> secret,
+      Optional<Map<String, String>> headers,
+      Optional<String> caCertificate,
+      List<String> forwardHeaders,
+      boolean restricted,
+      String state,
+      long loggedAttempts,
+      Optional<Double> successRate,
+      Optional<AttemptJson> lastAttempt) {}
+
+  private WebhookJson toJson(Request request, ServedQueue queue) throws ProblemException {
+    Map<UUID, AttemptPage> logs = orProblem(AttemptLogs.summarize(List.of(queue)));
+    return toJson(request, queue, services.webhooks().state(queue), logs);
+  }
+
+  private WebhookJson toJson(
+      Request request, ServedQueue queue, WebhookState state, Map<UUID, AttemptPage> logs)
+      throws ProblemException {
+    boolean isManager = managedQueues(request).mayManage(queue);
+    Webhook webhook = queue.queue().webhook().orElseThrow();
+    Optional<Webhook> confidential = Optional.of(webhook).filter(_ -> isManager);
+    AttemptPage log = logs.getOrDefault(queue.queue().id(), AttemptPage.EMPTY);
+    return new WebhookJson(
+        QueueJson.of(services, request.permissions(), queue),
+        confidential.map(Webhook::url),
+        confidential.map(Webhook::secrets).map(List::getFirst),
+        confidential.map(Webhook::headers),
+        confidential.flatMap(Webhook::caCertificate),
+        webhook.forwardHeaders(),
+        webhook.restricted(),
+        state.text(),
+        log.total(),
+        log.total() == 0 ? Optional.empty() : Optional.of((double) log.succeeded() / log.total()),
+        log.newest().stream().findFirst().map(match -> AttemptJson.of(queue, match, isManager)));
+  }
+
+  /** Parses the {@link #ENDPOINT_FIELDS}. */
+  public static WebhookUpdate parseUpdate(Fields fields) throws InvalidJsonException {
+    Map<String, String> headers = new HashMap<>();
+    for (Map.Entry<String, Optional<String>> header : fields.scalars("headers").entrySet()) {
+      if (header.getValue().isEmpty()) {
+        throw fields.invalid("headers", "replaces all headers, so it must not contain null");
+      }
+      headers.put(header.getKey(), header.getValue().get());
+    }
+    return new WebhookUpdate(
+        fields.text("url"),
+        fields.text("secret"),
+        ifGiven(fields, "headers", headers),
+        ifGiven(fields, "forward_headers", fields.texts("forward_headers")),
+        ifGiven(fields, "ca_certificate", fields.text("ca_certificate").orElse("")),
+        fields.bool("restricted"));
+  }
+
+  /** Returns the value of a field for which an explicit null means the same as an empty value. */
+  private static <T> Optional<T> ifGiven(Fields fields, String name, T value) {
+    return fields.has(name) || fields.isNull(name) ? Optional.of(value) : Optional.empty();
+  }
+
+  private static Set<String> withSettingFields(String... names) {
+    Set<String> fields = new HashSet<>(QueueRoutes.withRetryFields(names));
+    fields.addAll(List.of("cluster", "topics", "ordered", "filter"));
+    fields.addAll(ENDPOINT_FIELDS);
+    return fields;
+  }
+
+  private Reply create(Request request) throws InvalidJsonException, ProblemException {
+    Fields fields = request.fields(withSettingFields("name", "from"));
+    if (!fields.has("url")) {
+      throw fields.missing("url");
+    }
+    WebhookUpdate update = orProblem(parseUpdate(fields).madeBy(request.permissions()));
+    Webhook webhook = orProblem(services.webhooks().validate(update, Optional.empty()));
+    ServedQueue queue =
+        QueueRoutes.create(
+            managedQueues(request), fields, Webhooks.DEFAULT_SETTINGS, Optional.of(webhook));
+    return Reply.json(201, toJson(request, queue));
+  }
+
+  record WebhookListJson(
+      List<WebhookJson> webhooks,
+      int total,
+      Map<String, Integer> states,
+      Optional<WebhookSummary.SummaryJson> summary,
+      Optional<String> next) {}
+
+  private Reply list(Request request) throws InvalidJsonException, ProblemException {
+    Fields fields = request.fields(LIST_FIELDS);
+    Optional<String> wantedState = fields.text("state");
+    Optional<String> condition = WebhookSummary.parseCondition(fields);
+    boolean needsSummary = fields.bool("with_summary").orElse(false) || condition.isPresent();
+    int limit = fields.integer("limit", 0, MAX_WEBHOOKS_PER_PAGE).orElse(DEFAULT_WEBHOOKS_PER_PAGE);
+    String after = fields.text("after").orElse("");
+    Map<String, Integer> counts = new LinkedHashMap<>();
+    Stream.of(WebhookState.values()).forEach(state -> counts.put(state.text(), 0));
+    if (wantedState.isPresent() && !counts.containsKey(wantedState.get())) {
+      throw fields.invalid("state", "must be one of " + String.join(", ", counts.keySet()));
+    }
+
+    List<ServedQueue> matches = search(request, fields);
+    Map<UUID, WebhookState> states = services.webhooks().states(matches);
+    Function<ServedQueue, WebhookState> stateOf =
+        queue -> Objects.requireNonNull(states.get(queue.queue().id()));
+    states.values().forEach(state -> counts.merge(state.text(), 1, Integer::sum));
+    Optional<WebhookSummary> summary =
+        needsSummary ? Optional.of(WebhookSummary.query(matches, stateOf)) : Optional.empty();
+    List<ServedQueue> selected =
+        matches.stream()
+            .filter(queue -> wantedState.map(stateOf.apply(queue).text()::equals).orElse(true))
+            .filter(
+                queue ->
+                    condition.isEmpty()
+                        || summary.orElseThrow().hasCondition(queue, condition.get()))
+            .toList();
+    List<ServedQueue> remaining =
+        selected.stream().filter(queue -> cursorOf(queue).compareTo(after) > 0).toList();
+    List<ServedQueue> listed = ServedQueue.batched(remaining.stream().limit(limit).toList());
+    Map<UUID, AttemptPage> logs = orProblem(AttemptLogs.summarize(listed));
+    List<WebhookJson> page = new ArrayList<>();
+    for (ServedQueue queue : listed) {
+      toJsonUnlessDeleted(request, queue, stateOf.apply(queue), logs).ifPresent(page::add);
+    }
+    Optional<String> next =
+        limit > 0 && remaining.size() > limit
+            ? Optional.of(cursorOf(remaining.get(limit - 1)))
+            : Optional.empty();
+    return Reply.json(
+        200,
+        new WebhookListJson(
+            page, selected.size(), counts, summary.map(WebhookSummary::toJson), next));
+  }
+
+  private Optional<WebhookJson> toJsonUnlessDeleted(
+      Request request, ServedQueue queue, WebhookState state, Map<UUID, AttemptPage> logs)
+      throws ProblemException {
+    try {
+      return Optional.of(toJson(request, queue, state, logs));
+    } catch (ProblemException e) {
+      if (queue.refresh().isPresent()) {
+        throw e;
+      }
+      return Optional.empty();
+    }
+  }
+
+  /** Returns the visible webhooks that match {@code search} and {@code topic}, in page order. */
+  private List<ServedQueue> search(Request request, Fields fields)
+      throws InvalidJsonException, ProblemException {
+    String text = fields.text("search").orElse("").toLowerCase(Locale.ROOT);
+    Predicate<String> containsText = value -> value.toLowerCase(Locale.ROOT).contains(text);
+    Optional<String> topic = fields.text("topic");
+    Queues managed = managedQueues(request);
+    return orProblem(services.queues(request.permissions(), DESCRIBE).list(fields.text("cluster")))
+        .stream()
+        .filter(queue -> queue.queue().webhook().isPresent())
+        .filter(queue -> topic.isEmpty() || queue.partition(topic.get(), 0).isPresent())
+        .filter(
+            queue ->
+                containsText.test(queue.queue().name())
+                    || (containsText.test(queue.queue().webhook().orElseThrow().url())
+                        && managed.mayManage(queue)))
+        .sorted(Comparator.comparing(WebhookRoutes::cursorOf))
+        .toList();
+  }
+
+  private static String cursorOf(ServedQueue queue) {
+    return queue.cluster().name() + "/" + queue.queue().name();
+  }
+
+  private Reply describe(Request request) throws InvalidJsonException, ProblemException {
+    return Reply.json(200, toJson(request, find(request, request.fields(CLUSTER_FIELD), DESCRIBE)));
+  }
+
+  private Reply alter(Request request) throws InvalidJsonException, ProblemException {
+    Fields fields = request.fields(withSettingFields("paused", "new_secret"));
+    UnaryOperator<QueueSettings> settingsUpdate = QueueRoutes.parseSettingsUpdate(fields);
+    boolean generatesSecret = fields.bool("new_secret").orElse(false);
+    if (generatesSecret && fields.has("secret")) {
+      throw fields.invalid("new_secret", "cannot be combined with \"secret\"");
+    }
+    WebhookUpdate given = orProblem(parseUpdate(fields).madeBy(request.permissions()));
+    WebhookUpdate update = generatesSecret ? given.withGeneratedSecret() : given;
+    ServedQueue queue = find(request, fields, MANAGE_WEBHOOK);
+    orProblem(services.webhooks().validate(update, queue.queue().webhook()));
+    UnaryOperator<Queue> change =
+        current ->
+            current
+                .with(settingsUpdate.apply(current.settings()))
+                .with(update.applyTo(current.webhook()));
+    ServiceResult<ServedQueue> result =
+        fields.has("topics")
+            ? managedQueues(request).alter(queue, QueueRoutes.parseTopics(fields), change)
+            : managedQueues(request).alter(queue, change);
+    return Reply.json(200, toJson(request, orProblem(result)));
+  }
+
+  private Reply delete(Request request) throws InvalidJsonException, ProblemException {
+    ServedQueue queue = find(request, request.fields(CLUSTER_FIELD), MANAGE_WEBHOOK);
+    orProblem(managedQueues(request).delete(queue));
+    return Reply.noContent();
+  }
+
+  record AttemptListJson(List<AttemptJson> attempts, Optional<String> next) {}
+
+  private Reply attempts(Request request) throws InvalidJsonException, ProblemException {
+    Fields fields =
+        request.fields(
+            Set.of("cluster", "outcome", "id", "topic", "partition", "offset", "limit", "after"));
+    AttemptQuery query = parseAttemptQuery(fields);
+    // A search by id would reveal the ids of events.
+    ServedQueue queue = find(request, fields, fields.has("id") ? MANAGE_WEBHOOK : DESCRIBE);
+    boolean isManager = managedQueues(request).mayManage(queue);
+    AttemptPage page = orProblem(AttemptLogs.search(selectPartitions(queue, fields), query));
+    Optional<String> next =
+        page.total() > page.newest().size()
+            ? Optional.of(Long.toHexString(page.newest().getLast().attempt().endedAtNanos()))
+            : Optional.empty();
+    List<AttemptJson> attempts =
+        page.newest().stream().map(match -> AttemptJson.of(queue, match, isManager)).toList();
+    return Reply.json(200, new AttemptListJson(attempts, next));
+  }
+
+  private static AttemptQuery parseAttemptQuery(Fields fields) throws InvalidJsonException {
+    Optional<String> outcome = fields.text("outcome");
+    if (outcome.isPresent() && !Set.of("succeeded", "failed").contains(outcome.get())) {
+      throw fields.invalid("outcome", "must be succeeded or failed");
+    }
+    Optional<String> after = fields.text("after");
+    if (after.isPresent() && !after.get().matches("[0-9a-f]{1,16}")) {
+      throw fields.invalid("after", "must be the value of \"next\" in the previous response");
+    }
+    return new AttemptQuery(
+        outcome.map("succeeded"::equals),
+        fields.longInteger("offset", 0, Long.MAX_VALUE),
+        fields.eventId(),
+        after.map(HexFormat::fromHexDigitsToLong).orElse(Long.MAX_VALUE),
+        fields.integer("limit", 1, AttemptQuery.MAX_LIMIT).orElse(DEFAULT_ATTEMPTS_PER_PAGE));
+  }
+
+  /** Restricts a webhook to the optional {@code topic} and {@code partition}. */
+  private static ServedQueue selectPartitions(ServedQueue queue, Fields fields)
+      throws InvalidJsonException {
+    Optional<String> topic = fields.text("topic");
+    OptionalInt number = fields.partition();
+    if (topic.isPresent() && queue.partition(topic.get(), 0).isEmpty()) {
+      throw fields.invalid("topic", "is not a topic of this webhook");
+    }
+    ServedQueue selected =
+        queue
+            .filtered(partition -> topic.isEmpty() || topic.get().equals(partition.topic().name()))
+            .filtered(
+                partition -> number.isEmpty() || number.getAsInt() == partition.key().partition());
+    if (number.isPresent() && selected.partitions().isEmpty()) {
+      throw fields.invalid("partition", "does not exist");
+    }
+    return selected;
+  }
+
+  private Reply resend(Request request) throws InvalidJsonException, ProblemException {
+    Fields fields =
+        request.fields(
+            Set.of("cluster", "topic", "partition", "offset", "since", "until", "after"));
+    ServedQueue queue = selectPartitions(find(request, fields, MANAGE_WEBHOOK), fields);
+    return Reply.json(
+        200,
+        orProblem(fields.has("offset") ? resendOne(queue, fields) : resendRange(queue, fields)));
+  }
+
+  private static ServiceResult<ResendEvents.Resent> resendOne(ServedQueue queue, Fields fields)
+      throws InvalidJsonException {
+    if (fields.has("since") || fields.has("until") || fields.has("after")) {
+      throw fields.invalid("offset", "cannot be combined with a time range");
+    }
+    if (queue.partitions().size() != 1) {
+      throw fields.missing(fields.has("partition") ? "topic" : "partition");
+    }
+    long offset = fields.longInteger("offset", 0, Long.MAX_VALUE).orElseThrow();
+    return ResendEvents.one(queue.partitions().getFirst(), offset);
+  }
+
+  private static ServiceResult<ResendEvents.Resent> resendRange(ServedQueue queue, Fields fields)
+      throws InvalidJsonException {
+    if (!fields.has("since")) {
+      throw fields.invalid("since", "or \"offset\" is required");
+    }
+    long sinceMs = timestampMs(fields.startFrom("since").orElseThrow());
+    long untilMs = timestampMs(fields.startFrom("until").orElse(StartFrom.LATEST));
+    if (untilMs <= sinceMs) {
+      throw fields.invalid("since", "must be before \"until\"");
+    }
+    return ResendEvents.range(queue, sinceMs, untilMs, fields.text("after"));
+  }
+
+  private static long timestampMs(StartFrom time) {
+    return switch (time) {
+      case StartFrom.Earliest _ -> Long.MIN_VALUE;
+      case StartFrom.Latest _ -> Long.MAX_VALUE;
+      case StartFrom.At(long timestampMs) -> timestampMs;
+    };
+  }
+
+  private Reply test(Request request) throws InvalidJsonException, ProblemException {
+    ServedQueue queue = find(request, request.fields(CLUSTER_FIELD), MANAGE_WEBHOOK);
+    return Reply.json(200, AttemptJson.ofTest(services.webhooks().sendTestMessage(queue)));
+  }
+
+  private Queues managedQueues(Request request) {
+    return services.queues(request.permissions(), MANAGE_WEBHOOK);
+  }
+
+  private ServedQueue find(Request request, Fields fields, Action action)
+      throws InvalidJsonException, ProblemException {
+    ServedQueue queue = QueueRoutes.findQueue(services, request, fields, action);
+    return queue.queue().webhook().isPresent()
+        ? queue
+        : orProblem(
+            ServiceResult.rejected(ErrorCode.QUEUE_NOT_FOUND, "this queue is not a webhook"));
+  }
+}

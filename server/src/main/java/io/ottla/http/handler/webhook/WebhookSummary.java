@@ -1,0 +1,128 @@
+package io.ottla.http.handler.webhook;
+
+import static io.ottla.http.routing.RequestHandler.orProblem;
+
+import io.ottla.http.codec.Fields;
+import io.ottla.http.handler.queue.FailuresJson;
+import io.ottla.http.json.InvalidJsonException;
+import io.ottla.http.problem.ProblemException;
+import io.ottla.service.queue.QueueHealth;
+import io.ottla.service.queue.ServedQueue;
+import io.ottla.service.webhook.WebhookState;
+import io.ottla.state.metadata.Topic;
+import io.ottla.state.queue.QueueState.QueueCounts;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * The conditions and backlogs of many webhooks, so that a client need not page through them. The
+ * <em>condition</em> of a webhook is its {@link WebhookState}, or its {@link QueueHealth} while it
+ * is sending. Immutable once built.
+ */
+final class WebhookSummary {
+  private static final List<String> CONDITIONS =
+      Stream.concat(
+              Stream.of(WebhookState.DOWN, WebhookState.THROTTLED).map(WebhookState::text),
+              Stream.of(QueueHealth.values())
+                  .filter(health -> health != QueueHealth.NO_WORKERS)
+                  .map(QueueHealth::publicName))
+          .toList();
+
+  private final Map<UUID, String> conditionsById = new HashMap<>();
+  private final Map<String, Long> lagByTopic = new TreeMap<>();
+  private long backlog;
+
+  record SummaryJson(Map<String, Integer> conditions, long backlog, Map<String, Long> lagByTopic) {}
+
+  private WebhookSummary() {}
+
+  /** Returns the {@code condition} field, or empty if it is absent. */
+  static Optional<String> parseCondition(Fields fields) throws InvalidJsonException {
+    Optional<String> condition = fields.text("condition");
+    if (condition.isPresent() && !CONDITIONS.contains(condition.get())) {
+      throw fields.invalid("condition", "must be one of " + String.join(", ", CONDITIONS));
+    }
+    return condition;
+  }
+
+  /**
+   * Queries the leaders of all partitions, in batches. Omits webhooks that are deleted meanwhile.
+   *
+   * @throws ProblemException if a partition has no leader
+   */
+  static WebhookSummary query(
+      List<ServedQueue> webhooks, Function<ServedQueue, WebhookState> stateOf)
+      throws ProblemException {
+    WebhookSummary summary = new WebhookSummary();
+    for (ServedQueue webhook : ServedQueue.batched(webhooks)) {
+      try {
+        summary.add(webhook, stateOf.apply(webhook));
+      } catch (ProblemException e) {
+        if (webhook.refresh().isPresent()) {
+          throw e;
+        }
+      }
+    }
+    return summary;
+  }
+
+  private void add(ServedQueue webhook, WebhookState state) throws ProblemException {
+    QueueCounts total = QueueCounts.NONE;
+    for (Topic topic : webhook.topics()) {
+      QueueCounts counts = countsOf(webhook.forTopic(topic));
+      lagByTopic.merge(webhook.cluster().name() + "/" + topic.name(), backlogOf(counts), Math::max);
+      total = total.plus(counts);
+    }
+    String condition =
+        state == WebhookState.SENDING ? healthOf(webhook, total).publicName() : state.text();
+    conditionsById.put(webhook.queue().id(), condition);
+    backlog += backlogOf(total);
+  }
+
+  private static QueueCounts countsOf(ServedQueue webhook) throws ProblemException {
+    Optional<QueueCounts> counts = webhook.counts().toOptional();
+    return counts.isPresent()
+        ? counts.get()
+        : orProblem(webhook.awaitReady().then(ServedQueue::counts));
+  }
+
+  /** Makes further queries only if the counts leave the health open. */
+  private static QueueHealth healthOf(ServedQueue webhook, QueueCounts counts)
+      throws ProblemException {
+    boolean isBlocked =
+        webhook.queue().settings().ordered()
+            && counts.unfinished() > 0
+            && !FailuresJson.of(webhook).blockedBy().isEmpty();
+    boolean dependsOnActivity = counts.retrying() + counts.expired() + counts.dropped() > 0;
+    return QueueHealth.of(
+        webhook.queue(),
+        counts,
+        dependsOnActivity ? Optional.of(orProblem(webhook.lastSeen())) : Optional.empty(),
+        isBlocked,
+        webhook.cluster().clock().millis());
+  }
+
+  private static long backlogOf(QueueCounts counts) {
+    return counts.ready()
+        + counts.inFlight()
+        + counts.retrying()
+        + counts.scanOrNone().blocked()
+        + counts.scanOrNone().unscanned();
+  }
+
+  boolean hasCondition(ServedQueue webhook, String condition) {
+    return condition.equals(conditionsById.get(webhook.queue().id()));
+  }
+
+  SummaryJson toJson() {
+    Map<String, Integer> counts = new TreeMap<>();
+    conditionsById.values().forEach(condition -> counts.merge(condition, 1, Integer::sum));
+    return new SummaryJson(counts, backlog, lagByTopic);
+  }
+}

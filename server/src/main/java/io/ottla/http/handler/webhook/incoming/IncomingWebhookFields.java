@@ -1,0 +1,116 @@
+package io.ottla.http.handler.webhook.incoming;
+
+import io.ottla.http.codec.Fields;
+import io.ottla.http.json.InvalidJsonException;
+import io.ottla.http.json.KeyPointer;
+import io.ottla.http.json.KnownFields;
+import io.ottla.service.webhook.incoming.IncomingWebhookUpdate;
+import io.ottla.state.metadata.IncomingWebhook.Mapping;
+import io.ottla.state.metadata.IncomingWebhook.Verification;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+
+/** Parses the settings of an incoming webhook, in requests and in manifests. Stateless. */
+public final class IncomingWebhookFields {
+  private static final KnownFields SETTINGS =
+      KnownFields.of(
+          Set.of(
+              "topic",
+              "verification",
+              "secret",
+              "tolerance_ms",
+              "id_from",
+              "key_from",
+              "keep_headers"));
+
+  /** The fields that declare a webhook. */
+  public static final KnownFields CREATION = SETTINGS.and(Set.of("name"));
+
+  static final KnownFields UPDATE = SETTINGS.and(Set.of("previous_secret_ttl_ms"));
+
+  private static final int MAX_KEPT_HEADERS = 20;
+  private static final int MAX_POINTER_CHARS = 256;
+  private static final int DAY_MS = 86_400_000;
+
+  /** A token of RFC 9110, section 5.6.2. */
+  private static final Pattern HEADER_NAME = Pattern.compile("[\\w!#$%&'*+.^`|~-]{1,100}");
+
+  private static final Set<String> CREDENTIAL_HEADERS =
+      Set.of("authorization", "proxy-authorization", "cookie");
+
+  private IncomingWebhookFields() {}
+
+  /** Parses and validates the fields, as far as that does not depend on the present settings. */
+  public static IncomingWebhookUpdate parse(Fields fields) throws InvalidJsonException {
+    Optional<Verification> verification = fields.text("verification").flatMap(Verification::named);
+    if (fields.has("verification") && verification.isEmpty()) {
+      throw fields.invalid("verification", "must be standard_webhooks, github, stripe or password");
+    }
+    var given =
+        new Mapping(
+            parseSource(fields, "id_from"),
+            parseSource(fields, "key_from"),
+            parseKeptHeaders(fields));
+    Predicate<String> isGiven = name -> fields.has(name) || fields.isNull(name);
+    return new IncomingWebhookUpdate(
+        fields.text("topic"),
+        verification,
+        fields.text("secret"),
+        fields.integer("previous_secret_ttl_ms", 0, 7 * DAY_MS),
+        fields.integer("tolerance_ms", 1000, DAY_MS),
+        current ->
+            new Mapping(
+                isGiven.test("id_from") ? given.idFrom() : current.idFrom(),
+                isGiven.test("key_from") ? given.keyFrom() : current.keyFrom(),
+                isGiven.test("keep_headers") ? given.keepHeaders() : current.keepHeaders()));
+  }
+
+  private static Optional<String> parseSource(Fields fields, String field)
+      throws InvalidJsonException {
+    String source = fields.text(field).orElse("");
+    if (source.isEmpty()) {
+      return Optional.empty();
+    }
+    if (!Mapping.isPointer(source)) {
+      return Optional.of(parseHeaderName(fields, field, source));
+    }
+    if (source.length() > MAX_POINTER_CHARS) {
+      throw fields.invalid(field, "must have at most " + MAX_POINTER_CHARS + " characters");
+    }
+    KeyPointer.parse(field, source);
+    return Optional.of(source);
+  }
+
+  private static List<String> parseKeptHeaders(Fields fields) throws InvalidJsonException {
+    Set<String> names = new LinkedHashSet<>();
+    for (String name : fields.texts("keep_headers")) {
+      names.add(parseHeaderName(fields, "keep_headers", name));
+    }
+    if (names.size() > MAX_KEPT_HEADERS) {
+      throw fields.invalid("keep_headers", "must have at most " + MAX_KEPT_HEADERS + " entries");
+    }
+    // Such event headers would let a provider set due times, or ids that are not deduplicated.
+    if (names.stream().anyMatch(name -> name.startsWith("ottla-"))) {
+      throw fields.invalid("keep_headers", "must not have names that start with ottla-");
+    }
+    return List.copyOf(names);
+  }
+
+  private static String parseHeaderName(Fields fields, String field, String text)
+      throws InvalidJsonException {
+    if (!HEADER_NAME.matcher(text).matches()) {
+      throw fields.invalid(
+          field, "has a value that is not an HTTP header name of at most 100 characters");
+    }
+    String name = text.toLowerCase(Locale.ROOT);
+    if (CREDENTIAL_HEADERS.contains(name)) {
+      throw fields.invalid(field, "must not name " + name + ", which contains credentials");
+    }
+    return name;
+  }
+}

@@ -1,0 +1,171 @@
+package io.ottla.http.handler.webhook.incoming;
+
+import static io.ottla.http.routing.RequestHandler.orProblem;
+import static io.ottla.security.authorization.Action.DESCRIBE;
+import static io.ottla.security.authorization.Action.OPERATE;
+
+import io.ottla.http.codec.Fields;
+import io.ottla.http.json.InvalidJsonException;
+import io.ottla.http.problem.ProblemException;
+import io.ottla.http.routing.Request;
+import io.ottla.http.routing.Route;
+import io.ottla.http.wire.head.MediaType;
+import io.ottla.http.wire.response.Reply;
+import io.ottla.service.Services;
+import io.ottla.service.webhook.incoming.IncomingWebhookUpdate;
+import io.ottla.service.webhook.incoming.IncomingWebhooks.WebhookRef;
+import io.ottla.service.webhook.incoming.RequestSummary;
+import io.ottla.state.metadata.IncomingWebhook;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+
+/** The routes of incoming webhooks. No response contains a secret. Thread-safe. */
+public final class IncomingWebhookRoutes {
+  private static final Set<String> CLUSTER_FIELD = Set.of("cluster");
+
+  /** Enough for the largest event that a topic can allow. */
+  private static final int MAX_BODY_BYTES = 4 << 20;
+
+  private final Services services;
+
+  public IncomingWebhookRoutes(Services services) {
+    this.services = services;
+  }
+
+  public List<Route> routes() {
+    var ingest = new Route.BodyHandler.Buffered(new PostIngest(services), MAX_BODY_BYTES);
+    return List.of(
+        Route.of("POST", "/incoming-webhook", this::create).requires(OPERATE),
+        Route.listing("/incoming-webhook", this::list).requires(DESCRIBE),
+        Route.listing("/incoming-webhook/{name}", this::describe).requires(DESCRIBE),
+        Route.of("PATCH", "/incoming-webhook/{name}", this::alter).requires(OPERATE),
+        Route.of("DELETE", "/incoming-webhook/{name}", this::delete).requires(OPERATE),
+        Route.of("POST", "/ingest/{name}", Map.of(MediaType.ANY, ingest))
+            .allowAnonymous()
+            .onAnyNode());
+  }
+
+  record IncomingWebhookJson(
+      String name,
+      String cluster,
+      String topic,
+      boolean topicExists,
+      String path,
+      String verification,
+      Optional<String> idFrom,
+      Optional<String> keyFrom,
+      List<String> keepHeaders,
+      Optional<Integer> toleranceMs,
+      Optional<Instant> previousSecretExpiresAt,
+      long accepted,
+      long repeated,
+      long rejected,
+      Optional<Instant> lastAcceptedAt,
+      List<RejectionJson> recentRejections) {}
+
+  record RejectionJson(Instant at, int status, String code, String detail) {
+    static RejectionJson of(RequestSummary.Rejection rejection) {
+      return new RejectionJson(
+          Instant.ofEpochMilli(rejection.timeMs()),
+          rejection.status(),
+          rejection.code(),
+          rejection.detail());
+    }
+  }
+
+  record IncomingWebhookListJson(List<IncomingWebhookJson> incomingWebhooks) {}
+
+  private Reply create(Request request) throws InvalidJsonException, ProblemException {
+    Fields fields = request.fields(IncomingWebhookFields.CREATION.and(CLUSTER_FIELD));
+    String name = fields.requiredText("name");
+    if (!fields.has("topic")) {
+      throw fields.missing("topic");
+    }
+    WebhookRef created =
+        orProblem(
+            services
+                .incomingWebhooks()
+                .create(fields.text("cluster"), name, IncomingWebhookFields.parse(fields)));
+    return Reply.json(201, toJson(created, RequestSummary.EMPTY));
+  }
+
+  private Reply list(Request request) throws InvalidJsonException, ProblemException {
+    Fields fields = request.fields(Set.of("cluster", "topic"));
+    Optional<String> topic = fields.text("topic");
+    List<WebhookRef> matches =
+        orProblem(services.incomingWebhooks().list(request.permissions(), fields.text("cluster")))
+            .stream()
+            .filter(ref -> topic.map(ref.webhook().topic()::equals).orElse(true))
+            .toList();
+    return Reply.json(200, new IncomingWebhookListJson(withStatistics(matches, 1)));
+  }
+
+  private Reply describe(Request request) throws InvalidJsonException, ProblemException {
+    return reply(find(request, request.fields(CLUSTER_FIELD)));
+  }
+
+  private Reply alter(Request request) throws InvalidJsonException, ProblemException {
+    Fields fields = request.fields(IncomingWebhookFields.UPDATE.and(CLUSTER_FIELD));
+    IncomingWebhookUpdate update = IncomingWebhookFields.parse(fields);
+    WebhookRef ref = find(request, fields);
+    return reply(
+        orProblem(services.incomingWebhooks().alter(ref.cluster(), ref.webhook().name(), update)));
+  }
+
+  private Reply delete(Request request) throws InvalidJsonException, ProblemException {
+    WebhookRef ref = find(request, request.fields(CLUSTER_FIELD));
+    orProblem(services.incomingWebhooks().delete(ref.cluster(), ref.webhook().name()));
+    return Reply.noContent();
+  }
+
+  private WebhookRef find(Request request, Fields fields)
+      throws InvalidJsonException, ProblemException {
+    return orProblem(
+        services
+            .incomingWebhooks()
+            .find(request.permissions(), fields.text("cluster"), request.pathParameter(0)));
+  }
+
+  private Reply reply(WebhookRef ref) {
+    return Reply.json(200, withStatistics(List.of(ref), RequestSummary.MAX_REJECTIONS).getFirst());
+  }
+
+  private List<IncomingWebhookJson> withStatistics(List<WebhookRef> refs, int maxRejections) {
+    List<UUID> ids = refs.stream().map(ref -> ref.webhook().id()).toList();
+    Map<UUID, RequestSummary> summaries =
+        services.incomingWebhooks().statistics().onAllNodes(ids, maxRejections);
+    return refs.stream()
+        .map(ref -> toJson(ref, Objects.requireNonNull(summaries.get(ref.webhook().id()))))
+        .toList();
+  }
+
+  private IncomingWebhookJson toJson(WebhookRef ref, RequestSummary requests) {
+    IncomingWebhook webhook = ref.webhook();
+    IncomingWebhook.Secrets secrets = webhook.secrets();
+    long nowMs = services.incomingWebhooks().clock().millis();
+    return new IncomingWebhookJson(
+        webhook.name(),
+        ref.cluster().name(),
+        webhook.topic(),
+        ref.cluster().view().topic(webhook.topic()).isPresent(),
+        "/ingest/" + webhook.name() + "?cluster=" + ref.cluster().name(),
+        webhook.verification().text(),
+        webhook.mapping().idFrom(),
+        webhook.mapping().keyFrom(),
+        webhook.mapping().keepHeaders(),
+        Optional.of(webhook.toleranceMs()).filter(_ -> webhook.verification().signsTimestamp()),
+        secrets.previousAt(nowMs).map(_ -> Instant.ofEpochMilli(secrets.previousExpiresAtMs())),
+        requests.accepted(),
+        requests.repeated(),
+        requests.rejected(),
+        Optional.of(requests.lastAcceptedAtMs())
+            .filter(timeMs -> timeMs > 0)
+            .map(Instant::ofEpochMilli),
+        requests.rejections().stream().map(RejectionJson::of).toList());
+  }
+}

@@ -1,0 +1,167 @@
+package io.ottla.http.handler.webhook.incoming;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.ottla.cluster.append.Event;
+import io.ottla.http.handler.event.PostCloudEvents;
+import io.ottla.http.handler.event.TraceHeaders;
+import io.ottla.http.json.InvalidJsonException;
+import io.ottla.http.json.Json;
+import io.ottla.http.json.JsonScanner;
+import io.ottla.http.json.KeyPointer;
+import io.ottla.http.problem.ProblemException;
+import io.ottla.http.routing.Request;
+import io.ottla.http.wire.head.Credentials;
+import io.ottla.http.wire.head.MediaType;
+import io.ottla.service.webhook.incoming.SignatureVerifier;
+import io.ottla.state.metadata.IncomingWebhook.Mapping;
+import io.ottla.storage.record.Header;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/** Converts a request to an incoming webhook into events. Confined to the request's thread. */
+final class ProviderRequest {
+  private static final Set<String> STANDARD_WEBHOOKS_HEADERS =
+      Set.of("webhook-id", "webhook-timestamp", "webhook-signature");
+
+  private final Request request;
+
+  ProviderRequest(Request request) {
+    this.request = request;
+  }
+
+  SignatureVerifier.SignedRequest signedParts() {
+    return new SignatureVerifier.SignedRequest(
+        this::header, Credentials.of(request.headers()), body());
+  }
+
+  /** Returns the request's CloudEvents, or else one event whose value is the body. */
+  List<Event> toEvents(Mapping mapping) throws InvalidJsonException, ProblemException {
+    List<Event> events;
+    if (MediaType.isCloudEvent(request.headers().all())) {
+      events = PostCloudEvents.parse(request, /* assignsIds= */ true);
+    } else {
+      events =
+          List.of(
+              new Event(
+                  null, null, value(), headersNamed(List.of("content-type")), Event.NO_TIMESTAMP));
+    }
+    List<Header> kept = headersNamed(mapping.keepHeaders());
+    UnaryOperator<Event> tracer = TraceHeaders.contextOf(request.headers()).newMapper();
+    List<Event> mapped = new ArrayList<>();
+    for (Event event : events) {
+      String idSuffix = events.size() > 1 ? "#" + mapped.size() : "";
+      mapped.add(tracer.apply(map(event, mapping, kept, idSuffix)));
+    }
+    // Each event of a batch is stored with its own copy of the request's headers.
+    if (mapped.size() > 1
+        && !request
+            .memory()
+            .request()
+            .tryReserve(mapped.stream().mapToLong(Event::sizeBytes).sum())) {
+      throw ProblemException.overloaded().notAppended();
+    }
+    return mapped;
+  }
+
+  /**
+   * Sets an event's key, id and headers.
+   *
+   * @param idSuffix distinguishes the events of a batch whose id is in a request header
+   */
+  private Event map(Event event, Mapping mapping, List<Header> kept, String idSuffix)
+      throws InvalidJsonException {
+    List<Header> headers = new ArrayList<>(event.headers());
+    for (Header header : kept) {
+      if (event.headers().stream().noneMatch(own -> own.name().equals(header.name()))) {
+        headers.add(header);
+      }
+    }
+    ByteBuffer key =
+        mapping.keyFrom().isPresent() ? extract(mapping.keyFrom().get(), event) : event.key();
+    Event mapped = new Event(null, key, event.value(), headers, Event.NO_TIMESTAMP, event.id(), 0);
+    if (mapping.idFrom().isEmpty()) {
+      return mapped;
+    }
+    String source = mapping.idFrom().get();
+    String suffix = Mapping.isPointer(source) ? "" : idSuffix;
+    ByteBuffer id = extract(source, event);
+    if (id == null || !id.hasRemaining() || id.remaining() + suffix.length() > Event.MAX_ID_BYTES) {
+      String place =
+          Mapping.isPointer(source)
+              ? "at " + source + " in a JSON body"
+              : "in the header " + source;
+      throw InvalidJsonException.field(
+          "id_from", "There is no id of 1 to " + Event.MAX_ID_BYTES + " bytes " + place + ".");
+    }
+    return mapped.withId(UTF_8.decode(id) + suffix);
+  }
+
+  /** Returns a header, or the string or number at a JSON Pointer. Returns null if there is none. */
+  private @Nullable ByteBuffer extract(String source, Event event) throws InvalidJsonException {
+    if (!Mapping.isPointer(source)) {
+      return asciiHeader(source).map(ByteBuffer::wrap).orElse(null);
+    }
+    ByteBuffer value = event.value();
+    if (value == null) {
+      return null;
+    }
+    byte[] bytes = value.array();
+    int to = value.arrayOffset() + value.limit();
+    int from = value.arrayOffset() + value.position();
+    from = Json.skipWhitespace(bytes, from + Json.byteOrderMarkLength(bytes, from, to), to);
+    return from == to || JsonScanner.scan(bytes, from, to) == JsonScanner.ScanResult.NOT_JSON
+        ? null
+        : KeyPointer.parse(source, source).extractKey(bytes, from, to, /* keyOptional= */ true);
+  }
+
+  private List<Header> headersNamed(List<String> names) throws InvalidJsonException {
+    List<Header> headers = new ArrayList<>();
+    for (String name : names) {
+      asciiHeader(name).ifPresent(value -> headers.add(new Header(name, value)));
+    }
+    return headers;
+  }
+
+  /** Rejects other characters, because the HTTP parser has not preserved them. */
+  private Optional<byte[]> asciiHeader(String name) throws InvalidJsonException {
+    Optional<String> value = header(name);
+    if (value.isPresent() && value.get().chars().anyMatch(c -> c >= 0x80)) {
+      throw InvalidJsonException.field(name, "The header " + name + " must be ASCII.");
+    }
+    return value.map(text -> text.getBytes(UTF_8));
+  }
+
+  /** Returns a header. Svix sends those of Standard Webhooks with its own prefix. */
+  private Optional<String> header(String name) {
+    String value = request.headers().list(name);
+    if (value.isEmpty() && STANDARD_WEBHOOKS_HEADERS.contains(name)) {
+      value = request.headers().list(name.replace("webhook-", "svix-"));
+    }
+    return value.isEmpty() ? Optional.empty() : Optional.of(value);
+  }
+
+  /**
+   * Returns the body, without the whitespace around a JSON value. Many encoders append a newline,
+   * with which reads would return the value in base64.
+   */
+  private ByteBuffer value() {
+    byte[] bytes = request.body();
+    int length = request.bodyLengthBytes();
+    int from = Json.skipWhitespace(bytes, 0, length);
+    int to = Json.skipTrailingWhitespace(bytes, from, length);
+    boolean isPaddedJson =
+        to - from < length
+            && Json.scanEmbeddable(bytes, from, to) != JsonScanner.ScanResult.NOT_JSON;
+    return isPaddedJson ? body().slice(from, to - from) : body();
+  }
+
+  private ByteBuffer body() {
+    return ByteBuffer.wrap(request.body(), 0, request.bodyLengthBytes()).slice();
+  }
+}

@@ -1,0 +1,118 @@
+package io.ottla.service.webhook.incoming;
+
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.state.metadata.IncomingWebhook;
+import io.ottla.state.metadata.IncomingWebhook.Mapping;
+import io.ottla.state.metadata.IncomingWebhook.Secrets;
+import io.ottla.state.metadata.IncomingWebhook.Verification;
+import io.ottla.state.metadata.Names;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.UUID;
+import java.util.function.UnaryOperator;
+
+/**
+ * The settings that a request or a manifest declares for an incoming webhook. An empty component
+ * keeps its present or default value. Immutable.
+ *
+ * @param previousSecretTtlMs how much longer the previous secret is valid; 0 revokes it
+ * @param mapping applies the declared settings to the present or default mapping
+ */
+public record IncomingWebhookUpdate(
+    Optional<String> topic,
+    Optional<Verification> verification,
+    Optional<String> secret,
+    OptionalInt previousSecretTtlMs,
+    OptionalInt toleranceMs,
+    UnaryOperator<Mapping> mapping) {
+
+  /** The tolerance of the libraries of Stripe and Standard Webhooks. */
+  private static final int DEFAULT_TOLERANCE_MS = 300_000;
+
+  private static final int DEFAULT_PREVIOUS_SECRET_TTL_MS = 86_400_000;
+
+  /** Returns a new webhook with these settings, or the first error. */
+  ServiceResult<IncomingWebhook> create(String name, long nowMs) {
+    if (!Names.isTopicName(name)) {
+      return invalid("name", "must match " + Names.TOPIC_REGEX);
+    }
+    String required = "is required to create incoming webhook " + name;
+    if (topic.isEmpty()) {
+      return invalid("topic", required);
+    }
+    if (verification.isEmpty()) {
+      return invalid("verification", required);
+    }
+    if (secret.isEmpty()) {
+      return invalid("secret", required);
+    }
+    var defaults =
+        new IncomingWebhook(
+            UUID.randomUUID(),
+            name,
+            topic.get(),
+            verification.get(),
+            Secrets.of(secret.get()),
+            DEFAULT_TOLERANCE_MS,
+            Mapping.defaultFor(verification.get()));
+    return applyTo(defaults, nowMs);
+  }
+
+  /**
+   * Returns the webhook with these settings, or the first error. An error never quotes a secret.
+   */
+  ServiceResult<IncomingWebhook> applyTo(IncomingWebhook webhook, long nowMs) {
+    Verification method = webhook.verification();
+    if (verification.orElse(method) != method) {
+      return invalid("verification", "cannot be changed; it is " + method.text());
+    }
+    if (toleranceMs.isPresent() && !method.signsTimestamp()) {
+      return invalid(
+          "tolerance_ms", "does not apply, because " + method.text() + " has no signed timestamp");
+    }
+    Optional<String> violation =
+        secret.flatMap(text -> SignatureVerifier.checkSecret(method, text));
+    if (violation.isPresent()) {
+      return invalid("secret", violation.get());
+    }
+    return rotate(webhook.secrets(), nowMs)
+        .map(
+            secrets ->
+                new IncomingWebhook(
+                    webhook.id(),
+                    webhook.name(),
+                    topic.orElse(webhook.topic()),
+                    method,
+                    secrets,
+                    toleranceMs.orElse(webhook.toleranceMs()),
+                    mapping.apply(webhook.mapping())));
+  }
+
+  /** Invariants: a repeated rotation keeps both secrets, and an expired secret stays invalid. */
+  private ServiceResult<Secrets> rotate(Secrets secrets, long nowMs) {
+    String current = secret.orElse(secrets.current());
+    boolean isNew = !current.equals(secrets.current());
+    if (!isNew && previousSecretTtlMs.isEmpty()) {
+      return ServiceResult.ok(secrets);
+    }
+    int ttlMs = previousSecretTtlMs.orElse(DEFAULT_PREVIOUS_SECRET_TTL_MS);
+    if (ttlMs == 0) {
+      return ServiceResult.ok(Secrets.of(current));
+    }
+    Optional<String> previous = isNew ? Optional.of(secrets.current()) : secrets.previousAt(nowMs);
+    return previous.isPresent()
+        ? ServiceResult.ok(new Secrets(current, previous, nowMs + ttlMs))
+        : invalid("previous_secret_ttl_ms", "does not apply, because no previous secret is valid");
+  }
+
+  private static <T> ServiceResult<T> invalid(String field, String rule) {
+    return ServiceResult.rejected(ServiceError.invalid(field, "\"" + field + "\" " + rule));
+  }
+
+  /** Omits the secret. */
+  @Override
+  public String toString() {
+    return "IncomingWebhookUpdate";
+  }
+}

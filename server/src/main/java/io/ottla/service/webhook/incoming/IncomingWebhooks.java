@@ -1,0 +1,261 @@
+package io.ottla.service.webhook.incoming;
+
+import static io.ottla.security.authorization.Action.DESCRIBE;
+
+import io.ottla.cluster.api.AuthorizationContext;
+import io.ottla.cluster.api.AuthorizedTopicResolver;
+import io.ottla.cluster.api.LeaderRetry;
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.api.TopicResolver;
+import io.ottla.platform.result.Done;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.authorization.Permissions;
+import io.ottla.state.metadata.ClusterView;
+import io.ottla.state.metadata.IncomingWebhook;
+import io.ottla.state.metadata.MetadataCommand;
+import io.ottla.state.metadata.MetadataResult;
+import io.ottla.state.metadata.Names;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/**
+ * Looks up, creates, alters and deletes incoming webhooks. The protocol handler must require the
+ * operator role for changes. Calls block. Thread-safe.
+ */
+public final class IncomingWebhooks {
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+  private final TopicResolver resolver;
+  private final InstantSource clock;
+  private final RequestStatistics statistics;
+
+  /** A webhook and the cluster that it belongs to. */
+  public record WebhookRef(ServingCluster cluster, IncomingWebhook webhook) {}
+
+  /**
+   * Creates the service.
+   *
+   * @param clock the wall clock
+   */
+  public IncomingWebhooks(TopicResolver resolver, InstantSource clock) {
+    this.resolver = resolver;
+    this.clock = clock;
+    this.statistics = new RequestStatistics(resolver, clock);
+  }
+
+  public RequestStatistics statistics() {
+    return statistics;
+  }
+
+  /** Returns the clock against which timestamps and secrets expire. */
+  public InstantSource clock() {
+    return clock;
+  }
+
+  /** Lists the webhooks whose topics the principal may describe, in one cluster or in all. */
+  public ServiceResult<List<WebhookRef>> list(
+      Permissions permissions, Optional<String> clusterName) {
+    var authorized =
+        new AuthorizedTopicResolver(resolver, new AuthorizationContext(permissions, DESCRIBE));
+    ServiceResult<List<ServingCluster>> clusters =
+        clusterName.isEmpty()
+            ? ServiceResult.ok(authorized.clusters())
+            : authorized.cluster(clusterName).map(cluster -> List.of(cluster));
+    return clusters.map(
+        found ->
+            found.stream()
+                .flatMap(IncomingWebhooks::webhooksOf)
+                .filter(ref -> isVisible(permissions, ref))
+                .toList());
+  }
+
+  private static Stream<WebhookRef> webhooksOf(ServingCluster cluster) {
+    return cluster.view().incomingWebhooks().stream()
+        .map(webhook -> new WebhookRef(cluster, webhook));
+  }
+
+  private static boolean isVisible(Permissions permissions, WebhookRef ref) {
+    return new AuthorizationContext(permissions, DESCRIBE)
+        .allowsTopic(ref.cluster().name(), ref.webhook().topic());
+  }
+
+  /**
+   * Finds a webhook in the named cluster, or in the only cluster that has it. One whose topic the
+   * principal may not describe is reported as missing. No error names a cluster or a topic, because
+   * anonymous senders receive them.
+   */
+  public ServiceResult<WebhookRef> find(
+      Permissions permissions, Optional<String> clusterName, String name) {
+    List<WebhookRef> cached = findCached(permissions, clusterName, name);
+    boolean isCurrent =
+        cached.isEmpty()
+            ? resolver.confirmClusters(clusterName) instanceof ServiceResult.Ok
+                && clustersNamed(clusterName).allMatch(ServingCluster::awaitCurrentView)
+            : cached.stream().allMatch(ref -> ref.cluster().canResolve(_ -> true));
+    if (!isCurrent) {
+      return notReady();
+    }
+    List<WebhookRef> found = findCached(permissions, clusterName, name);
+    return switch (found.size()) {
+      case 0 -> notFound(name);
+      case 1 -> ServiceResult.ok(found.getFirst());
+      default ->
+          ServiceResult.rejected(
+              ErrorCode.CLUSTER_REQUIRED,
+              "several clusters have this incoming webhook, so \"cluster\" is required");
+    };
+  }
+
+  /**
+   * Returns a webhook's definition after a read barrier. A cached one may have a revoked secret,
+   * because a node that is cut off from the metadata leader can still publish. Waits a few seconds
+   * for an election, and then fails with {@code NO_LEADER}.
+   */
+  public static ServiceResult<WebhookRef> confirm(WebhookRef cached) {
+    ServingCluster cluster = cached.cluster();
+    String name = cached.webhook().name();
+    return LeaderRetry.call(
+        cluster,
+        () -> {
+          if (!cluster.awaitCurrentView()) {
+            return ServiceResult.rejected(
+                ErrorCode.NO_LEADER, "this node cannot confirm that the secret is still valid");
+          }
+          return cluster
+              .view()
+              .incomingWebhook(name)
+              .map(webhook -> ServiceResult.ok(new WebhookRef(cluster, webhook)))
+              .orElseGet(() -> notFound(name));
+        });
+  }
+
+  private List<WebhookRef> findCached(
+      Permissions permissions, Optional<String> clusterName, String name) {
+    return clustersNamed(clusterName)
+        .flatMap(
+            cluster ->
+                cluster
+                    .view()
+                    .incomingWebhook(name)
+                    .map(webhook -> new WebhookRef(cluster, webhook))
+                    .stream())
+        .filter(ref -> isVisible(permissions, ref))
+        .toList();
+  }
+
+  private Stream<ServingCluster> clustersNamed(Optional<String> name) {
+    return resolver.clusters().stream()
+        .filter(cluster -> name.map(cluster.name()::equals).orElse(true));
+  }
+
+  /** Returns the new or updated webhook that a view would have, or an error. Changes nothing. */
+  public ServiceResult<IncomingWebhook> preview(
+      ClusterView view, String name, IncomingWebhookUpdate update) {
+    Optional<IncomingWebhook> before = view.incomingWebhook(name);
+    ServiceResult<IncomingWebhook> after =
+        before.isPresent()
+            ? update.applyTo(before.get(), clock.millis())
+            : update.create(name, clock.millis());
+    return after.then(webhook -> validateTopic(view, before, webhook));
+  }
+
+  private static ServiceResult<IncomingWebhook> validateTopic(
+      ClusterView view, Optional<IncomingWebhook> before, IncomingWebhook after) {
+    String name = after.topic();
+    if (Names.isInternal(name)) {
+      return ServiceResult.rejected(
+          ServiceError.of(ErrorCode.INTERNAL_TOPIC, "topic " + name + " cannot be written to")
+              .inField("topic"));
+    }
+    // A secret can be revoked even while the topic is deleted.
+    boolean isUnchanged = before.isPresent() && before.get().topic().equals(name);
+    return isUnchanged || view.topic(name).isPresent()
+        ? ServiceResult.ok(after)
+        : ServiceResult.rejected(
+            ServiceError.of(
+                    ErrorCode.TOPIC_NOT_FOUND,
+                    "topic " + ServiceError.abbreviate(name) + " does not exist")
+                .inField("topic"));
+  }
+
+  /**
+   * Creates a webhook in the named cluster, or in the only one that has the update's topic, which
+   * must be present.
+   */
+  public ServiceResult<WebhookRef> create(
+      Optional<String> clusterName, String name, IncomingWebhookUpdate update) {
+    return resolver
+        .topic(clusterName, update.topic().orElseThrow())
+        .then(topic -> create(topic.cluster(), name, update));
+  }
+
+  private ServiceResult<WebhookRef> create(
+      ServingCluster cluster, String name, IncomingWebhookUpdate update) {
+    ClusterView view = cluster.view();
+    return view.incomingWebhook(name).isPresent()
+        ? ServiceResult.rejected(
+            ErrorCode.INCOMING_WEBHOOK_EXISTS, "incoming webhook " + name + " already exists")
+        : preview(view, name, update)
+            .then(webhook -> store(cluster, view, webhook, () -> create(cluster, name, update)));
+  }
+
+  /** Updates a webhook. After a concurrent change, the update is applied to the new definition. */
+  public ServiceResult<WebhookRef> alter(
+      ServingCluster cluster, String name, IncomingWebhookUpdate update) {
+    ClusterView view = cluster.view();
+    return view.incomingWebhook(name).isEmpty()
+        ? notFound(name)
+        : preview(view, name, update)
+            .then(webhook -> store(cluster, view, webhook, () -> alter(cluster, name, update)));
+  }
+
+  /** Deletes a webhook if it exists. Its topic is not affected. */
+  public ServiceResult<Done> delete(ServingCluster cluster, String name) {
+    return compareAndSet(cluster, cluster.view(), name, Optional.empty())
+        .then(succeeded -> succeeded ? ServiceResult.ok(Done.DONE) : delete(cluster, name));
+  }
+
+  private static ServiceResult<WebhookRef> store(
+      ServingCluster cluster,
+      ClusterView view,
+      IncomingWebhook webhook,
+      Supplier<ServiceResult<WebhookRef>> retry) {
+    return compareAndSet(cluster, view, webhook.name(), Optional.of(webhook))
+        .then(
+            succeeded ->
+                succeeded ? ServiceResult.ok(new WebhookRef(cluster, webhook)) : retry.get());
+  }
+
+  /** Replaces a webhook, unless it has changed since {@code view}. */
+  private static ServiceResult<Boolean> compareAndSet(
+      ServingCluster cluster,
+      ClusterView view,
+      String name,
+      Optional<IncomingWebhook> replacement) {
+    var command =
+        new MetadataCommand.ReplaceIncomingWebhook(name, view.incomingWebhook(name), replacement);
+    return cluster
+        .submit(command, TIMEOUT)
+        .then(
+            result ->
+                result instanceof MetadataResult.IncomingWebhookReplaced(boolean succeeded)
+                    ? ServiceResult.ok(succeeded)
+                    : notReady());
+  }
+
+  private static <T> ServiceResult<T> notReady() {
+    return ServiceResult.rejected(ErrorCode.NOT_READY, "the cluster's metadata is not available");
+  }
+
+  private static <T> ServiceResult<T> notFound(String name) {
+    return ServiceResult.rejected(
+        ErrorCode.INCOMING_WEBHOOK_NOT_FOUND,
+        "incoming webhook " + ServiceError.abbreviate(name) + " does not exist");
+  }
+}

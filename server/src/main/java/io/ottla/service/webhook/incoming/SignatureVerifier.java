@@ -1,0 +1,181 @@
+package io.ottla.service.webhook.incoming;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.ottla.state.metadata.IncomingWebhook;
+import io.ottla.state.metadata.IncomingWebhook.Verification;
+import java.nio.ByteBuffer;
+import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
+import java.util.Base64;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
+
+/**
+ * Verifies that the sender of a request has a secret of an incoming webhook. Stateless.
+ *
+ * <p>Each signature is an HMAC-SHA256:
+ *
+ * <pre>{@code
+ * method                   header                                 signed content
+ * Standard Webhooks 1.0.0  webhook-signature: v1,BASE64 ...       id.timestamp.body
+ * GitHub                   X-Hub-Signature-256: sha256=HEX        body
+ * Stripe                   Stripe-Signature: t=SECONDS,v1=HEX,... timestamp.body
+ * }</pre>
+ *
+ * <p>Invariants: comparisons take constant time. The body is hashed at most once per secret,
+ * however many signatures a request has. An error quotes nothing from the request or the secret.
+ */
+public final class SignatureVerifier {
+  private static final String ALGORITHM = "HmacSHA256";
+  private static final Pattern SECRET = Pattern.compile("[!-~][ -~]{14,254}[!-~]");
+  private static final Pattern VARIABLE = Pattern.compile("\\$\\{\\w+}|^\\$[A-Z][A-Z0-9_]*$");
+  private static final Pattern EPOCH_SECONDS = Pattern.compile("[0-9]{1,12}");
+
+  private SignatureVerifier() {}
+
+  /**
+   * The parts of a request that are verified.
+   *
+   * @param headers returns the value of a header, given its name in lower case
+   * @param password the bearer token or the password of basic authentication
+   * @param body not modified
+   */
+  public record SignedRequest(
+      Function<String, Optional<String>> headers, Optional<String> password, ByteBuffer body) {
+    private String header(String name) {
+      return headers.apply(name).orElse("");
+    }
+  }
+
+  /**
+   * What a request presents as proof. A missing part is empty.
+   *
+   * @param header the name of the header with the signatures
+   * @param prefix the signed content that precedes the body
+   */
+  private record Proof(String header, List<String> signatures, String timestamp, String prefix) {}
+
+  /** Returns the rule that a secret violates, if any. */
+  static Optional<String> checkSecret(Verification method, String secret) {
+    if (!SECRET.matcher(secret).matches()) {
+      return Optional.of(
+          "must have 16 to 256 printable ASCII characters, and no surrounding spaces");
+    }
+    if (VARIABLE.matcher(secret).find()) {
+      // Everyone who can read the manifest would know this secret.
+      return Optional.of("contains a variable that was not replaced; use envsubst");
+    }
+    try {
+      keyOf(method, secret);
+      return Optional.empty();
+    } catch (IllegalArgumentException e) {
+      return Optional.of("must be base64, optionally preceded by whsec_");
+    }
+  }
+
+  /**
+   * Verifies a request.
+   *
+   * @param nowMs the wall-clock time
+   * @return the reason for rejecting it, or empty if it is authentic and recent
+   */
+  public static Optional<String> check(IncomingWebhook webhook, SignedRequest request, long nowMs) {
+    Verification method = webhook.verification();
+    Proof proof = proofOf(method, request);
+    if (proof.signatures().isEmpty()) {
+      return Optional.of("The " + proof.header() + " header is missing or malformed.");
+    }
+    if (method.signsTimestamp() && !EPOCH_SECONDS.matcher(proof.timestamp()).matches()) {
+      return Optional.of("The signature has no timestamp in seconds since the epoch.");
+    }
+    Predicate<String> matches = secret -> matches(method, secret, proof, request.body());
+    if (!matches.test(webhook.secrets().current())
+        && webhook.secrets().previousAt(nowMs).filter(matches).isEmpty()) {
+      return Optional.of(
+          "The "
+              + proof.header()
+              + " header does not match. Check the secret, and that no proxy changes the request.");
+    }
+    if (method.signsTimestamp()
+        && Math.abs(nowMs - Long.parseLong(proof.timestamp()) * 1000) > webhook.toleranceMs()) {
+      return Optional.of(
+          "The signed timestamp differs from the server's clock by more than tolerance_ms.");
+    }
+    return Optional.empty();
+  }
+
+  private static Proof proofOf(Verification method, SignedRequest request) {
+    return switch (method) {
+      case STANDARD_WEBHOOKS -> {
+        String timestamp = request.header("webhook-timestamp");
+        yield new Proof(
+            "webhook-signature",
+            elements(request.header("webhook-signature"), " ", "v1,"),
+            timestamp,
+            request.header("webhook-id") + "." + timestamp + ".");
+      }
+      case GITHUB ->
+          new Proof(
+              "X-Hub-Signature-256",
+              elements(request.header("x-hub-signature-256"), ",", "sha256="),
+              "",
+              "");
+      case STRIPE -> {
+        String header = request.header("stripe-signature");
+        String timestamp = elements(header, ",", "t=").stream().findFirst().orElse("");
+        yield new Proof(
+            "Stripe-Signature", elements(header, ",", "v1="), timestamp, timestamp + ".");
+      }
+      case PASSWORD -> new Proof("Authorization", request.password().stream().toList(), "", "");
+    };
+  }
+
+  /** Returns the elements of a list that start with a label, without that label. */
+  private static List<String> elements(String list, String separator, String label) {
+    return Stream.of(list.split(separator, -1))
+        .map(String::strip)
+        .filter(element -> element.startsWith(label))
+        .map(element -> element.substring(label.length()))
+        .toList();
+  }
+
+  private static boolean matches(Verification method, String secret, Proof proof, ByteBuffer body) {
+    byte[] key = keyOf(method, secret);
+    byte[] expected =
+        switch (method) {
+          case STANDARD_WEBHOOKS -> Base64.getEncoder().encode(hmac(key, proof.prefix(), body));
+          case GITHUB, STRIPE ->
+              HexFormat.of().formatHex(hmac(key, proof.prefix(), body)).getBytes(UTF_8);
+          case PASSWORD -> key;
+        };
+    return proof.signatures().stream()
+        .anyMatch(signature -> MessageDigest.isEqual(signature.getBytes(UTF_8), expected));
+  }
+
+  /** Stripe's secrets also start with {@code whsec_}, but are used without decoding. */
+  private static byte[] keyOf(Verification method, String secret) {
+    return method == Verification.STANDARD_WEBHOOKS
+        ? Base64.getDecoder().decode(secret.replaceFirst("^whsec_", ""))
+        : secret.getBytes(UTF_8);
+  }
+
+  private static byte[] hmac(byte[] key, String prefix, ByteBuffer body) {
+    try {
+      Mac mac = Mac.getInstance(ALGORITHM);
+      mac.init(new SecretKeySpec(key, ALGORITHM));
+      mac.update(prefix.getBytes(UTF_8));
+      mac.update(body.duplicate());
+      return mac.doFinal();
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("HMAC-SHA256 must be available on every Java platform", e);
+    }
+  }
+}
