@@ -111,6 +111,7 @@ public final class SearchRoutes {
             "cursor");
     private static final int DEFAULT_MAX_EVENTS = 100;
     private static final int MAX_EVENTS = 1_000;
+    private static final int MAX_TEXT_BYTES = 1024;
 
     private SearchQuery() {}
 
@@ -124,7 +125,7 @@ public final class SearchRoutes {
       EventFilter filter =
           new EventFilter(
               parseBytes(fields, "key"),
-              parseBytes(fields, "text"),
+              parseText(fields),
               fields.text("header"),
               parseValueFilter(fields),
               since,
@@ -139,6 +140,14 @@ public final class SearchRoutes {
           fields.integer("max_events", 1, MAX_EVENTS).orElse(DEFAULT_MAX_EVENTS),
           fields.text("cursor"),
           request.quota());
+    }
+
+    private static Optional<ByteBuffer> parseText(Fields fields) throws InvalidJsonException {
+      Optional<ByteBuffer> text = parseBytes(fields, "text");
+      if (text.isPresent() && text.get().remaining() > MAX_TEXT_BYTES) {
+        throw fields.invalid("text", "must have at most " + MAX_TEXT_BYTES + " bytes");
+      }
+      return text;
     }
 
     private static Optional<ByteBuffer> parseBytes(Fields fields, String name)

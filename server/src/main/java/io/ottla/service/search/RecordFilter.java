@@ -12,8 +12,8 @@ import java.util.Optional;
 
 /**
  * Evaluates an {@link EventFilter} against records in place in their batch. Few batches contain a
- * match, so the byte patterns are first searched for in the entire batch, before individual records
- * are parsed. Immutable.
+ * match, so the byte patterns are first searched for in an entire part of a batch, before
+ * individual records are parsed. The time is linear in the size of the records. Immutable.
  */
 final class RecordFilter {
   private final EventFilter filter;
@@ -32,6 +32,10 @@ final class RecordFilter {
     this.headerPrefix = filter.header().map(RecordFilter::prefixOf);
   }
 
+  EventFilter criteria() {
+    return filter;
+  }
+
   private static BytePattern prefixOf(String header) {
     int colon = header.indexOf(':');
     String name = colon < 0 ? header : header.substring(0, colon);
@@ -45,12 +49,12 @@ final class RecordFilter {
         && (filter.sinceMs().isEmpty() || batch.maxTimestampMs() >= filter.sinceMs().getAsLong());
   }
 
-  /** Returns false if the key or the header occurs nowhere in the batch's records. */
+  /** Returns false if the key or the header occurs nowhere in the scanner's part. */
   boolean mayMatch(RecordScanner records) {
     return occursIn(key, records) && occursIn(headerPrefix, records);
   }
 
-  /** Returns false if the text occurs in none of the batch's values as they are stored. */
+  /** Returns false if the text occurs in none of the part's values as they are stored. */
   boolean mayContainText(RecordScanner records) {
     return occursIn(text, records)
         || needsDecoding(records.array(), records.recordsStart(), records.recordsEnd());
@@ -126,6 +130,8 @@ final class RecordFilter {
       if (header.value() != null
           && expected.startsWith(name)
           && expected.startsWith(":", name.length())
+          // No character has an empty encoding, so this bounds the work by the header's size.
+          && expected.length() - name.length() - 1 <= header.value().length
           && Arrays.equals(
               expected.substring(name.length() + 1).getBytes(StandardCharsets.UTF_8),
               header.value())) {
@@ -133,55 +139,5 @@ final class RecordFilter {
       }
     }
     return false;
-  }
-
-  /**
-   * Substring search on bytes with the Boyer-Moore-Horspool algorithm (R. N. Horspool, "Practical
-   * fast searching in strings", 1980). Immutable.
-   */
-  private static final class BytePattern {
-    private final byte[] pattern;
-
-    /**
-     * The bad-character shift table, indexed by the input byte that is aligned with the pattern's
-     * last byte.
-     */
-    private final int[] shifts = new int[256];
-
-    BytePattern(ByteBuffer pattern) {
-      this.pattern = new byte[pattern.remaining()];
-      pattern.get(pattern.position(), this.pattern);
-      Arrays.fill(shifts, this.pattern.length);
-      for (int i = 0; i < this.pattern.length - 1; i++) {
-        shifts[this.pattern[i] & 0xff] = this.pattern.length - 1 - i;
-      }
-    }
-
-    /** Returns whether {@code bytes[from, to)} equals the pattern. */
-    boolean matchesExactly(byte[] bytes, int from, int to) {
-      return Arrays.equals(bytes, from, to, pattern, 0, pattern.length);
-    }
-
-    /**
-     * Returns whether {@code bytes[from, to)} contains the pattern. An empty pattern always
-     * matches.
-     */
-    boolean occursIn(byte[] bytes, int from, int to) {
-      int last = pattern.length - 1;
-      if (last < 0) {
-        return true;
-      }
-      byte lastByte = pattern[last];
-      int position = from + last;
-      while (position < to) {
-        byte current = bytes[position];
-        if (current == lastByte
-            && Arrays.equals(bytes, position - last, position, pattern, 0, last)) {
-          return true;
-        }
-        position += shifts[current & 0xff];
-      }
-      return false;
-    }
   }
 }

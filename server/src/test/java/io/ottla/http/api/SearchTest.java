@@ -158,6 +158,12 @@ class SearchTest {
   }
 
   @Test
+  void limitsTheLengthOfTheText() {
+    assertThat(search("&text=" + "x".repeat(1024))).containsExactly(6);
+    api.get("/search?topic=liked&text=" + "x".repeat(1025)).invalid("text");
+  }
+
+  @Test
   void rejectsMissingTopicOrPartition() {
     api.get("/search").invalid("topic");
     api.get("/search?topic=none").problem(404, "topic_not_found");

@@ -1618,7 +1618,7 @@ paths:
         - name: text
           in: query
           description: Matches events whose value contains this text, as UTF-8 or with JSON escape sequences for its special characters
-          schema: {type: string}
+          schema: {type: string, maxLength: 1024, description: 'At most 1,024 bytes in UTF-8'}
         - name: header
           in: query
           description: Matches events that have this header. Use `name:value` to match its value too.
