@@ -291,7 +291,7 @@ class PackageDependenciesTest {
   @CsvSource({
     "ch.qos.logback, server",
     "com.github.benmanes, security state.partition state.producer state.transaction content"
-        + " cluster.api cluster.scan service",
+        + " cluster.api cluster.scan service storage.record",
     "com.github.luben, storage.record http",
     "com.google.protobuf, content.schema",
     "com.google.re2j, content.schema service",

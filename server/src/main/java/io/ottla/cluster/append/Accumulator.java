@@ -12,7 +12,7 @@ import io.ottla.state.partition.CommandResult.Reason;
 import io.ottla.state.partition.DataCommand;
 import io.ottla.state.partition.DataEntryCodec;
 import io.ottla.state.producer.IdDedupToken;
-import io.ottla.storage.record.RecordBatch;
+import io.ottla.storage.record.DecodedSize;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -106,6 +106,7 @@ public final class Accumulator implements AutoCloseable {
 
   /**
    * Builds and compresses a batch on the calling thread, for callers that create their own command.
+   * The events must {@linkplain Events#fitInBatch fit in a batch}.
    */
   public ByteBuffer buildBatch(Events events) {
     return builders.build(events);
@@ -137,8 +138,9 @@ public final class Accumulator implements AutoCloseable {
 
   private PendingAppend prepare(PartitionAppend append, Events events) {
     long recordsBytes = BatchBuilders.estimateSizeBytes(events.events());
-    if (recordsBytes > RecordBatch.MAX_UNCOMPRESSED_BYTES) {
-      return rejectTooLarge(append);
+    // Small appends are within the limit even when they are merged; see DecodedSize.
+    if (recordsBytes >= AccumulatorLimits.SEPARATE_BATCH_BYTES && !events.fitInBatch()) {
+      return rejectTooLarge(append, DecodedSize.MAX_BYTES + " bytes before compression");
     }
     return recordsBytes >= AccumulatorLimits.SEPARATE_BATCH_BYTES
             || append.dedupToken().isPresent()
@@ -152,7 +154,7 @@ public final class Accumulator implements AutoCloseable {
         append.dedupToken().orElse(null) instanceof IdDedupToken ids ? ids.sizeBytes() : 0;
     int sizeBytes = batch.remaining() + idBytes + DataEntryCodec.sizeBytes(append.delays());
     return sizeBytes > limits.maxAppendBytes()
-        ? rejectTooLarge(append)
+        ? rejectTooLarge(append, limits.maxAppendBytes() + " bytes after compression")
         : newPendingAppend(append, sizeBytes, batch);
   }
 
@@ -191,15 +193,11 @@ public final class Accumulator implements AutoCloseable {
     queue.addBlocking(appends, deadlineNanos);
   }
 
-  private PendingAppend rejectTooLarge(PartitionAppend append) {
+  private PendingAppend rejectTooLarge(PartitionAppend append, String limit) {
     PendingAppend rejected = new PendingAppend(this, append, 0, null);
     rejected.completeNotAppended(
         Reason.TOO_LARGE,
-        "the events for partition "
-            + append.partition()
-            + " exceed the limit of "
-            + limits.maxAppendBytes()
-            + " bytes after compression");
+        "the events for partition " + append.partition() + " exceed the limit of " + limit);
     return rejected;
   }
 

@@ -2,6 +2,7 @@ package io.ottla.cluster.append;
 
 import io.ottla.state.producer.DedupToken;
 import io.ottla.storage.record.Compression;
+import io.ottla.storage.record.DecodedSize;
 import io.ottla.storage.record.Delay;
 import io.ottla.storage.record.DueTime;
 import java.nio.ByteBuffer;
@@ -52,6 +53,20 @@ public record PartitionAppend(
         }
       }
       return this;
+    }
+
+    /** Returns whether a batch of these events is certain to be within {@link DecodedSize}. */
+    public boolean fitInBatch() {
+      long headerCount = 0;
+      for (int i = 0; i < events.size(); i++) {
+        int count = events.get(i).headers().size();
+        if (count > DecodedSize.MAX_HEADERS) {
+          return false;
+        }
+        headerCount += count;
+      }
+      long recordsBytes = BatchBuilders.estimateSizeBytes(events);
+      return DecodedSize.of(recordsBytes, events.size(), headerCount) <= DecodedSize.MAX_BYTES;
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.ottla.cluster.scan;
 
+import io.ottla.storage.record.BatchPart;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.StoredRecord;
@@ -7,21 +8,26 @@ import java.lang.ref.WeakReference;
 import java.util.List;
 
 /**
- * Decodes the committed batches of one partition. A pass often ends within a large compressed
- * batch, so the last one is kept until it is garbage collected. Not thread-safe.
+ * Decodes the committed batches of one partition. A pass often ends within a compressed batch, so
+ * the last part is kept until it is garbage collected. Not thread-safe.
  */
 final class BatchDecoder {
-  private long lastBaseOffset;
-  private WeakReference<List<StoredRecord>> lastRecords = new WeakReference<>(null);
+  private WeakReference<DecodedPart> last = new WeakReference<>(null);
 
-  /** Returns the records of a batch, or none for a control batch. */
-  List<StoredRecord> recordsOf(RecordBatch batch) throws CorruptBatchException {
-    List<StoredRecord> records = batch.baseOffset() == lastBaseOffset ? lastRecords.get() : null;
-    if (records == null) {
-      records = batch.isControl() ? List.of() : batch.records();
-      lastBaseOffset = batch.baseOffset();
-      lastRecords = new WeakReference<>(records);
+  /** The records at the offsets {@code [baseOffset, nextOffset)}. */
+  record DecodedPart(long baseOffset, long nextOffset, List<StoredRecord> records) {}
+
+  /** Decodes the part of a batch that covers an offset. A control batch has no records. */
+  DecodedPart partAt(RecordBatch batch, long offset) throws CorruptBatchException {
+    if (batch.isControl()) {
+      return new DecodedPart(batch.baseOffset(), batch.nextOffset(), List.of());
     }
-    return records;
+    DecodedPart decoded = last.get();
+    if (decoded == null || offset < decoded.baseOffset() || offset >= decoded.nextOffset()) {
+      BatchPart part = batch.partAt(offset);
+      decoded = new DecodedPart(part.baseOffset(), part.nextOffset(), part.records());
+      last = new WeakReference<>(decoded);
+    }
+    return decoded;
   }
 }

@@ -144,20 +144,36 @@ final class ScanPass {
       throw new IOException("this replica does not have offset " + nextOffset);
     }
     for (RecordBatch batch : RecordBatches.iterate(batches.bytes())) {
-      for (StoredRecord record : decoder.recordsOf(batch)) {
-        if (record.offset() >= nextOffset && record.offset() < endOffset) {
-          throttle.beforeEvaluating(new EventContent(topic, record));
-          examine(record.offset(), filters.usesValue() ? valueDecoder.decode(record) : record);
-          if (isDone()) {
-            return;
-          }
+      while (nextOffset < batch.nextOffset()) {
+        scanPart(batch, decoder);
+        if (isDone()) {
+          return;
         }
       }
-      nextOffset = Math.clamp(batch.nextOffset(), nextOffset, endOffset);
-      if (isDone()) {
-        return;
+    }
+  }
+
+  /** Scans the part of a batch that covers {@link #nextOffset}, until the pass is done. */
+  private void scanPart(RecordBatch batch, BatchDecoder decoder) throws IOException {
+    BatchDecoder.DecodedPart part;
+    try {
+      part = decoder.partAt(batch, nextOffset);
+    } catch (CorruptBatchException e) {
+      do {
+        examine(nextOffset, null);
+      } while (nextOffset < batch.nextOffset() && !isDone());
+      return;
+    }
+    for (StoredRecord record : part.records()) {
+      if (record.offset() >= nextOffset && record.offset() < endOffset) {
+        throttle.beforeEvaluating(new EventContent(topic, record));
+        examine(record.offset(), filters.usesValue() ? valueDecoder.decode(record) : record);
+        if (isDone()) {
+          return;
+        }
       }
     }
+    nextOffset = Math.clamp(part.nextOffset(), nextOffset, endOffset);
   }
 
   /**

@@ -8,6 +8,7 @@ import io.ottla.platform.time.GuardedClock;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.storage.record.Compression;
+import io.ottla.storage.record.DecodedSize;
 import io.ottla.storage.record.DueTime;
 import io.ottla.storage.record.TimestampRange;
 import java.time.InstantSource;
@@ -79,6 +80,14 @@ final class EventRules {
               ErrorCode.RECORD_TOO_LARGE,
               "the event is %d bytes, but topic %s allows at most %d"
                   .formatted(sizeBytes, topic.name(), limitBytes))
+          .notAppended();
+    }
+    int headerCount = event.headers().size() + (event.delayMs() > 0 ? 1 : 0);
+    if (headerCount > DecodedSize.MAX_HEADERS) {
+      return ServiceError.of(
+              ErrorCode.RECORD_TOO_LARGE,
+              "the event has %d headers, but at most %d are allowed"
+                  .formatted(headerCount, DecodedSize.MAX_HEADERS))
           .notAppended();
     }
     return null;

@@ -21,6 +21,7 @@ import io.ottla.state.schema.SchemaRegistry;
 import io.ottla.storage.record.BatchPatch;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.CorruptBatchException;
+import io.ottla.storage.record.DecodedSize;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatchBuilder;
 import io.ottla.storage.record.RecordScanner;
@@ -52,12 +53,12 @@ final class ValueValidator {
   private static final Semaphore MEMORY_PERMITS =
       new Semaphore(
           Math.clamp(
-              Runtime.getRuntime().maxMemory() / 16 / RecordBatch.MAX_UNCOMPRESSED_BYTES,
+              Runtime.getRuntime().maxMemory() / 16 / DecodedSize.MAX_BYTES,
               1,
               Runtime.getRuntime().availableProcessors()),
           true);
 
-  /** The most records that are sorted by schema at once. Each needs 16 bytes. */
+  /** The most records that are sorted by schema at once. Each needs 20 bytes. */
   private static final int MAX_SORTED_RECORDS = 256 * 1024;
 
   private static final int MAX_RECORDS_WITHOUT_PERMIT = 4096;
@@ -243,7 +244,7 @@ final class ValueValidator {
       if (incomplete.isEmpty()) {
         return ServiceResult.ok(Optional.empty());
       }
-      return records.recordsEnd() - records.recordsStart() <= RecordBatch.MAX_BYTES
+      return uncompressedBytes(batch) <= RecordBatch.MAX_BYTES
           ? addMessageIndexes(batch, incomplete)
           : violation(
               "a batch without Protobuf's message indexes is limited to 4 MiB uncompressed", "");
@@ -256,6 +257,14 @@ final class ValueValidator {
     }
   }
 
+  private static long uncompressedBytes(RecordBatch batch) throws CorruptBatchException {
+    long sizeBytes = 0;
+    for (RecordScanner records = batch.scanner(); records.next(); ) {
+      sizeBytes += records.recordBytes();
+    }
+    return sizeBytes;
+  }
+
   /**
    * Checks the scanner's next records, and marks those that lack message indexes as incomplete.
    *
@@ -264,23 +273,25 @@ final class ValueValidator {
   private Optional<Failure> checkRecords(
       RecordScanner records, int first, int count, BitSet incomplete) throws CorruptBatchException {
     budget.beginSortedPart();
+    byte[][] arrays = new byte[count][];
     int[] starts = new int[count];
     int[] lengths = new int[count];
     var tombstones = new BitSet();
     for (int i = 0; i < count && records.next(); i++) {
+      arrays[i] = records.array();
       starts[i] = records.valueStart();
       lengths[i] = records.valueEnd() - records.valueStart();
       tombstones.set(i, !records.hasValue());
     }
-    ByteBuffer bytes = ByteBuffer.wrap(records.array());
+    IntFunction<ByteBuffer> values = i -> ByteBuffer.wrap(arrays[i], starts[i], lengths[i]).slice();
     return SchemaOrder.firstFailure(
         count,
-        i -> WireFormat.schemaId(bytes.slice(starts[i], lengths[i])).orElse(Event.NO_SCHEMA),
+        i -> WireFormat.schemaId(values.apply(i)).orElse(Event.NO_SCHEMA),
         i -> {
           ServiceResult<Storage> result =
               tombstones.get(i)
                   ? ServiceResult.ok(Storage.UNCHANGED)
-                  : checkStored(bytes.slice(starts[i], lengths[i]));
+                  : checkStored(values.apply(i));
           if (result instanceof ServiceResult.Ok<Storage>(Storage storage)) {
             incomplete.set(first + i, storage == Storage.WITH_MESSAGE_INDEX);
           }
@@ -296,11 +307,14 @@ final class ValueValidator {
       var builder = new RecordBatchBuilder(batch.compression());
       RecordScanner records = batch.scanner();
       for (int index = 0; records.next(); index++) {
-        StoredRecord record = records.copyRecord();
+        StoredRecord record = records.record();
         ByteBuffer value =
             incomplete.get(index)
                 ? WireFormat.withFirstMessageIndex(records.value())
                 : record.value();
+        if (!builder.hasSpaceFor(record.key(), value, record.headers())) {
+          return violation("the batch is too large to add Protobuf's message indexes", "");
+        }
         builder.append(record.timestampMs(), record.key(), value, record.headers());
       }
       ByteBuffer rebuilt = builder.build();

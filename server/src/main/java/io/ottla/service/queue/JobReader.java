@@ -68,6 +68,7 @@ final class JobReader {
   /** Returns null if the record was deleted or its transaction was aborted. */
   @Nullable StoredRecord recordAt(long offset) throws IOException {
     if (batch == null || offset < batch.baseOffset() || offset >= batch.nextOffset()) {
+      batch = null; // The read may wait for memory.
       batch =
           batchCache.batchAt(
               partition.reader(offset), partition.cluster().id(), partition.id(), offset, false);

@@ -20,6 +20,7 @@ import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.ChangeJob;
 import io.ottla.state.queue.QueueState;
 import io.ottla.storage.record.CorruptBatchException;
+import io.ottla.storage.record.DecompressionBusyException;
 import io.ottla.storage.record.DueTime;
 import io.ottla.storage.record.StoredRecord;
 import io.ottla.storage.segment.BucketUnavailableException;
@@ -76,7 +77,9 @@ public final class Jobs {
     Lister lister = new Lister(state, new RecordCollector(queue.cluster(), limits));
     for (int i = from.partitionIndex(); i < queue.partitions().size(); i++) {
       long first = i == from.partitionIndex() ? from.offset() : 0;
-      switch (read(queue.partitions().get(i), matcher, reader -> lister.addFrom(reader, first))) {
+      QueuePartition partition = queue.partitions().get(i);
+      switch (readAndCollect(
+          partition, matcher, lister.collector, reader -> lister.addFrom(reader, first))) {
         case ServiceResult.Rejected<Long>(ServiceError error) -> {
           return ServiceResult.rejected(error);
         }
@@ -127,7 +130,12 @@ public final class Jobs {
     for (QueuePartition partition : queue.partitions()) {
       result =
           result.then(
-              _ -> read(partition, matcher, reader -> select(reader, selector, collector, jobs)));
+              _ ->
+                  readAndCollect(
+                      partition,
+                      matcher,
+                      collector,
+                      reader -> select(reader, selector, collector, jobs)));
     }
     return result;
   }
@@ -335,6 +343,16 @@ public final class Jobs {
         "the queue has no such job: it has finished, was cancelled, or never existed");
   }
 
+  /** Runs a read that collects jobs, and repeats it if the first job had to wait for memory. */
+  private <T> ServiceResult<T> readAndCollect(
+      QueuePartition partition, JobMatcher matcher, RecordCollector collector, Read<T> read) {
+    ServiceResult<T> result;
+    do {
+      result = read(partition, matcher, read);
+    } while (collector.awaitMemory());
+    return result;
+  }
+
   private <T> ServiceResult<T> read(QueuePartition partition, JobMatcher matcher, Read<T> read) {
     try {
       return ServiceResult.ok(read.from(new JobReader(partition, matcher, batchCache)));
@@ -344,6 +362,8 @@ public final class Jobs {
       return ServiceResult.rejected(e.error());
     } catch (BucketUnavailableException e) {
       return ServiceResult.rejected(TieredTopics.toError(e));
+    } catch (DecompressionBusyException e) {
+      return ServiceResult.rejected(RecordCollector.toError(e));
     } catch (CorruptBatchException e) {
       return ServiceResult.rejected(ErrorCode.DAMAGED_RECORD, QueueState.CORRUPTION_REASON);
     } catch (IOException e) {

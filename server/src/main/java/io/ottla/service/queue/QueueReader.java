@@ -19,6 +19,7 @@ import io.ottla.state.queue.QueueState;
 import io.ottla.state.queue.QueueState.AckAndTakeResult;
 import io.ottla.state.queue.QueueView;
 import io.ottla.storage.record.CorruptBatchException;
+import io.ottla.storage.record.DecompressionBusyException;
 import io.ottla.storage.record.DueTime;
 import io.ottla.storage.record.StoredRecord;
 import io.ottla.storage.segment.BucketUnavailableException;
@@ -143,6 +144,11 @@ public final class QueueReader {
       while (offset < range.end() && stopReason == null && !isBlocked) {
         try {
           offset = readBatch(partition, range, offset);
+          if (collector.awaitMemory()) {
+            stopReason = null;
+          }
+        } catch (DecompressionBusyException e) {
+          stopReason = RecordCollector.toError(e);
         } catch (CorruptBatchException e) {
           unreadAcks.add(
               new Ack(
@@ -173,6 +179,10 @@ public final class QueueReader {
     private long readBatch(QueuePartition partition, DeliveryRange range, long firstOffset)
         throws IOException {
       DecodedBatch batch = batchAt(partition, firstOffset);
+      if (batch != null && !collector.tryHold(batch, 0)) {
+        stopReason = RecordCollector.memoryExhaustedError();
+        return firstOffset;
+      }
       List<StoredRecord> records = batch == null ? List.of() : batch.records();
       long offset = firstOffset;
       int index = batch == null ? 0 : batch.indexOf(firstOffset);
@@ -225,6 +235,7 @@ public final class QueueReader {
     }
 
     ServiceResult<List<QueueEvent>> toResult() {
+      collector.releaseUnusedMemory();
       return events.isEmpty() && stopReason != null
           ? ServiceResult.rejected(stopReason)
           : ServiceResult.ok(events);

@@ -1,10 +1,12 @@
 package io.ottla.service.search;
 
 import io.ottla.cluster.api.ValueDecoder;
+import io.ottla.content.FilterThrottle;
 import io.ottla.service.fetch.reader.FilteredScan;
 import io.ottla.service.fetch.reader.RecordCollector;
 import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.OffsetLookup;
+import io.ottla.storage.record.BatchPart;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordScanner;
@@ -19,6 +21,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 
 /**
  * Searches an offset range of one partition backwards, one chunk at a time, and buffers the matches
@@ -26,6 +29,10 @@ import java.util.Set;
  *
  * <p>The log can only be read forwards, so each chunk starts at an estimated offset. The size of a
  * chunk is used to estimate how many offsets the next one should span.
+ *
+ * <p>Invariant: between two checks of the time budget, a search processes at most one {@link
+ * BatchPart}, and decodes at most one value with a schema. Only a few searches run at a time, so
+ * they may hold their chunks while they wait to decompress a batch.
  */
 final class PartitionSearch {
   /**
@@ -66,6 +73,9 @@ final class PartitionSearch {
   private int decodedValuesInChunk;
   private long decodedBytesInChunk;
 
+  /** Whether the current chunk has covered any offset, so that it may end. */
+  private boolean hasAdvanced;
+
   /**
    * Creates a search of {@code [fromOffset, nextOffset)}, clamped to the partition's readable
    * range.
@@ -76,7 +86,7 @@ final class PartitionSearch {
    */
   PartitionSearch(
       SearchChunk.PartitionSource source,
-      EventFilter criteria,
+      RecordFilter filter,
       FilteredScan scan,
       ValueDecoder decoder,
       long fromOffset,
@@ -86,10 +96,10 @@ final class PartitionSearch {
     LogOffsets offsets = source.offsets();
     this.isDeferred = isDeferred;
     this.source = source;
-    this.criteria = criteria;
+    this.criteria = filter.criteria();
     this.scan = scan;
     this.decoder = decoder;
-    this.filter = new RecordFilter(criteria);
+    this.filter = filter;
     this.startOffset =
         Math.max(offsets.logStartOffset(), Math.min(fromOffset, offsets.lastStableOffset()));
     this.nextOffset = Math.min(nextOffset, offsets.lastStableOffset());
@@ -187,7 +197,7 @@ final class PartitionSearch {
   /** Consumes the newest buffered event. */
   void removeEvent() {
     StoredRecord event = buffered.removeFirst();
-    bufferedBytes -= RecordCollector.sizeBytes(event);
+    bufferedBytes -= RecordCollector.heapBytes(event);
     nextOffset = buffered.isEmpty() ? scannedFromOffset : event.offset();
   }
 
@@ -204,10 +214,12 @@ final class PartitionSearch {
    *
    * @param maxEvents the maximum number of events to buffer, at least 1
    * @param maxBytes the maximum total size of the buffered events; a single event may exceed it
+   * @param isExpired ends the chunk early, but not before the search has advanced
    * @return the corrupt ranges that were skipped
    * @throws IOException if the replica is currently unreadable
    */
-  List<CorruptOffsetRange> searchChunk(int maxEvents, long maxBytes) throws IOException {
+  List<CorruptOffsetRange> searchChunk(int maxEvents, long maxBytes, BooleanSupplier isExpired)
+      throws IOException {
     resolveStartOffset();
     LogOffsets offsets = source.offsets();
     startOffset = Math.max(startOffset, offsets.logStartOffset());
@@ -217,19 +229,15 @@ final class PartitionSearch {
     SearchChunk chunk = readChunk();
     decodedValuesInChunk = 0;
     decodedBytesInChunk = 0;
+    hasAdvanced = false;
     List<CorruptOffsetRange> corruptRanges = new ArrayList<>(chunk.corruptRanges());
     scannedFromOffset = chunk.fromOffset();
     for (int i = chunk.batches().size() - 1;
         i >= 0 && scannedFromOffset == chunk.fromOffset();
         i--) {
       RecordBatch batch = chunk.batches().get(i);
-      if (buffered.size() >= maxEvents || bufferedBytes >= maxBytes) {
-        scannedFromOffset = batch.nextOffset();
-        break;
-      }
-      newestTimestampMs = batch.baseTimestampMs();
       try {
-        searchBatch(batch, maxEvents, maxBytes);
+        searchBatch(batch, maxEvents, maxBytes, isExpired);
       } catch (CorruptBatchException e) {
         corruptRanges.add(
             new CorruptOffsetRange(partition(), batch.baseOffset(), batch.nextOffset()));
@@ -283,21 +291,51 @@ final class PartitionSearch {
   }
 
   /**
-   * Buffers the batch's matching events. If they exceed the limits, keeps only the newest and
-   * raises {@link #scannedFromOffset} past the dropped ones.
+   * Searches the parts of a batch, newest first. At a limit, raises {@link #scannedFromOffset} past
+   * the remaining ones.
    */
-  private void searchBatch(RecordBatch batch, int maxEvents, long maxBytes) throws IOException {
-    if (!filter.mayMatch(batch)) {
-      return;
+  private void searchBatch(
+      RecordBatch batch, int maxEvents, long maxBytes, BooleanSupplier isExpired)
+      throws IOException {
+    long chunkFromOffset = scannedFromOffset;
+    long firstOffset = Math.max(startOffset, batch.baseOffset());
+    long endOffset = Math.min(nextOffset, batch.nextOffset());
+    while (endOffset > firstOffset && scannedFromOffset == chunkFromOffset) {
+      if (buffered.size() >= maxEvents
+          || bufferedBytes >= maxBytes
+          || (hasAdvanced && isExpired.getAsBoolean())) {
+        scannedFromOffset = endOffset;
+        return;
+      }
+      hasAdvanced = true;
+      newestTimestampMs = batch.baseTimestampMs();
+      if (!filter.mayMatch(batch)) {
+        return;
+      }
+      BatchPart part = batch.partAt(endOffset - 1);
+      searchPart(part, maxEvents, maxBytes, isExpired);
+      endOffset = part.baseOffset();
+      if (endOffset > firstOffset) {
+        scan.throttle().release();
+        FilterThrottle.yieldIfVirtual();
+      }
     }
+  }
+
+  /**
+   * Buffers the part's matching events. If they exceed the limits, keeps only the newest and raises
+   * {@link #scannedFromOffset} past the dropped ones.
+   */
+  private void searchPart(BatchPart part, int maxEvents, long maxBytes, BooleanSupplier isExpired)
+      throws IOException {
     // With a read grant, the client's criteria must not see other events, since the time that they
     // take would reveal content.
     boolean selectsAll = scan.selectsAll();
-    Set<Long> selected = selectsAll ? Set.of() : selectOffsets(batch);
+    Set<Long> selected = selectsAll ? Set.of() : selectOffsets(part);
     if (!selectsAll && selected.isEmpty()) {
       return;
     }
-    RecordScanner records = batch.scanner();
+    RecordScanner records = part.scanner();
     if (selectsAll && !filter.mayMatch(records)) {
       return;
     }
@@ -310,9 +348,9 @@ final class PartitionSearch {
           && records.offset() < nextOffset
           && (selectsAll || selected.contains(records.offset()))
           && isCandidate(records, mayContainText)) {
-        StoredRecord event = records.copyRecord();
+        StoredRecord event = records.record().detach();
         candidates.addLast(event);
-        candidateBytes += RecordCollector.sizeBytes(event);
+        candidateBytes += RecordCollector.heapBytes(event);
         if (ValueDecoder.isFramed(event.value())) {
           maxCandidates = MAX_DECODED_VALUES;
         }
@@ -320,12 +358,12 @@ final class PartitionSearch {
             && (candidates.size() + buffered.size() > maxCandidates
                 || candidateBytes + bufferedBytes > maxBytes)) {
           StoredRecord dropped = candidates.removeFirst();
-          candidateBytes -= RecordCollector.sizeBytes(dropped);
+          candidateBytes -= RecordCollector.heapBytes(dropped);
           scannedFromOffset = dropped.offset() + 1;
         }
       }
     }
-    bufferMatches(candidates, maxEvents, maxBytes);
+    bufferMatches(candidates, maxEvents, maxBytes, isExpired);
   }
 
   /**
@@ -344,12 +382,14 @@ final class PartitionSearch {
    * Decodes the candidates, newest first, and buffers those that match. At a limit, raises {@link
    * #scannedFromOffset} past the remaining ones.
    */
-  private void bufferMatches(Deque<StoredRecord> candidates, int maxEvents, long maxBytes)
+  private void bufferMatches(
+      Deque<StoredRecord> candidates, int maxEvents, long maxBytes, BooleanSupplier isExpired)
       throws IOException {
     for (StoredRecord candidate : candidates.reversed()) {
       if (buffered.size() >= maxEvents
           || bufferedBytes >= maxBytes
-          || (decodedValuesInChunk > 0 && decoder.isParseLimitReached())
+          || (decodedValuesInChunk > 0
+              && (decoder.isParseLimitReached() || isExpired.getAsBoolean()))
           || decodedValuesInChunk >= MAX_DECODED_VALUES
           || decodedBytesInChunk >= MAX_DECODED_BYTES) {
         scannedFromOffset = candidate.offset() + 1;
@@ -359,24 +399,24 @@ final class PartitionSearch {
       boolean isFramed = ValueDecoder.isFramed(event.value());
       if (isFramed) {
         decodedValuesInChunk++;
-        decodedBytesInChunk += RecordCollector.sizeBytes(event);
+        decodedBytesInChunk += RecordCollector.heapBytes(event);
       }
       if (!isFramed || filter.matchesValue(Objects.requireNonNull(event.readableValue()))) {
         buffered.addLast(event);
-        bufferedBytes += RecordCollector.sizeBytes(event);
+        bufferedBytes += RecordCollector.heapBytes(event);
       }
     }
   }
 
   /**
-   * Returns the offsets in the batch that the CEL filters select. At the scan limit, raises {@link
+   * Returns the offsets in the part that the CEL filters select. At the scan limit, raises {@link
    * #scannedFromOffset} past the older records that were not evaluated.
    */
-  private Set<Long> selectOffsets(RecordBatch batch) throws IOException {
+  private Set<Long> selectOffsets(BatchPart part) throws IOException {
     Set<Long> selected = new HashSet<>();
     scan.resume(source.topicId());
     try {
-      for (StoredRecord record : batch.records().reversed()) {
+      for (StoredRecord record : part.records().reversed()) {
         if (record.offset() < startOffset || record.offset() >= nextOffset) {
           continue;
         }

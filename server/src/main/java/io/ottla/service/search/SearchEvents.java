@@ -12,8 +12,10 @@ import io.ottla.service.fetch.ReadResolver;
 import io.ottla.service.fetch.ReadResolver.ReadableTopic;
 import io.ottla.service.fetch.reader.BatchReader;
 import io.ottla.service.fetch.reader.FilteredScan;
+import io.ottla.service.fetch.reader.RecordCollector;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.PartitionReader;
+import io.ottla.storage.record.DecompressionBusyException;
 import io.ottla.storage.segment.BucketUnavailableException;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -140,6 +142,8 @@ public final class SearchEvents {
       return ServiceResult.ok(run(topic, request, plan, fromLeaders));
     } catch (LeaderCallException e) {
       return ServiceResult.rejected(e.error());
+    } catch (DecompressionBusyException e) {
+      return ServiceResult.rejected(RecordCollector.toError(e));
     } catch (BucketUnavailableException e) {
       return ServiceResult.rejected(TieredTopics.toError(e));
     } catch (IOException e) {

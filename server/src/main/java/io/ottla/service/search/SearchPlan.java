@@ -6,6 +6,7 @@ import io.ottla.service.fetch.reader.FilteredScan;
 import io.ottla.state.partition.OffsetLookup;
 import io.ottla.storage.record.CorruptBatchException;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -18,16 +19,20 @@ import java.util.List;
  * published out of timestamp order.
  */
 final class SearchPlan {
+  private static final Duration MAX_LOOKUP_TIME = Duration.ofSeconds(2);
+
   private final List<PartitionSearch> searches = new ArrayList<>();
   private final boolean hasDeferredRanges;
 
+  private final RecordFilter filter;
   private final FilteredScan scan;
   private final ValueDecoder decoder;
 
-  private SearchPlan(boolean hasDeferredRanges, FilteredScan scan, SchemaProvider schemas) {
+  private SearchPlan(EventFilter filter, FilteredScan scan, SchemaProvider schemas) {
     this.decoder = new ValueDecoder(schemas, scan.throttle());
     this.scan = scan;
-    this.hasDeferredRanges = hasDeferredRanges;
+    this.filter = new RecordFilter(filter);
+    this.hasDeferredRanges = filter.untilMs().isPresent();
   }
 
   /**
@@ -38,21 +43,28 @@ final class SearchPlan {
     return filter.untilMs().isPresent() ? 3 : 1;
   }
 
-  /** Creates a plan that starts at the current end of each partition. */
+  /**
+   * Creates a plan that starts at the current end of each partition. A lookup by timestamp may
+   * decompress a batch, so after {@link #MAX_LOOKUP_TIME}, the remaining partitions defer nothing.
+   */
   static SearchPlan create(
       List<SearchChunk.PartitionSource> partitions,
       EventFilter filter,
       FilteredScan scan,
       SchemaProvider schemas)
       throws IOException {
-    SearchPlan plan = new SearchPlan(filter.untilMs().isPresent(), scan, schemas);
+    SearchPlan plan = new SearchPlan(filter, scan, schemas);
+    long startNanos = System.nanoTime();
     for (SearchChunk.PartitionSource partition : partitions) {
       if (plan.hasDeferredRanges) {
-        long deferredStart = firstOffsetAfter(partition, filter.untilMs().getAsLong());
-        plan.addRanges(partition, filter, deferredStart, deferredStart, Long.MAX_VALUE);
+        boolean hasTime = System.nanoTime() - startNanos < MAX_LOOKUP_TIME.toNanos();
+        long deferredStart =
+            hasTime ? firstOffsetAfter(partition, filter.untilMs().getAsLong()) : Long.MAX_VALUE;
+        plan.addRanges(partition, deferredStart, deferredStart, Long.MAX_VALUE);
       } else {
         plan.searches.add(
-            new PartitionSearch(partition, filter, scan, plan.decoder, 0, Long.MAX_VALUE, false));
+            new PartitionSearch(
+                partition, plan.filter, scan, plan.decoder, 0, Long.MAX_VALUE, false));
       }
     }
     return plan;
@@ -71,30 +83,22 @@ final class SearchPlan {
       SchemaProvider schemas,
       List<Long> offsets)
       throws IOException {
-    SearchPlan plan = new SearchPlan(filter.untilMs().isPresent(), scan, schemas);
+    SearchPlan plan = new SearchPlan(filter, scan, schemas);
     for (int i = 0; i < partitions.size(); i++) {
       if (plan.hasDeferredRanges) {
         plan.addRanges(
-            partitions.get(i),
-            filter,
-            offsets.get(3 * i),
-            offsets.get(3 * i + 1),
-            offsets.get(3 * i + 2));
+            partitions.get(i), offsets.get(3 * i), offsets.get(3 * i + 1), offsets.get(3 * i + 2));
       } else {
         plan.searches.add(
             new PartitionSearch(
-                partitions.get(i), filter, scan, plan.decoder, 0, offsets.get(i), false));
+                partitions.get(i), plan.filter, scan, plan.decoder, 0, offsets.get(i), false));
       }
     }
     return plan;
   }
 
   private void addRanges(
-      SearchChunk.PartitionSource partition,
-      EventFilter filter,
-      long nextOffset,
-      long deferredStart,
-      long deferredEnd)
+      SearchChunk.PartitionSource partition, long nextOffset, long deferredStart, long deferredEnd)
       throws IOException {
     searches.add(new PartitionSearch(partition, filter, scan, decoder, 0, nextOffset, false));
     searches.add(

@@ -1,5 +1,6 @@
 package io.ottla.service.search;
 
+import io.ottla.content.FilterThrottle;
 import io.ottla.service.fetch.reader.RecordCollector;
 import io.ottla.storage.record.StoredRecord;
 import java.io.IOException;
@@ -7,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
+import java.util.function.BooleanSupplier;
 
 /**
  * Merges the searches of several partitions, newest event first. Each step collects an event from,
@@ -41,12 +43,13 @@ final class TopicSearch {
   private final List<FoundEvent> events = new ArrayList<>();
   private final List<CorruptOffsetRange> corruptRanges = new ArrayList<>();
   private long eventBytes;
+  private long resultBytes;
   private boolean isFull;
 
   /**
    * Creates a search over the given partition ranges.
    *
-   * @param timeBudgetNanos the time after which no further chunk is started
+   * @param timeBudgetNanos the time after which the search ends, once it has advanced
    */
   TopicSearch(List<PartitionSearch> partitions, int maxEvents, long timeBudgetNanos) {
     this.timeBudgetNanos = timeBudgetNanos;
@@ -90,22 +93,23 @@ final class TopicSearch {
 
   /**
    * Searches until the result is full, all offsets are covered or the time budget is spent. Scans
-   * at least one chunk, if any remain.
+   * at least one offset, if any remain.
    *
    * @throws IOException if a replica is currently unreadable; the events collected so far remain
    *     available
    */
   void run() throws IOException {
     long startNanos = System.nanoTime();
+    BooleanSupplier isExpired = () -> System.nanoTime() - startNanos >= timeBudgetNanos;
     collectNewest();
     do {
-      searchNextChunk();
+      searchNextChunk(isExpired);
       collectNewest();
     } while (!isFull
         && !unfinished.isEmpty()
         && !unfinished.element().isScanLimitReached()
         && corruptRanges.size() < MAX_CORRUPT_RANGES
-        && System.nanoTime() - startNanos < timeBudgetNanos);
+        && !isExpired.getAsBoolean());
     if (searchedOffsets() == 0) {
       collectBuffered();
     }
@@ -119,11 +123,12 @@ final class TopicSearch {
     while (!isFull && !unfinished.isEmpty() && unfinished.element().hasEvent()) {
       PartitionSearch newest = unfinished.remove();
       StoredRecord event = newest.peekEvent();
-      long sizeBytes = RecordCollector.sizeBytes(event);
-      if (events.isEmpty() || eventBytes + sizeBytes <= MAX_RESULT_BYTES) {
+      long heapBytes = RecordCollector.heapBytes(event);
+      if (events.isEmpty() || resultBytes + heapBytes <= MAX_RESULT_BYTES) {
         newest.removeEvent();
         events.add(new FoundEvent(newest.partition(), event));
-        eventBytes += sizeBytes;
+        resultBytes += heapBytes;
+        eventBytes += RecordCollector.sizeBytes(event);
         isFull = events.size() >= maxEvents;
       } else {
         isFull = true;
@@ -145,15 +150,16 @@ final class TopicSearch {
     }
   }
 
-  private void searchNextChunk() throws IOException {
+  private void searchNextChunk(BooleanSupplier isExpired) throws IOException {
     if (unfinished.isEmpty()) {
       return;
     }
     PartitionSearch newest = unfinished.remove();
-    corruptRanges.addAll(newest.searchChunk(maxEvents - events.size(), MAX_RESULT_BYTES));
+    corruptRanges.addAll(
+        newest.searchChunk(maxEvents - events.size(), MAX_RESULT_BYTES, isExpired));
     enqueueIfUnfinished(newest);
     enforceBufferLimit();
-    yieldIfVirtual();
+    FilterThrottle.yieldIfVirtual();
   }
 
   /**
@@ -175,17 +181,6 @@ final class TopicSearch {
       unfinished.remove(oldest);
       oldest.evictBuffer();
       unfinished.add(oldest);
-    }
-  }
-
-  /**
-   * Lets other requests run. A virtual thread is not preempted and would otherwise occupy its
-   * carrier thread until it blocks.
-   */
-  @SuppressWarnings("ThreadPriorityCheck")
-  private static void yieldIfVirtual() {
-    if (Thread.currentThread().isVirtual()) {
-      Thread.yield();
     }
   }
 }

@@ -21,6 +21,7 @@ import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.Delay;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatchBuilder;
+import io.ottla.storage.record.RecordScanner;
 import io.ottla.storage.record.StoredRecord;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -179,7 +180,9 @@ final class PartitionAppender {
       return;
     }
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE);
-    for (StoredRecord record : RecordBatch.wrap(append.batch()).records()) {
+    RecordScanner records = RecordBatch.wrap(append.batch()).scanner();
+    while (records.next()) {
+      StoredRecord record = records.record();
       if (GroupRecordJson.decode(Objects.requireNonNull(record.key()), record.value())
               instanceof GroupRecord.OffsetSet commit
           && offsets.partitions().contains(commit.partition())) {
@@ -199,8 +202,10 @@ final class PartitionAppender {
    */
   private void applyToGroups(RecordBatch batch, long supersedeBeforeIndex) throws IOException {
     HeapLimit.charge(2L * HeapLimit.MAP_ENTRY_BYTES * batch.recordCount());
+    RecordScanner scanner = batch.scanner();
     List<GroupTable.KeyValue> records = new ArrayList<>(batch.recordCount());
-    for (StoredRecord record : batch.records()) {
+    while (scanner.next()) {
+      StoredRecord record = scanner.record();
       records.add(new GroupTable.KeyValue(record.key(), record.value()));
     }
     for (var group : state.groups().apply(records).entrySet()) {

@@ -1,6 +1,7 @@
 package io.ottla.storage.log;
 
 import io.ottla.storage.record.CorruptBatchException;
+import io.ottla.storage.record.DecompressionBusyException;
 import io.ottla.storage.segment.Segment;
 import io.ottla.storage.segment.SegmentTimestamps;
 import io.ottla.storage.segment.TimestampAndOffset;
@@ -56,7 +57,9 @@ public final class LogTimestamps {
       boolean partiallyTrimmed =
           segment.baseOffset() < startOffset && startOffset < segment.nextOffset();
       if (partiallyTrimmed && segment.summary().maxTimestampMs() > maxTimestampMs) {
-        maxTimestampMs = new SegmentTimestamps(segment).maxTimestamp(startOffset);
+        maxTimestampMs =
+            DecompressionBusyException.retry(
+                () -> new SegmentTimestamps(segment).maxTimestamp(startOffset));
       } else if (segment.baseOffset() >= startOffset) {
         maxTimestampMs = Math.max(maxTimestampMs, segment.summary().maxTimestampMs());
       }
@@ -192,7 +195,9 @@ public final class LogTimestamps {
               .readWithRepair(
                   segment,
                   LogRepair.MAX_REPAIR_BYTES,
-                  () -> lookup.apply(new SegmentTimestamps(segment), startOffset));
+                  () ->
+                      DecompressionBusyException.retry(
+                          () -> lookup.apply(new SegmentTimestamps(segment), startOffset)));
       if (result.isPresent()) {
         return result;
       }

@@ -39,7 +39,7 @@ public final class PrefixEraser {
     if (hasPrefixBelow(offset) && !isCompacted()) {
       try {
         copyFrom(offset).advance(maxBytes);
-      } catch (CorruptBatchException | SegmentRewriter.SegmentFullException | LinkageError e) {
+      } catch (CorruptBatchException | SegmentRewriter.CannotRewriteException | LinkageError e) {
         failure.set(e.toString());
         discardCopy();
       }

@@ -7,6 +7,7 @@ import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatchBuilder;
 import io.ottla.storage.record.RecordBatches;
+import io.ottla.storage.record.RecordScanner;
 import io.ottla.storage.record.StoredRecord;
 import io.ottla.storage.segment.BatchVerifier;
 import io.ottla.storage.segment.LeaderEpochCache;
@@ -33,6 +34,8 @@ import java.util.function.Predicate;
  *       producer fields, since producer state is not rebuilt from segments. Aborted batches could
  *       then no longer be identified, so they are always dropped, regardless of the retained
  *       offsets.
+ *   <li>A batch that has a valid checksum but cannot be decoded is copied unchanged. It is the same
+ *       on all replicas, so failing would stop all of them, and again at every start.
  * </ul>
  *
  * <p>The output is deterministic: it depends only on the source segments, the compaction, the
@@ -113,8 +116,7 @@ final class SegmentRewriter {
   /**
    * Rewrites the source segments into the target.
    *
-   * @return false if the retained records do not fit in one segment; the target must then be
-   *     discarded
+   * @return false in the cases of {@link CannotRewriteException}; the target must then be discarded
    * @throws CorruptBatchException if a source batch is corrupt and cannot be repaired
    */
   boolean rewrite(List<Segment> sources) throws IOException {
@@ -124,7 +126,7 @@ final class SegmentRewriter {
       }
       finishBatch(sources.getLast().nextOffset());
       return true;
-    } catch (SegmentFullException e) {
+    } catch (CannotRewriteException e) {
       return false;
     }
   }
@@ -160,15 +162,29 @@ final class SegmentRewriter {
     if (batch.sizeBytes() >= MIN_COPY_BYTES
         && baseOffset >= startOffset
         && retained.retainsAll(baseOffset, batch.nextOffset())) {
-      finishBatch(baseOffset);
-      write(batch.bytes(), batch.nextOffset());
+      copy(batch);
       return;
     }
-    for (StoredRecord record : batch.records()) {
-      if (record.offset() >= startOffset && retained.isRetained(record.offset())) {
-        appendRecord(record, batch.logAppendTimeMs());
+    RecordScanner records;
+    try {
+      records = batch.scanner();
+    } catch (CorruptBatchException e) {
+      if (baseOffset < startOffset) {
+        throw new CannotRewriteException(e.getMessage());
+      }
+      copy(batch);
+      return;
+    }
+    while (records.next()) {
+      if (records.offset() >= startOffset && retained.isRetained(records.offset())) {
+        appendRecord(records.record(), batch.logAppendTimeMs());
       }
     }
+  }
+
+  private void copy(RecordBatch batch) throws IOException {
+    finishBatch(batch.baseOffset());
+    write(batch.bytes(), batch.nextOffset());
   }
 
   private void appendRecord(StoredRecord record, long appendTimeMs) throws IOException {
@@ -208,17 +224,21 @@ final class SegmentRewriter {
   private void write(ByteBuffer batch, long nextOffset) throws IOException {
     if (batch.remaining() > BatchFormat.MAX_BATCH_BYTES
         || target.summary().sizeBytes() + batch.remaining() > Integer.MAX_VALUE) {
-      throw new SegmentFullException();
+      throw new CannotRewriteException("the output exceeds the size of a segment or batch");
     }
     target.append(batch, batch.remaining(), 0);
     batchBaseOffset = nextOffset;
   }
 
   /**
-   * Thrown when the output exceeds the 32-bit position range of a segment, or the maximum batch
-   * size.
+   * Thrown when the output exceeds the 32-bit position range of a segment or the maximum batch
+   * size, or if records would have to be dropped from a batch that cannot be decoded.
    */
-  static final class SegmentFullException extends IOException {
+  static final class CannotRewriteException extends IOException {
     private static final long serialVersionUID = 1L;
+
+    CannotRewriteException(String message) {
+      super(message);
+    }
   }
 }

@@ -190,9 +190,8 @@ public final class BatchValidator {
   }
 
   /**
-   * A pool of temporary decompression buffers. Each may grow to {@link
-   * RecordBatch#MAX_UNCOMPRESSED_BYTES}, so there are at most four, and fewer with a small heap or
-   * few processors. Thread-safe.
+   * A pool of temporary decompression buffers. Each may grow to {@link DecodedSize#MAX_BYTES}, so
+   * there are at most four, and fewer with a small heap or few processors. Thread-safe.
    */
   private static final class ScratchBufferPool {
     /** The pool's memory budget is the maximum heap size divided by this value. */
@@ -200,7 +199,7 @@ public final class BatchValidator {
 
     private static final int MAX_BUFFERS =
         Math.clamp(
-            Runtime.getRuntime().maxMemory() / HEAP_DIVISOR / RecordBatch.MAX_UNCOMPRESSED_BYTES,
+            Runtime.getRuntime().maxMemory() / HEAP_DIVISOR / DecodedSize.MAX_BYTES,
             1,
             Math.min(4, Runtime.getRuntime().availableProcessors()));
 
@@ -218,9 +217,7 @@ public final class BatchValidator {
     static GrowableBuffer acquire() {
       PERMITS.acquireUninterruptibly();
       GrowableBuffer pooled = IDLE.pollFirst();
-      return pooled == null
-          ? new GrowableBuffer(INITIAL_BYTES, RecordBatch.MAX_UNCOMPRESSED_BYTES)
-          : pooled;
+      return pooled == null ? new GrowableBuffer(INITIAL_BYTES, DecodedSize.MAX_BYTES) : pooled;
     }
 
     /** Returns a buffer to the pool. The caller must not access its content afterwards. */

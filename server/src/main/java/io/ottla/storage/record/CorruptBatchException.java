@@ -57,12 +57,16 @@ public sealed class CorruptBatchException extends IOException {
     return positionBytes;
   }
 
-  /** Thrown when the decompressed records of a batch exceed the size limit. */
+  /** Thrown when the decompressed records of a batch exceed a limit. */
   static final class TooLarge extends CorruptBatchException {
     private static final long serialVersionUID = 1L;
 
     TooLarge(int limitBytes) {
-      super("the uncompressed records exceed %d bytes".formatted(limitBytes));
+      this("the uncompressed records exceed %d bytes".formatted(limitBytes));
+    }
+
+    TooLarge(String message) {
+      super(message);
     }
   }
 }

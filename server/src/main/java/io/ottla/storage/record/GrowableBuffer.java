@@ -42,13 +42,17 @@ public final class GrowableBuffer extends OutputStream {
   }
 
   /**
-   * Ensures capacity for the given number of bytes after {@link #length}.
+   * Ensures capacity for the given number of bytes after {@link #length}. The array grows past the
+   * limit only if those bytes do not fit within it.
    *
    * @return the backing array, which may have been reallocated
    */
   public byte[] reserve(int additionalBytes) {
     if (array.length - length < additionalBytes) {
-      long newCapacity = Math.max((long) array.length * 2, (long) length + additionalBytes);
+      long neededBytes = (long) length + additionalBytes;
+      long doubledBytes = Math.max(2L * array.length, neededBytes);
+      long newCapacity =
+          neededBytes <= limitBytes ? Math.min(doubledBytes, limitBytes) : doubledBytes;
       array = Arrays.copyOf(array, (int) Math.min(newCapacity, Integer.MAX_VALUE - 8));
     }
     return array;

@@ -28,8 +28,7 @@ enum GzipCodec implements Codec {
     byte[] compressed = new byte[source.remaining()];
     source.get(source.position(), compressed);
     target.reserve(Math.min(target.remainingBytes(), compressed.length * 4 + 64));
-    try (GZIPInputStream gzip =
-        new GZIPInputStream(new ByteArrayInputStream(compressed), CHUNK_BYTES)) {
+    try (GZIPInputStream gzip = new BoundedGzipStream(compressed)) {
       byte[] chunk = new byte[CHUNK_BYTES];
       for (int count = gzip.read(chunk); count >= 0; count = gzip.read(chunk)) {
         target.checkLimit(count);
@@ -39,6 +38,30 @@ enum GzipCodec implements Codec {
       throw e;
     } catch (IOException e) {
       throw new CorruptBatchException("invalid gzip data: " + e.getMessage(), e);
+    }
+  }
+
+  /**
+   * Limits consecutive empty members. For each of them, the JDK's {@code read} calls itself, so a
+   * few kilobytes of input could overflow the stack.
+   */
+  private static final class BoundedGzipStream extends GZIPInputStream {
+    private static final int MAX_DEPTH = 16;
+
+    private int depth;
+
+    BoundedGzipStream(byte[] compressed) throws IOException {
+      super(new ByteArrayInputStream(compressed), CHUNK_BYTES);
+    }
+
+    @Override
+    public int read(byte[] target, int start, int length) throws IOException {
+      if (++depth > MAX_DEPTH) {
+        throw new IOException("too many empty members");
+      }
+      int count = super.read(target, start, length);
+      depth--;
+      return count;
     }
   }
 

@@ -94,7 +94,7 @@ enum Lz4Codec implements Codec {
     byte headerChecksum =
         (byte) (HASH.hash(compressed, descriptorPosition, descriptorBytes, 0) >>> 8);
     require(frame.get() == headerChecksum, "header checksum mismatch");
-    long estimatedBytes = (long) ESTIMATED_EXPANSION * compressed.length + blockBytes;
+    long estimatedBytes = (long) ESTIMATED_EXPANSION * compressed.length + BLOCK_BYTES;
     target.reserve((int) Math.min(estimatedBytes, target.remainingBytes()));
     while (decompressBlock(frame, compressed, flags, blockBytes, target)) {
       require(frame.remaining() >= 4, "truncated block header");
@@ -131,15 +131,17 @@ enum Lz4Codec implements Codec {
       target.append(compressed, blockStart, size);
       return true;
     }
+    int maxBytes = (int) Math.min(blockBytes, size * MAX_EXPANSION);
+    int capacity = Math.min(maxBytes, target.remainingBytes());
     try {
-      int maxBytes = (int) Math.min(blockBytes, size * MAX_EXPANSION);
-      byte[] array = target.reserve(maxBytes);
+      byte[] array = target.reserve(capacity);
       int count =
-          DECOMPRESSOR.decompress(compressed, blockStart, size, array, target.length(), maxBytes);
-      target.checkLimit(count);
+          DECOMPRESSOR.decompress(compressed, blockStart, size, array, target.length(), capacity);
       target.setLength(target.length() + count);
       return true;
     } catch (LZ4Exception e) {
+      // The library does not tell a lack of capacity from invalid data.
+      target.checkLimit(maxBytes);
       throw new CorruptBatchException("invalid lz4 data: " + e.getMessage(), e);
     }
   }

@@ -1,7 +1,6 @@
 package io.ottla.storage.record;
 
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.zip.CRC32C;
 
@@ -11,13 +10,13 @@ import java.util.zip.CRC32C;
  *
  * <p>{@link #wrap} checks only that the header is consistent. Call {@link #verifyChecksum} to
  * detect corruption.
+ *
+ * <p>Records are decoded one {@link BatchPart} at a time, so that no batch can exhaust the heap.
+ * Background tasks, whose number is bounded, use {@link #partAt} and {@link #scanner}. Threads that
+ * serve clients use {@link #tryPartAt} and {@link #tryScanner}, unless something else bounds the
+ * memory that they hold while they wait.
  */
 public final class RecordBatch {
-  /**
-   * The maximum uncompressed size of a batch's records, enforced when building and when decoding.
-   */
-  public static final int MAX_UNCOMPRESSED_BYTES = 32 * 1024 * 1024;
-
   /** The maximum size of a stored batch. A larger one is treated as corrupt. */
   public static final int MAX_BYTES = BatchFormat.MAX_BATCH_BYTES;
 
@@ -126,7 +125,7 @@ public final class RecordBatch {
 
   /** Verifies the stored CRC32C against the content of the batch. */
   public void verifyChecksum() throws CorruptBatchException {
-    int stored = bytes.getInt(BatchFormat.CRC);
+    int stored = storedChecksum();
     int computed = checksum(bytes, 0, bytes.limit());
     if (stored != computed) {
       throw new CorruptBatchException(
@@ -140,30 +139,63 @@ public final class RecordBatch {
   }
 
   /**
-   * Decompresses and decodes all records. Keys and values are views; for an uncompressed batch,
-   * they may be backed by the batch's own bytes.
+   * Returns the part that covers an offset, or the nearest part if the batch does not cover it. May
+   * block while other large batches are decompressed.
    *
-   * @throws CorruptBatchException if the records are malformed or exceed {@link
-   *     #MAX_UNCOMPRESSED_BYTES}. Call {@link #verifyChecksum} first to distinguish corruption from
-   *     malicious input
+   * @throws CorruptBatchException if any record of the batch is malformed, or the batch exceeds the
+   *     limits of {@link DecodedSize}. Call {@link #verifyChecksum} first to distinguish corruption
+   *     from malicious input
    */
-  public List<StoredRecord> records() throws CorruptBatchException {
-    return new RecordDecoder(decompress(), this).decode();
+  public BatchPart partAt(long offset) throws CorruptBatchException {
+    return select(BatchSplitter.split(this), offset);
+  }
+
+  /** Like {@link #partAt}, but throws instead of blocking. */
+  public BatchPart tryPartAt(long offset) throws CorruptBatchException, DecompressionBusyException {
+    return select(BatchSplitter.trySplit(this), offset);
+  }
+
+  private BatchPart select(List<BatchPart.Content> parts, long offset) {
+    int index = 0;
+    while (index < parts.size() - 1 && offset >= baseOffset() + parts.get(index).endDelta()) {
+      index++;
+    }
+    return new BatchPart(this, parts.get(index));
+  }
+
+  /** Returns a cursor over the records of all parts. Blocks and throws like {@link #partAt}. */
+  public RecordScanner scanner() throws CorruptBatchException {
+    return new RecordScanner(this, partAt(baseOffset()).content(), nextOffset());
   }
 
   /**
-   * Decompresses the records and returns a cursor over them that does not allocate per record.
-   *
-   * @throws CorruptBatchException under the same conditions as {@link #records}
+   * Like {@link #scanner}, but throws instead of blocking. The cursor blocks only if the batch is
+   * evicted from the cache while it is in use.
    */
-  public RecordScanner scanner() throws CorruptBatchException {
-    return new RecordScanner(decompress(), this);
+  public RecordScanner tryScanner() throws CorruptBatchException, DecompressionBusyException {
+    return new RecordScanner(this, tryPartAt(baseOffset()).content(), nextOffset());
   }
 
-  private ByteBuffer decompress() throws CorruptBatchException {
-    ByteBuffer payload =
-        bytes.slice(BatchFormat.HEADER_BYTES, bytes.limit() - BatchFormat.HEADER_BYTES);
-    return Codec.of(compression()).decompress(payload, MAX_UNCOMPRESSED_BYTES);
+  /** Returns the uncompressed records in a buffer that has an array. */
+  ByteBuffer decompress(int limitBytes) throws CorruptBatchException {
+    ByteBuffer records = Codec.of(compression()).decompress(payload(), limitBytes);
+    return records.hasArray()
+        ? records
+        : ByteBuffer.allocate(records.remaining()).put(records).flip();
+  }
+
+  /** Returns a view of the records as they are stored. */
+  ByteBuffer payload() {
+    return bytes.slice(BatchFormat.HEADER_BYTES, bytes.limit() - BatchFormat.HEADER_BYTES);
+  }
+
+  /** Returns a view of the bytes that the checksum covers. */
+  ByteBuffer checksummedBytes() {
+    return bytes.slice(BatchFormat.ATTRIBUTES, bytes.limit() - BatchFormat.ATTRIBUTES);
+  }
+
+  int storedChecksum() {
+    return bytes.getInt(BatchFormat.CRC);
   }
 
   /**
@@ -191,55 +223,5 @@ public final class RecordBatch {
 
   private short attributes() {
     return bytes.getShort(BatchFormat.ATTRIBUTES);
-  }
-
-  /** Decodes all records of one batch. Single use; not thread-safe. */
-  private static final class RecordDecoder extends RecordFieldReader {
-    private final RecordBatch batch;
-
-    /** Creates a decoder for the uncompressed records, which must not be modified afterwards. */
-    RecordDecoder(ByteBuffer uncompressed, RecordBatch batch) {
-      super(uncompressed);
-      this.batch = batch;
-    }
-
-    List<StoredRecord> decode() throws CorruptBatchException {
-      int count = batch.recordCount();
-      checkRecordCount(count);
-      long baseOffset = batch.baseOffset();
-      long lastOffset = batch.lastOffset();
-      long baseTimestampMs = batch.baseTimestampMs();
-      boolean hasLogAppendTime = batch.hasLogAppendTime();
-      List<StoredRecord> records = new ArrayList<>(count);
-      long previousOffset = baseOffset - 1;
-      for (int i = 0; i < count; i++) {
-        int length = readVarint();
-        if (length < 0 || length > end - position) {
-          throw new CorruptBatchException("record %d has invalid length %d".formatted(i, length));
-        }
-        int recordEnd = position + length;
-        readByte();
-        long createTimeMs = baseTimestampMs + readVarlong();
-        long offset = baseOffset + readVarint();
-        ByteBuffer key = readNullableBytes();
-        ByteBuffer value = readNullableBytes();
-        List<Header> headers = readHeaders();
-        if (position != recordEnd) {
-          throw new CorruptBatchException(
-              "record %d does not match its declared length".formatted(i));
-        }
-        if (offset <= previousOffset || offset > lastOffset) {
-          throw new CorruptBatchException(
-              "record %d has invalid offset delta %d".formatted(i, offset - baseOffset));
-        }
-        previousOffset = offset;
-        long timestampMs = hasLogAppendTime ? batch.maxTimestampMs() : createTimeMs;
-        records.add(new StoredRecord(offset, timestampMs, key, value, headers));
-      }
-      if (position != end) {
-        throw new CorruptBatchException(end - position + " unexpected bytes after the last record");
-      }
-      return records;
-    }
   }
 }

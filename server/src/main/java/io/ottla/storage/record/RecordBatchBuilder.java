@@ -29,6 +29,7 @@ public final class RecordBatchBuilder {
   private final GrowableBuffer uncompressed = new GrowableBuffer(INITIAL_BYTES, Integer.MAX_VALUE);
   private @Nullable GrowableBuffer compressed;
   private int recordCount;
+  private long decodedBytes;
   private long baseTimestampMs;
   private long maxTimestampMs;
 
@@ -41,6 +42,7 @@ public final class RecordBatchBuilder {
   public void clear() {
     uncompressed.setLength(BatchFormat.HEADER_BYTES);
     recordCount = 0;
+    decodedBytes = 0;
     baseTimestampMs = NO_TIMESTAMP;
     maxTimestampMs = NO_TIMESTAMP;
   }
@@ -50,8 +52,7 @@ public final class RecordBatchBuilder {
    *
    * @param value the value, or null for a tombstone
    * @return the record's offset relative to the base offset of the batch
-   * @throws IllegalStateException if the records would exceed {@link
-   *     RecordBatch#MAX_UNCOMPRESSED_BYTES}
+   * @throws IllegalStateException if the batch would exceed a limit of {@link DecodedSize}
    */
   public int append(
       long timestampMs,
@@ -84,9 +85,12 @@ public final class RecordBatchBuilder {
             + Varint.sizeBytes(offsetDelta)
             + fieldsSizeBytes(key, value, headers);
     int totalBytes = Varint.sizeBytes(bodyBytes) + bodyBytes;
-    if (totalBytes > RecordBatch.MAX_UNCOMPRESSED_BYTES - uncompressedSizeBytes()) {
-      throw new IllegalStateException("the batch would exceed the maximum uncompressed size");
+    long addedBytes = DecodedSize.of(totalBytes, 1, headers.size());
+    if (addedBytes > DecodedSize.MAX_BYTES - decodedBytes
+        || headers.size() > DecodedSize.MAX_HEADERS) {
+      throw new IllegalStateException("the batch would exceed the limits on its decoded size");
     }
+    decodedBytes += addedBytes;
     int start = uncompressed.length();
     byte[] array = uncompressed.reserve(totalBytes);
     int position = Varint.put(array, start, bodyBytes);
@@ -99,6 +103,13 @@ public final class RecordBatchBuilder {
     uncompressed.setLength(position);
     maxTimestampMs = Math.max(maxTimestampMs, timestampMs);
     recordCount++;
+  }
+
+  /** Returns whether the batch is certain to stay within {@link DecodedSize#MAX_BYTES}. */
+  public boolean hasSpaceFor(
+      @Nullable ByteBuffer key, @Nullable ByteBuffer value, List<Header> headers) {
+    long addedBytes = DecodedSize.of(maxRecordSizeBytes(key, value, headers), 1, headers.size());
+    return addedBytes <= DecodedSize.MAX_BYTES - decodedBytes;
   }
 
   public int recordCount() {

@@ -1,10 +1,6 @@
 package io.ottla.storage.record;
 
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the fields of uncompressed records, with a bounds check on every length. Operates directly
@@ -13,79 +9,82 @@ import org.jspecify.annotations.Nullable;
 abstract class RecordFieldReader {
   private static final int MIN_RECORD_BYTES = 7;
 
-  final byte[] bytes;
-  final int end;
+  byte[] bytes = {};
+  int end;
 
   /** The position of the next field; at most {@link #end}. */
   int position;
 
-  /** A read-only view of all of {@code bytes}; keys and values are slices of this view. */
-  private final ByteBuffer readOnlyView;
+  /** The decoded size of the input, counting only the headers that have been checked. */
+  private long decodedBytes;
 
-  /** Creates a reader for the uncompressed records, which must not be modified afterwards. */
-  RecordFieldReader(ByteBuffer uncompressed) {
+  /** Starts reading uncompressed records, which must not be modified afterwards. */
+  final void setInput(ByteBuffer uncompressed) {
     if (uncompressed.hasArray()) {
-      this.bytes = uncompressed.array();
-      this.position = uncompressed.arrayOffset() + uncompressed.position();
+      bytes = uncompressed.array();
+      position = uncompressed.arrayOffset() + uncompressed.position();
     } else {
-      this.bytes = new byte[uncompressed.remaining()];
+      bytes = new byte[uncompressed.remaining()];
+      position = 0;
       uncompressed.get(uncompressed.position(), bytes);
     }
-    this.end = position + uncompressed.remaining();
-    this.readOnlyView = ByteBuffer.wrap(bytes).asReadOnlyBuffer();
+    end = position + uncompressed.remaining();
   }
 
-  /** Checks that the remaining bytes are enough for {@code count} records of the minimum size. */
+  /**
+   * Checks that the input, which must be unread, can hold {@code count} records and is then within
+   * {@link DecodedSize#MAX_BYTES}.
+   */
   final void checkRecordCount(int count) throws CorruptBatchException {
     if ((long) count * MIN_RECORD_BYTES > end - position) {
       throw new CorruptBatchException(
           "%d records cannot fit in %d bytes".formatted(count, end - position));
     }
+    addDecodedBytes(DecodedSize.of(end - position, count, 0));
   }
 
-  /** Reads a record's header count and headers. */
-  final List<Header> readHeaders() throws CorruptBatchException {
+  /** Reads a record's header count, and checks it against the limits of {@link DecodedSize}. */
+  final int checkHeaderCount() throws CorruptBatchException {
     int count = readVarint();
     if (count < 0 || count > end - position) {
       throw new CorruptBatchException("invalid header count " + count);
     }
-    if (count == 0) {
-      return List.of();
+    if (count > DecodedSize.MAX_HEADERS) {
+      throw new CorruptBatchException.TooLarge(
+          "a record has %d headers, which exceeds the limit of %d"
+              .formatted(count, DecodedSize.MAX_HEADERS));
     }
-    List<Header> headers = new ArrayList<>(Math.min(count, 64));
-    for (int i = 0; i < count; i++) {
-      ByteBuffer name = readNullableBytes();
-      if (name == null) {
-        throw new CorruptBatchException("a header name is null");
-      }
-      ByteBuffer value = readNullableBytes();
-      headers.add(
-          new Header(
-              StandardCharsets.UTF_8.decode(name).toString(),
-              value == null ? null : toArray(value)));
-    }
-    return List.copyOf(headers);
+    addDecodedBytes(DecodedSize.of(0, 0, count));
+    return count;
   }
 
-  private static byte[] toArray(ByteBuffer bytes) {
-    byte[] copy = new byte[bytes.remaining()];
-    bytes.get(bytes.position(), copy);
-    return copy;
+  private void addDecodedBytes(long addedBytes) throws CorruptBatchException.TooLarge {
+    decodedBytes += addedBytes;
+    if (decodedBytes > DecodedSize.MAX_BYTES) {
+      throw new CorruptBatchException.TooLarge(
+          "the uncompressed records, with an overhead for each record and header, exceed %d bytes"
+              .formatted(DecodedSize.MAX_BYTES));
+    }
   }
 
-  /** Reads a length-prefixed field and returns a view of it, or null if the length is negative. */
-  final @Nullable ByteBuffer readNullableBytes() throws CorruptBatchException {
+  /** Skips a length-prefixed field and returns its length, which is negative for null. */
+  final int skipField() throws CorruptBatchException {
     int length = readVarint();
-    if (length < 0) {
-      return null;
-    }
     if (length > end - position) {
       throw new CorruptBatchException(
           "field length %d exceeds the remaining bytes".formatted(length));
     }
-    ByteBuffer view = readOnlyView.slice(position, length);
-    position += length;
-    return view;
+    position += Math.max(length, 0);
+    return length;
+  }
+
+  /** Skips the name of a header and returns its length. */
+  final int skipHeaderName() throws CorruptBatchException {
+    int length = skipField();
+    if (length < 0) {
+      throw new CorruptBatchException("a header name is null");
+    }
+    return length;
   }
 
   final int readVarint() throws CorruptBatchException {

@@ -1,19 +1,31 @@
 package io.ottla.storage.record;
 
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.List;
 
 /**
- * A cursor over the records of one batch that does not allocate per record, for readers that skip
- * many of them. Keys and values are exposed as ranges of {@link #array}. Single use; not
- * thread-safe.
+ * A cursor over the records of a batch, or of one of its parts, that does not allocate per record.
+ * It holds one {@link BatchPart} at a time, and exposes keys and values as ranges of that part's
+ * {@link #array}. Single use; not thread-safe.
  */
 public final class RecordScanner extends RecordFieldReader {
   private static final int NULL_LENGTH = -1;
 
   private final RecordBatch batch;
-  private final int recordsStart;
-  private int recordsRead;
+  private final long baseOffset;
+  private final long baseTimestampMs;
+  private final boolean hasLogAppendTime;
+  private final long endOffset;
+
+  /** A read-only view of all of {@link #array}; keys and values are slices of this view. */
+  private ByteBuffer readOnlyView;
+
+  private long partEndOffset;
+  private int recordsStart;
+  private int remainingRecords;
+  private int recordBytes;
   private long offset;
   private long timestampMs;
   private int keyStart;
@@ -22,31 +34,45 @@ public final class RecordScanner extends RecordFieldReader {
   private int valueBytes;
   private int headersStart;
 
-  /** Creates a scanner for the uncompressed records, which must not be modified afterwards. */
-  RecordScanner(ByteBuffer uncompressed, RecordBatch batch) throws CorruptBatchException {
-    super(uncompressed);
+  /** Creates a scanner that starts with the given part, and continues up to {@code endOffset}. */
+  RecordScanner(RecordBatch batch, BatchPart.Content part, long endOffset) {
     this.batch = batch;
-    this.recordsStart = position;
-    this.offset = batch.baseOffset() - 1;
-    checkRecordCount(batch.recordCount());
+    this.baseOffset = batch.baseOffset();
+    this.baseTimestampMs = batch.baseTimestampMs();
+    this.hasLogAppendTime = batch.hasLogAppendTime();
+    this.endOffset = endOffset;
+    this.offset = baseOffset + part.firstDelta() - 1;
+    startPart(part);
+  }
+
+  private void startPart(BatchPart.Content part) {
+    setInput(part.bytes());
+    readOnlyView = ByteBuffer.wrap(bytes).asReadOnlyBuffer();
+    partEndOffset = baseOffset + part.endDelta();
+    recordsStart = position;
+    remainingRecords = part.recordCount();
   }
 
   /** Advances to the next record. Returns false if there are no more records. */
   public boolean next() throws CorruptBatchException {
-    if (recordsRead == batch.recordCount()) {
-      return false;
+    if (remainingRecords == 0) {
+      if (partEndOffset >= endOffset) {
+        return false;
+      }
+      startPart(batch.partAt(partEndOffset).content());
     }
-    recordsRead++;
+    remainingRecords--;
+    int recordStart = position;
     int length = readVarint();
-    if (length < 0 || length > end - position) {
+    if (length < 0 || length > Math.min(end - position, RecordBatch.MAX_BYTES)) {
       throw new CorruptBatchException("invalid record length " + length);
     }
     int recordEnd = position + length;
     readByte();
-    long createTimeMs = batch.baseTimestampMs() + readVarlong();
-    timestampMs = batch.hasLogAppendTime() ? batch.maxTimestampMs() : createTimeMs;
-    long recordOffset = batch.baseOffset() + readVarint();
-    if (recordOffset <= offset || recordOffset > batch.lastOffset()) {
+    long createTimeMs = baseTimestampMs + readVarlong();
+    timestampMs = hasLogAppendTime ? batch.maxTimestampMs() : createTimeMs;
+    long recordOffset = baseOffset + readVarint();
+    if (recordOffset <= offset || recordOffset >= partEndOffset) {
       throw new CorruptBatchException("invalid record offset " + recordOffset);
     }
     offset = recordOffset;
@@ -58,7 +84,23 @@ public final class RecordScanner extends RecordFieldReader {
     skip(valueBytes, recordEnd);
     headersStart = position;
     position = recordEnd;
+    recordBytes = recordEnd - recordStart;
     return true;
+  }
+
+  /** Checks the headers of the current record without decoding them, and returns their number. */
+  int checkHeaders() throws CorruptBatchException {
+    int recordEnd = position;
+    position = headersStart;
+    int count = checkHeaderCount();
+    for (int i = 0; i < count; i++) {
+      skipHeaderName();
+      skipField();
+    }
+    if (position != recordEnd) {
+      throw new CorruptBatchException("the record does not match its declared length");
+    }
+    return count;
   }
 
   private void skip(int count, int recordEnd) throws CorruptBatchException {
@@ -69,19 +111,24 @@ public final class RecordScanner extends RecordFieldReader {
     position += Math.max(count, 0);
   }
 
-  /** Returns the array that contains the uncompressed records. Callers must not modify it. */
+  /** Returns the array that contains the current part. Callers must not modify it. */
   public byte[] array() {
     return bytes;
   }
 
-  /** Returns the start of the first record in {@link #array}. */
+  /** Returns the start of the current part in {@link #array}. */
   public int recordsStart() {
     return recordsStart;
   }
 
-  /** Returns the exclusive end of the last record in {@link #array}. */
+  /** Returns the exclusive end of the current part in {@link #array}. */
   public int recordsEnd() {
     return end;
+  }
+
+  /** Returns the uncompressed size of the current record, including its length fields. */
+  public int recordBytes() {
+    return recordBytes;
   }
 
   /** Returns the offset of the current record. */
@@ -131,26 +178,30 @@ public final class RecordScanner extends RecordFieldReader {
 
   /** Decodes the headers of the current record. */
   public List<Header> recordHeaders() throws CorruptBatchException {
-    int recordEnd = position;
+    // The headers have been checked, so reading them leads back to the end of the record.
     position = headersStart;
-    List<Header> headers = readHeaders();
-    if (position != recordEnd) {
-      throw new CorruptBatchException("the record does not match its declared length");
+    int count = readVarint();
+    if (count == 0) {
+      return List.of();
     }
-    return headers;
+    Header[] headers = new Header[count];
+    for (int i = 0; i < count; i++) {
+      int nameBytes = skipHeaderName();
+      String name = new String(bytes, position - nameBytes, nameBytes, StandardCharsets.UTF_8);
+      int length = skipField();
+      byte[] value = length < 0 ? null : Arrays.copyOfRange(bytes, position - length, position);
+      headers[i] = new Header(name, value);
+    }
+    return List.of(headers);
   }
 
-  /** Returns a deep copy of the current record, which does not keep the batch in memory. */
-  public StoredRecord copyRecord() throws CorruptBatchException {
+  /** Decodes the current record. Its key and value are views, which keep the part in memory. */
+  public StoredRecord record() throws CorruptBatchException {
     return new StoredRecord(
         offset,
         timestampMs,
-        hasKey() ? copyOf(keyStart, keyBytes) : null,
-        hasValue() ? copyOf(valueStart, valueBytes) : null,
+        hasKey() ? readOnlyView.slice(keyStart, keyBytes) : null,
+        hasValue() ? readOnlyView.slice(valueStart, valueBytes) : null,
         recordHeaders());
-  }
-
-  private ByteBuffer copyOf(int start, int count) {
-    return ByteBuffer.allocate(count).put(bytes, start, count).flip().asReadOnlyBuffer();
   }
 }

@@ -31,7 +31,7 @@ final class RecordValidator extends RecordFieldReader {
 
   /** Creates a validator for the uncompressed records, which must not be modified afterwards. */
   RecordValidator(ByteBuffer uncompressed, long baseTimestampMs, BatchValidator.Rules rules) {
-    super(uncompressed);
+    setInput(uncompressed);
     this.baseTimestampMs = baseTimestampMs;
     this.rules = rules;
   }
@@ -47,6 +47,8 @@ final class RecordValidator extends RecordFieldReader {
           return error;
         }
       }
+    } catch (CorruptBatchException.TooLarge e) {
+      return new Invalid(Reason.TOO_LARGE, List.of(), e.getMessage());
     } catch (CorruptBatchException e) {
       return new Invalid(Reason.MALFORMED, List.of(index), e.getMessage());
     }
@@ -115,32 +117,15 @@ final class RecordValidator extends RecordFieldReader {
             "the batch has more than %d due times".formatted(BatchValidator.MAX_DELAYS));
   }
 
-  /** Skips a length-prefixed field and returns its length, which is negative for null. */
-  private int skipField() throws CorruptBatchException {
-    int length = readVarint();
-    if (length > end - position) {
-      throw new CorruptBatchException(
-          "field length %d exceeds the remaining bytes".formatted(length));
-    }
-    position += Math.max(length, 0);
-    return length;
-  }
-
   /**
    * Skips the headers, sets {@link #dueMs}, and returns the total size of their names and values.
    */
   private long skipHeaders() throws CorruptBatchException {
-    int count = readVarint();
-    if (count < 0 || count > end - position) {
-      throw new CorruptBatchException("invalid header count " + count);
-    }
+    int count = checkHeaderCount();
     long headerBytes = 0;
     dueMs = DueTime.NONE;
     for (int i = 0; i < count; i++) {
-      int nameBytes = skipField();
-      if (nameBytes < 0) {
-        throw new CorruptBatchException("a header name is null");
-      }
+      int nameBytes = skipHeaderName();
       boolean isDueTime = DueTime.isHeaderName(bytes, position - nameBytes, position);
       int valueBytes = Math.max(skipField(), 0);
       if (isDueTime) {

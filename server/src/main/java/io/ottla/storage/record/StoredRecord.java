@@ -36,6 +36,17 @@ public record StoredRecord(
     return new StoredRecord(offset, timestampMs, key, value, headers, newDecoded);
   }
 
+  /** Returns a copy whose key and value do not keep the record's batch in memory. */
+  public StoredRecord detach() {
+    return new StoredRecord(offset, timestampMs, copy(key), copy(value), headers, decoded);
+  }
+
+  private static @Nullable ByteBuffer copy(@Nullable ByteBuffer bytes) {
+    return bytes == null
+        ? null
+        : ByteBuffer.allocate(bytes.remaining()).put(bytes.duplicate()).flip().asReadOnlyBuffer();
+  }
+
   /** Returns the value as JSON if it has been decoded, and otherwise as it is stored. */
   public @Nullable ByteBuffer readableValue() {
     return decoded instanceof DecodedValue.AsJson asJson ? asJson.json() : value;

@@ -4,14 +4,15 @@ import io.ottla.platform.disk.DiskFile;
 import io.ottla.storage.record.BatchFormat;
 import io.ottla.storage.record.BatchScanner;
 import io.ottla.storage.record.CorruptBatchException;
+import io.ottla.storage.record.DecompressionBusyException;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordScanner;
-import io.ottla.storage.record.StoredRecord;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Performs one read or lookup in a segment file, below its published size. Single use; not
@@ -121,13 +122,31 @@ record SegmentReader(
       if (batch.maxTimestampMs() < timestampMs || batch.lastOffset() < fromOffset) {
         continue;
       }
-      for (StoredRecord record : batch.records()) {
-        if (record.timestampMs() >= timestampMs && record.offset() >= fromOffset) {
-          return Optional.of(new TimestampAndOffset(record.offset(), record.timestampMs()));
+      RecordScanner records = scannerOrNull(batch);
+      if (records == null) {
+        long offset = Math.max(fromOffset, batch.baseOffset());
+        return Optional.of(new TimestampAndOffset(offset, batch.maxTimestampMs()));
+      }
+      while (records.next()) {
+        if (records.timestampMs() >= timestampMs && records.offset() >= fromOffset) {
+          return Optional.of(new TimestampAndOffset(records.offset(), records.timestampMs()));
         }
       }
     }
     return Optional.empty();
+  }
+
+  /**
+   * Returns null if an intact batch cannot be decoded. No repair could change that, so lookups
+   * assume that all its records have its maximum timestamp.
+   */
+  private static @Nullable RecordScanner scannerOrNull(RecordBatch batch)
+      throws DecompressionBusyException {
+    try {
+      return batch.tryScanner();
+    } catch (CorruptBatchException e) {
+      return null;
+    }
   }
 
   /** See {@link SegmentTimestamps#maxTimestamp}. */
@@ -147,11 +166,14 @@ record SegmentReader(
       if (scanner.baseOffset() >= fromOffset) {
         maxTimestampMs = Math.max(maxTimestampMs, scanner.maxTimestampMs());
       } else if (scanner.lastOffset() >= fromOffset) {
-        for (StoredRecord record : scanner.readBatch().records()) {
-          maxTimestampMs =
-              record.offset() < fromOffset
-                  ? maxTimestampMs
-                  : Math.max(maxTimestampMs, record.timestampMs());
+        RecordScanner records = scannerOrNull(scanner.readBatch());
+        if (records == null) {
+          maxTimestampMs = Math.max(maxTimestampMs, scanner.maxTimestampMs());
+        }
+        while (records != null && records.next()) {
+          if (records.offset() >= fromOffset) {
+            maxTimestampMs = Math.max(maxTimestampMs, records.timestampMs());
+          }
         }
       }
     }
@@ -190,8 +212,8 @@ record SegmentReader(
       return Optional.empty();
     }
     if (batch.maxTimestampMs() > maxPlausibleMs) {
-      RecordScanner records = batch.readBatch().scanner();
-      while (records.next()) {
+      RecordScanner records = scannerOrNull(batch.readBatch());
+      while (records != null && records.next()) {
         if (records.offset() >= offset) {
           return Optional.of(records.timestampMs());
         }

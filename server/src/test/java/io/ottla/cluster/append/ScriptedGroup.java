@@ -11,6 +11,7 @@ import io.ottla.state.producer.SequenceDedupToken.Mark;
 import io.ottla.state.producer.SequenceProgress;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.StoredRecord;
+import io.ottla.storage.record.TestRecords;
 import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -111,7 +112,7 @@ public final class ScriptedGroup implements ReplicationGroup {
           return duplicate;
         }
       }
-      for (StoredRecord record : batch.records()) {
+      for (StoredRecord record : TestRecords.of(batch)) {
         log.add(StandardCharsets.UTF_8.decode(record.value()).toString());
       }
     } catch (IOException e) {

@@ -17,10 +17,12 @@ import io.ottla.state.partition.PartitionListener;
 import io.ottla.state.partition.PartitionRead;
 import io.ottla.state.partition.PartitionReplica;
 import io.ottla.storage.record.Compression;
+import io.ottla.storage.record.RawBatches;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatchBuilder;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
+import io.ottla.storage.record.TestRecords;
 import io.ottla.storage.segment.OpenFileCache;
 import io.ottla.storage.segment.SegmentSummary;
 import io.ottla.testkit.Seeds;
@@ -30,6 +32,7 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -105,6 +108,32 @@ class CompactionPassTest {
     assertThat(progress.cleanOffset()).isEqualTo(end);
     assertThat(readBelow(end).keySet()).containsExactly(56L, 57L, 58L, 59L);
     assertThat(readTable()).isEqualTo(expectedTable);
+  }
+
+  @Test
+  void oversizedBatchIsKeptWhileTheRestIsCompacted() throws IOException {
+    append("k", "old");
+    ByteBuffer oversized = RawBatches.of(Compression.ZSTD, 1, 33 << 20, 0);
+    apply(new DataCommand.Append(TOPIC, 0, oversized, Optional.empty()));
+    append("k", "older");
+    append("k", "new");
+    roll();
+    var id = new PartitionId(TOPIC, 0);
+    List<DataCommand> commands = new ArrayList<>();
+
+    new CompactionPass(
+            id, stateMachine, policy(), progress, clock, AMPLE_MEMORY_BYTES, commands::add)
+        .run();
+    for (DataCommand command : commands) {
+      assertThat(apply(command)).isEqualTo(CommandResult.DONE);
+    }
+
+    List<Long> offsets = new ArrayList<>();
+    CompactionPass.forEachRecord(
+        stateMachine.reader(), id, 0, activeBaseOffset(), record -> offsets.add(record.offset()));
+    assertThat(offsets).containsExactly(3L);
+    var read = (PartitionRead.Batches) stateMachine.reader().read(TOPIC, 0, 1, 1);
+    assertThat(read.bytes().remaining()).isEqualTo(oversized.limit());
   }
 
   @Test
@@ -653,7 +682,7 @@ class CompactionPassTest {
       PartitionRead.Batches read =
           (PartitionRead.Batches) stateMachine.reader().read(TOPIC, 0, offset, 1000);
       for (RecordBatch batch : RecordBatches.iterate(read.bytes())) {
-        for (StoredRecord record : batch.records()) {
+        for (StoredRecord record : TestRecords.of(batch)) {
           if (record.offset() < nextOffset) {
             records.put(record.offset(), text(record.key()) + "=" + text(record.value()));
           }

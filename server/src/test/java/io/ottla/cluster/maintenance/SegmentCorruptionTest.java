@@ -26,6 +26,7 @@ import io.ottla.storage.record.Delay;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
+import io.ottla.storage.record.TestRecords;
 import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.Seeds;
 import io.ottla.testkit.TestScale;
@@ -519,7 +520,7 @@ class SegmentCorruptionTest {
       throws IOException {
     var read = (PartitionRead.Batches) reader.read(topic.id(), 0, offset, 1);
     for (RecordBatch batch : RecordBatches.iterate(read.bytes())) {
-      for (StoredRecord record : batch.records()) {
+      for (StoredRecord record : TestRecords.of(batch)) {
         if (record.offset() == offset) {
           return StandardCharsets.UTF_8.decode(record.value().duplicate()).toString();
         }
@@ -538,7 +539,7 @@ class SegmentCorruptionTest {
           return values;
         }
         for (RecordBatch batch : RecordBatches.iterate(read.bytes())) {
-          for (StoredRecord record : batch.records()) {
+          for (StoredRecord record : TestRecords.of(batch)) {
             assertThat(record.offset()).isEqualTo(fromOffset + values.size());
             values.add(StandardCharsets.UTF_8.decode(record.value().duplicate()).toString());
           }

@@ -16,6 +16,7 @@ import io.ottla.state.partition.PartitionReader;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
+import io.ottla.storage.record.TestRecords;
 import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -125,7 +126,7 @@ final class AckedEvents {
           return values;
         }
         for (RecordBatch batch : RecordBatches.iterate(read.bytes())) {
-          for (StoredRecord record : batch.records()) {
+          for (StoredRecord record : TestRecords.of(batch)) {
             values.add(StandardCharsets.UTF_8.decode(record.value().duplicate()).toString());
           }
         }

@@ -23,6 +23,7 @@ import io.ottla.state.partition.PartitionReader;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
+import io.ottla.storage.record.TestRecords;
 import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -240,7 +241,7 @@ class ClusterFaultsTest {
           return values;
         }
         for (RecordBatch batch : RecordBatches.iterate(read.bytes())) {
-          for (StoredRecord record : batch.records()) {
+          for (StoredRecord record : TestRecords.of(batch)) {
             assertThat(record.offset()).isEqualTo(values.size());
             values.add(StandardCharsets.UTF_8.decode(record.value().duplicate()).toString());
           }

@@ -31,6 +31,7 @@ import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
+import io.ottla.storage.record.TestRecords;
 import io.ottla.storage.segment.SegmentSummary;
 import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
@@ -450,7 +451,7 @@ class CompactorTest {
           break;
         }
         for (RecordBatch batch : RecordBatches.iterate(read.bytes())) {
-          for (StoredRecord record : batch.records()) {
+          for (StoredRecord record : TestRecords.of(batch)) {
             if (record.value() == null) {
               result.remove(text(record.key()));
             } else {

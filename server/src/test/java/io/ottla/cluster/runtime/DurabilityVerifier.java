@@ -20,6 +20,7 @@ import io.ottla.state.partition.PartitionReader;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
+import io.ottla.storage.record.TestRecords;
 import io.ottla.storage.segment.OpenFileCache;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -217,7 +218,7 @@ final class DurabilityVerifier {
         return records;
       }
       for (RecordBatch batch : RecordBatches.iterate(batches.bytes())) {
-        for (StoredRecord record : batch.records()) {
+        for (StoredRecord record : TestRecords.of(batch)) {
           records.put(record.offset(), record);
         }
         offset = batch.nextOffset();

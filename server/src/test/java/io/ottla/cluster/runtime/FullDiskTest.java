@@ -31,6 +31,7 @@ import io.ottla.state.partition.PartitionRead;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
+import io.ottla.storage.record.TestRecords;
 import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.Seeds;
 import java.io.IOException;
@@ -367,7 +368,7 @@ class FullDiskTest {
           break;
         }
         for (RecordBatch batch : RecordBatches.iterate(batches.bytes())) {
-          for (StoredRecord record : batch.records()) {
+          for (StoredRecord record : TestRecords.of(batch)) {
             assertThat(record.offset()).isEqualTo(nextOffset);
             nextOffset++;
             events.put(

@@ -226,6 +226,16 @@ class PartitionScannerTest {
   }
 
   @Test
+  void oversizedBatchIsDeadLetteredAndTheScanContinues() throws IOException {
+    partition.open(1, "key == 'a'", false);
+    partition.publish("a", "a", "a");
+    partition.oversizedOffsets.add(1L);
+
+    assertThat(partition.drain(1)).containsExactly(0L, 2L);
+    assertThat(partition.ack(1, AckType.REDRIVE, 1)).isTrue();
+  }
+
+  @Test
   void repairedEventIsRedrivenOnlyToTheQueuesThatItMatches() throws IOException {
     partition.open(1, "key == 'a'", false);
     partition.open(2, "key == 'b'", false);

@@ -30,6 +30,7 @@ import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.Delay;
 import io.ottla.storage.record.DueTime;
+import io.ottla.storage.record.RawBatches;
 import io.ottla.storage.record.RecordBatchBuilder;
 import io.ottla.storage.segment.BucketUnavailableException;
 import java.io.IOException;
@@ -54,6 +55,7 @@ final class ScannedPartition {
 
   final List<Event> log = new ArrayList<>();
   final Set<Long> corruptOffsets = new HashSet<>();
+  final Set<Long> oversizedOffsets = new HashSet<>();
   final LaggingSchemas schemas = new LaggingSchemas();
 
   /** The value of all events; may be null. */
@@ -238,6 +240,9 @@ final class ScannedPartition {
     }
     if (corruptOffsets.contains(offset)) {
       throw new CorruptBatchException("injected");
+    }
+    if (oversizedOffsets.contains(offset)) {
+      return RawBatches.of(Compression.GZIP, 1, 1, 20_000).putLong(0, offset);
     }
     Event event = log.get((int) offset);
     RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE);

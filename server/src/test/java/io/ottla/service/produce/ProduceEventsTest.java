@@ -28,6 +28,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -124,6 +125,8 @@ class ProduceEventsTest {
     assertRejected(request(negative), ErrorCode.PARTITION_OUT_OF_RANGE, 0);
     assertRejected(request(valid, valid, large), ErrorCode.RECORD_TOO_LARGE, 2);
     assertRejected(request(largeHeader), ErrorCode.RECORD_TOO_LARGE, 0);
+    List<Header> headers = Collections.nCopies(10_001, new Header("", null));
+    assertRejected(request(new Event(null, null, null, headers, 1)), ErrorCode.RECORD_TOO_LARGE, 0);
     assertRejected(
         request("compacted", List.of(valid, event(null, "v"))), ErrorCode.KEY_REQUIRED, 1);
     assertRejected(request("__consumer_offsets", List.of(valid)), ErrorCode.INTERNAL_TOPIC, null);

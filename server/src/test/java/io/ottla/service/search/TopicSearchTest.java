@@ -11,6 +11,7 @@ import io.ottla.service.fetch.reader.FilteredScan;
 import io.ottla.service.fetch.reader.FilteredScans;
 import io.ottla.storage.log.LogConfig;
 import io.ottla.storage.record.Compression;
+import io.ottla.storage.record.RawBatches;
 import io.ottla.storage.record.RecordBatchBuilder;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -28,6 +29,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests searching with corrupt batches, large events and an exhausted time budget. */
 class TopicSearchTest {
   private static final LogConfig LARGE_SEGMENTS = new LogConfig(1 << 30, Long.MAX_VALUE, 4096);
+
+  private static final EventFilter NO_MATCH = withText("x");
 
   @TempDir Path directory;
 
@@ -128,17 +131,47 @@ class TopicSearchTest {
   }
 
   @Test
+  void timeBudgetEndsASearchWithinALargeBatch() throws IOException {
+    try (TestPartitionLogs logs = new TestPartitionLogs(directory, 1, LARGE_SEGMENTS)) {
+      logs.log(0).append(RawBatches.of(Compression.ZSTD, 100_000, 0, 0), 1, 0);
+      List<Long> offsets = List.of(100_000L);
+      int requests = 0;
+      long searchedOffsets = 0;
+
+      for (; offsets.getFirst() > 0; requests++) {
+        SearchPlan plan =
+            SearchPlan.resume(
+                logs.sources(), NO_MATCH, unfiltered(), new LaggingSchemas(), offsets);
+        TopicSearch search = new TopicSearch(plan.searches(), 100, 0);
+        search.run();
+        searchedOffsets += search.searchedOffsets();
+        offsets = plan.offsets();
+      }
+
+      assertThat(requests).isGreaterThan(1);
+      assertThat(searchedOffsets).isEqualTo(100_000);
+    }
+  }
+
+  @Test
+  void reportsAnOversizedBatchAsCorrupt() throws IOException {
+    try (TestPartitionLogs logs = new TestPartitionLogs(directory, 1, LARGE_SEGMENTS)) {
+      logs.log(0).append(RawBatches.oversized(), 1, 0);
+      SearchPlan plan =
+          SearchPlan.create(logs.sources(), NO_MATCH, unfiltered(), new LaggingSchemas());
+      TopicSearch search = new TopicSearch(plan.searches(), 100, Long.MAX_VALUE);
+
+      search.run();
+
+      assertThat(search.corruptRanges()).containsExactly(new CorruptOffsetRange(0, 0, 1_000));
+    }
+  }
+
+  @Test
   void findsEachDecodedMatchOnceInBatchesThatAreDecodedInParts() throws IOException {
     var schemas = new LaggingSchemas();
     schemas.committed = TestSchemas.with(schemas.committed, 1, "'int'");
-    var filter =
-        new EventFilter(
-            Optional.empty(),
-            Optional.of(StandardCharsets.UTF_8.encode("21")),
-            Optional.empty(),
-            Optional.empty(),
-            OptionalLong.empty(),
-            OptionalLong.empty());
+    EventFilter filter = withText("21");
     try (TestPartitionLogs logs = new TestPartitionLogs(directory, 1, LARGE_SEGMENTS)) {
       RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE);
       List<Long> expected = new ArrayList<>();
@@ -165,6 +198,16 @@ class TopicSearchTest {
 
       assertThat(found).isEqualTo(expected);
     }
+  }
+
+  private static EventFilter withText(String text) {
+    return new EventFilter(
+        Optional.empty(),
+        Optional.of(StandardCharsets.UTF_8.encode(text)),
+        Optional.empty(),
+        Optional.empty(),
+        OptionalLong.empty(),
+        OptionalLong.empty());
   }
 
   static FilteredScan unfiltered() {

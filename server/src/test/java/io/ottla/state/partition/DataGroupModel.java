@@ -8,6 +8,7 @@ import io.ottla.state.producer.SequenceProgress;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
+import io.ottla.storage.record.TestRecords;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -245,7 +246,7 @@ final class DataGroupModel {
     }
     int count = RecordBatch.wrap(append.batch()).recordCount();
     dedupToken.ifPresent(token -> state.recordAppend(token, baseOffset, count));
-    for (StoredRecord record : RecordBatch.wrap(append.batch()).records()) {
+    for (StoredRecord record : TestRecords.of(RecordBatch.wrap(append.batch()))) {
       state.values.add(text(record));
     }
     return new CommandResult.Appended(baseOffset);
@@ -258,7 +259,7 @@ final class DataGroupModel {
       return CommandResult.offsetGap(endOffset);
     }
     if (endOffset == append.baseOffset()) {
-      for (StoredRecord record : RecordBatch.wrap(append.batch()).records()) {
+      for (StoredRecord record : TestRecords.of(RecordBatch.wrap(append.batch()))) {
         state.values.add(text(record));
       }
     }
@@ -299,7 +300,7 @@ final class DataGroupModel {
         return values;
       }
       for (RecordBatch batch : RecordBatches.iterate(batches.bytes())) {
-        for (StoredRecord record : batch.records()) {
+        for (StoredRecord record : TestRecords.of(batch)) {
           if (record.offset() >= offset) {
             values.add(text(record));
           }

@@ -39,6 +39,7 @@ import io.ottla.storage.log.RetainedOffsets;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
+import io.ottla.storage.record.TestRecords;
 import io.ottla.testkit.Seeds;
 import io.ottla.testkit.TestScale;
 import java.io.IOException;
@@ -462,7 +463,8 @@ class DataGroupTransactionsTest {
         && batches.bytes().hasRemaining()) {
       for (RecordBatch batch : RecordBatches.iterate(batches.bytes())) {
         batch.verifyChecksum();
-        batch.records().forEach(record -> readValues.add(UTF_8.decode(record.value()).toString()));
+        TestRecords.of(batch)
+            .forEach(record -> readValues.add(UTF_8.decode(record.value()).toString()));
         offset = batch.nextOffset();
       }
     }

@@ -8,6 +8,7 @@ import io.ottla.state.producer.DedupToken;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
+import io.ottla.storage.record.TestRecords;
 import io.ottla.storage.segment.OpenFileCache;
 import io.ottla.testkit.Seeds;
 import java.io.IOException;
@@ -267,7 +268,7 @@ class ExactlyOnceTest {
               instanceof PartitionRead.Batches batches
           && batches.bytes().hasRemaining()) {
         for (RecordBatch batch : RecordBatches.iterate(batches.bytes())) {
-          for (StoredRecord record : batch.records()) {
+          for (StoredRecord record : TestRecords.of(batch)) {
             String[] value =
                 StandardCharsets.UTF_8.decode(record.value().duplicate()).toString().split(":", -1);
             valuesByProducer

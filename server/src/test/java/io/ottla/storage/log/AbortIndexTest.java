@@ -11,6 +11,7 @@ import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
+import io.ottla.storage.record.TestRecords;
 import io.ottla.storage.segment.LogFile;
 import io.ottla.storage.segment.OpenFileCache;
 import io.ottla.storage.segment.ReadResult;
@@ -271,7 +272,7 @@ class AbortIndexTest {
     while (offset < log.lastStableOffset()) {
       var read = (ReadResult.Batches) log.reader().readCommitted(offset, maxBytes, ReadTarget.HEAP);
       for (RecordBatch batch : RecordBatches.iterate(read.bytes())) {
-        batch.records().forEach(record -> offsets.add(record.offset()));
+        TestRecords.of(batch).forEach(record -> offsets.add(record.offset()));
         offset = batch.nextOffset();
       }
     }

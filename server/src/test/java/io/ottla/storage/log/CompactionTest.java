@@ -10,8 +10,10 @@ import io.ottla.storage.record.BatchFormat;
 import io.ottla.storage.record.BatchPatch;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.CorruptBatchException;
+import io.ottla.storage.record.RawBatches;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
+import io.ottla.storage.record.TestRecords;
 import io.ottla.storage.segment.OpenFileCache;
 import io.ottla.storage.segment.ReadResult;
 import io.ottla.storage.segment.SegmentNames;
@@ -96,7 +98,7 @@ class CompactionTest {
         assertThat(batches.get(i).recordCount()).isZero();
         assertThat(batches.get(i).baseOffset()).isEqualTo(4L * i);
         assertThat(batches.get(i).leaderEpoch()).isEqualTo(i);
-        assertThat(batches.get(i).records()).isEmpty();
+        assertThat(TestRecords.of(batches.get(i))).isEmpty();
       }
       assertThat(log.timestamps().offsetForTimestamp(0)).hasValue(nextOffset);
       assertThat(Logs.readAll(log, 1000)).hasSize((int) (20 - nextOffset));
@@ -132,6 +134,21 @@ class CompactionTest {
   }
 
   @Test
+  void oversizedBatchFailsNeitherARewriteNorATimestampLookup() throws IOException {
+    try (PartitionLog log = createLog(0)) {
+      log.append(RawBatches.of(Compression.ZSTD, 11, 3 << 20, 0), 1, 0);
+      log.rollIfNotEmpty();
+
+      assertThat(compact(log, 1, _ -> false)).isTrue();
+      assertThat(readBatches(log).getFirst().recordCount()).isEqualTo(11);
+
+      log.advanceLogStartOffset(1);
+      assertThat(log.prefixEraser().erase(1, Compression.NONE)).isFalse();
+      assertThat(log.timestamps().findMaxTimestamp().orElseThrow().offset()).isEqualTo(1);
+    }
+  }
+
+  @Test
   void dropsRecordsBelowStartOffsetWithoutReadingThem() throws IOException {
     try (PartitionLog log = createLog(20)) {
       log.advanceLogStartOffset(1);
@@ -148,7 +165,7 @@ class CompactionTest {
 
       assertThat(log.startOffset()).isEqualTo(1);
       assertThat(log.read(0, 100)).isInstanceOf(ReadResult.OutOfRange.class);
-      assertThat(readBatches(log).getFirst().records().getFirst().offset()).isEqualTo(1);
+      assertThat(TestRecords.of(readBatches(log).getFirst()).getFirst().offset()).isEqualTo(1);
       assertThat(readBatches(log).getFirst().baseOffset()).isZero();
       assertThat(Logs.readAll(log, 100)).hasSize(19);
     }

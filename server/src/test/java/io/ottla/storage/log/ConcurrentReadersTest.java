@@ -7,6 +7,7 @@ import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
+import io.ottla.storage.record.TestRecords;
 import io.ottla.storage.segment.OpenFileCache;
 import io.ottla.storage.segment.ReadResult;
 import java.io.IOException;
@@ -117,7 +118,7 @@ class ConcurrentReadersTest {
         while (nextOffset < log.endOffset()) {
           ReadResult.Batches batches = (ReadResult.Batches) log.read(nextOffset, 3_000);
           for (RecordBatch batch : RecordBatches.iterate(batches.bytes())) {
-            for (StoredRecord record : batch.records()) {
+            for (StoredRecord record : TestRecords.of(batch)) {
               if (record.offset() >= nextOffset) {
                 assertThat(Logs.text(record.value())).isEqualTo("v" + record.offset());
                 assertThat(record.offset()).isLessThanOrEqualTo(nextRetainedOffset);
@@ -176,7 +177,7 @@ class ConcurrentReadersTest {
       throws IOException {
     long nextOffset = fromOffset;
     for (RecordBatch batch : RecordBatches.iterate(batches.bytes())) {
-      for (StoredRecord record : batch.records()) {
+      for (StoredRecord record : TestRecords.of(batch)) {
         assertThat(record.offset()).isEqualTo(nextOffset);
         assertThat(Logs.text(record.value())).isEqualTo("v" + nextOffset);
         nextOffset++;

@@ -6,6 +6,7 @@ import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.Header;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.StoredRecord;
+import io.ottla.storage.record.TestRecords;
 import io.ottla.testkit.Seeds;
 import io.ottla.testkit.TestScale;
 import java.nio.ByteBuffer;
@@ -52,7 +53,7 @@ class KafkaRecordsTest {
       assertThat(describe(decodeWithKafka(kafkaBatch)))
           .as("seed %d round %d", seed, round)
           .isEqualTo(describe(records));
-      assertThat(describe(batch.records())).as("seed %d", seed).isEqualTo(describe(records));
+      assertThat(describe(TestRecords.of(batch))).as("seed %d", seed).isEqualTo(describe(records));
       codecUsed |= batch.compression() == compression;
     }
     assertThat(codecUsed).isTrue();
@@ -71,7 +72,7 @@ class KafkaRecordsTest {
       batch.verifyChecksum();
       assertThat(batch.compression()).isEqualTo(compression);
       assertThat(batch.recordCount()).isEqualTo(records.size());
-      assertThat(describe(batch.records()))
+      assertThat(describe(TestRecords.of(batch)))
           .as("seed %d round %d", seed, round)
           .isEqualTo(describe(records));
     }
@@ -95,7 +96,7 @@ class KafkaRecordsTest {
 
     assertThat(describe(decodeWithKafka(singleKafkaBatch(ottlaBytes))))
         .isEqualTo(describe(records));
-    assertThat(describe(RecordBatch.wrap(kafkaBytes).records())).isEqualTo(describe(records));
+    assertThat(describe(TestRecords.of(RecordBatch.wrap(kafkaBytes)))).isEqualTo(describe(records));
   }
 
   private static MutableRecordBatch singleKafkaBatch(ByteBuffer bytes) {

@@ -8,6 +8,7 @@ import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
+import io.ottla.storage.record.TestRecords;
 import io.ottla.storage.segment.OpenFileCache;
 import io.ottla.storage.segment.ReadResult;
 import io.ottla.storage.segment.SegmentNames;
@@ -200,7 +201,7 @@ class LogDamageTest {
     List<String> actual = new ArrayList<>();
     for (RecordBatch batch : RecordBatches.iterate(batches.bytes())) {
       assertThat(batch.leaderEpoch()).isEqualTo(1);
-      for (StoredRecord record : batch.records()) {
+      for (StoredRecord record : TestRecords.of(batch)) {
         actual.add(record.offset() + "=" + Logs.text(record.value()));
       }
     }

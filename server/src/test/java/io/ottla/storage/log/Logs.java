@@ -9,6 +9,7 @@ import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatchBuilder;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
+import io.ottla.storage.record.TestRecords;
 import io.ottla.storage.segment.ReadResult;
 import io.ottla.storage.segment.SegmentSummary;
 import java.io.IOException;
@@ -39,7 +40,7 @@ public final class Logs {
       }
       assertThat(batches.endOffset()).isEqualTo(log.endOffset());
       for (RecordBatch batch : RecordBatches.iterate(batches.bytes())) {
-        for (StoredRecord record : batch.records()) {
+        for (StoredRecord record : TestRecords.of(batch)) {
           if (record.offset() >= offset) {
             values.add(record.offset() + "=" + text(record.value()));
           }

@@ -7,6 +7,7 @@ import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
+import io.ottla.storage.record.TestRecords;
 import io.ottla.storage.segment.OpenFileCache;
 import io.ottla.storage.segment.ReadResult;
 import io.ottla.storage.segment.SegmentNames;
@@ -96,7 +97,7 @@ class RandomCompactionTest {
       ByteBuffer batch = RandomRecords.buildBatch(randomCompression(), records);
       long baseOffset = log.append(batch, epoch, timeMs);
       assertThat(referenceLog.append(batch, epoch, timeMs)).isEqualTo(baseOffset);
-      for (StoredRecord record : RecordBatch.wrap(batch).records()) {
+      for (StoredRecord record : TestRecords.of(RecordBatch.wrap(batch))) {
         long offset = baseOffset + record.offset();
         model.put(
             offset,
@@ -210,7 +211,7 @@ class RandomCompactionTest {
           }
           isFirstBatch = false;
           batch.verifyChecksum();
-          for (StoredRecord record : batch.records()) {
+          for (StoredRecord record : TestRecords.of(batch)) {
             if (record.offset() >= fromOffset) {
               records.add(record);
             }

@@ -6,6 +6,7 @@ import io.ottla.state.partition.KafkaBatches;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
+import io.ottla.storage.record.TestRecords;
 import io.ottla.storage.segment.ReadResult;
 import io.ottla.storage.segment.ReadTarget;
 import java.io.IOException;
@@ -42,7 +43,7 @@ final class TransactionalLogs {
     while (offset < log.endOffset()) {
       var read = (ReadResult.Batches) log.reader().readCommitted(offset, 1000, ReadTarget.HEAP);
       for (RecordBatch batch : RecordBatches.iterate(read.bytes())) {
-        for (StoredRecord record : batch.records()) {
+        for (StoredRecord record : TestRecords.of(batch)) {
           if (record.offset() >= offset) {
             values.put(record.offset(), ISO_8859_1.decode(record.value()).toString());
           }

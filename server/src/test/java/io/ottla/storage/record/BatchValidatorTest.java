@@ -77,7 +77,7 @@ class BatchValidatorTest {
         case Valid valid -> {
           accepted++;
           assertThat(timestamps(batch)).as(context).isEqualTo(kafkaTimestamps(batch)).hasSize(5);
-          List<StoredRecord> stored = RecordBatch.wrap(batch).records();
+          List<StoredRecord> stored = TestRecords.of(RecordBatch.wrap(batch));
           if (!stored.toString().contains("\uFFFD")) {
             // Decoding changes the length of a header name that is not valid UTF-8.
             assertThat(valid.eventBytes()).as(context).isEqualTo(eventBytes(stored));
@@ -209,7 +209,7 @@ class BatchValidatorTest {
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE", value = Compression.class)
   void rejectsDecompressionBombAsTooLarge(Compression compression) {
-    ByteBuffer bomb = wrapInBatch(compression, new byte[RecordBatch.MAX_UNCOMPRESSED_BYTES + 1], 1);
+    ByteBuffer bomb = wrapInBatch(compression, new byte[DecodedSize.MAX_BYTES + 1], 1);
 
     assertThat(faultOf(bomb)).isEqualTo(Reason.TOO_LARGE);
   }
@@ -305,7 +305,7 @@ class BatchValidatorTest {
   }
 
   private static List<Long> timestamps(ByteBuffer batch) throws Exception {
-    return RecordBatch.wrap(batch).records().stream().map(StoredRecord::timestampMs).toList();
+    return TestRecords.of(RecordBatch.wrap(batch)).stream().map(StoredRecord::timestampMs).toList();
   }
 
   private static List<Long> kafkaTimestamps(ByteBuffer batch) {

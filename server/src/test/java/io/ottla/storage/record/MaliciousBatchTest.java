@@ -17,7 +17,7 @@ import org.xerial.snappy.Snappy;
 
 /** Tests that malicious batches fail with a descriptive exception and with bounded memory use. */
 class MaliciousBatchTest {
-  private static final int BOMB_BYTES = RecordBatch.MAX_UNCOMPRESSED_BYTES + 1;
+  private static final int BOMB_BYTES = DecodedSize.MAX_BYTES + 1;
 
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE", value = Compression.class)
@@ -28,7 +28,7 @@ class MaliciousBatchTest {
     RecordBatch batch = wrapInBatch(compression, bomb.view(), 5);
 
     batch.verifyChecksum();
-    assertThatThrownBy(batch::records).isInstanceOf(CorruptBatchException.class);
+    assertThatThrownBy(batch::scanner).isInstanceOf(CorruptBatchException.class);
   }
 
   @ParameterizedTest
@@ -43,7 +43,7 @@ class MaliciousBatchTest {
           wrapInBatch(compression, ByteBuffer.wrap(corrupted), random.nextInt(2) * 1_000_000_000);
       long allocatedBefore = allocatedBytes();
       try {
-        batch.records();
+        TestRecords.of(batch);
       } catch (CorruptBatchException e) {
         assertThat(e).as("seed %d", seed).hasMessageMatching("(?s).+");
       } catch (RuntimeException | Error e) {
@@ -51,7 +51,7 @@ class MaliciousBatchTest {
       }
       assertThat(allocatedBytes() - allocatedBefore)
           .as("seed %d round %d", seed, round)
-          .isLessThan(5L * RecordBatch.MAX_UNCOMPRESSED_BYTES);
+          .isLessThan(5L * DecodedSize.MAX_BYTES);
     }
   }
 
@@ -62,7 +62,7 @@ class MaliciousBatchTest {
     RecordBatch batch = wrapInBatch(Compression.SNAPPY, ByteBuffer.wrap(oversizedBlock), 1);
     long allocatedBefore = allocatedBytes();
 
-    assertThatThrownBy(batch::records).isInstanceOf(CorruptBatchException.class);
+    assertThatThrownBy(batch::scanner).isInstanceOf(CorruptBatchException.class);
 
     assertThat(allocatedBytes() - allocatedBefore).isLessThan(1_000_000);
     assertThat(Codec.of(Compression.SNAPPY).decompress(ByteBuffer.wrap(block), 10).remaining())
@@ -75,10 +75,9 @@ class MaliciousBatchTest {
     RecordBatch batch = wrapInBatch(Compression.ZSTD, ByteBuffer.wrap(frame), 1);
     long allocatedBefore = allocatedBytes();
 
-    assertThatThrownBy(batch::records).isInstanceOf(CorruptBatchException.class);
+    assertThatThrownBy(batch::scanner).isInstanceOf(CorruptBatchException.class);
 
-    assertThat(allocatedBytes() - allocatedBefore)
-        .isLessThan(2L * RecordBatch.MAX_UNCOMPRESSED_BYTES);
+    assertThat(allocatedBytes() - allocatedBefore).isLessThan(2L * DecodedSize.MAX_BYTES);
   }
 
   @Test

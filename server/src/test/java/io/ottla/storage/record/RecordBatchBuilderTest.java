@@ -56,11 +56,11 @@ class RecordBatchBuilderTest {
     batch.verifyChecksum();
     assertThat(batch.baseTimestampMs()).isEqualTo(7);
     assertThat(batch.maxTimestampMs()).isEqualTo(9);
-    assertThat(batch.records())
+    assertThat(TestRecords.of(batch))
         .containsExactly(
             new StoredRecord(0, 7, KEY, VALUE, List.of()),
             new StoredRecord(1, 9, null, null, List.of()));
-    assertThat(second.records())
+    assertThat(TestRecords.of(second))
         .containsExactly(new StoredRecord(0, 1, null, bytes("other"), List.of()));
   }
 
@@ -88,7 +88,7 @@ class RecordBatchBuilderTest {
       builder.append(timestamp, null, null, List.of());
     }
 
-    List<StoredRecord> records = RecordBatch.wrap(builder.build()).records();
+    List<StoredRecord> records = TestRecords.of(RecordBatch.wrap(builder.build()));
 
     assertThat(records.stream().mapToLong(StoredRecord::timestampMs).toArray())
         .isEqualTo(timestamps);
@@ -97,7 +97,7 @@ class RecordBatchBuilderTest {
   @Test
   void rejectsOversizedOrEmptyBatch() {
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.LZ4);
-    ByteBuffer value = ByteBuffer.allocate(RecordBatch.MAX_UNCOMPRESSED_BYTES / 2);
+    ByteBuffer value = ByteBuffer.allocate(DecodedSize.MAX_BYTES / 2);
     builder.append(1, null, value, List.of());
 
     assertThatThrownBy(() -> builder.append(1, null, value, List.of()))

@@ -10,6 +10,7 @@ import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.PartitionRead;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.storage.record.CorruptBatchException;
+import io.ottla.storage.record.DecompressionBusyException;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import java.io.IOException;
@@ -30,6 +31,8 @@ import java.util.concurrent.CompletableFuture;
  *
  * <p>A partially consumed batch is kept for the reader that resumes in it. Other older batches have
  * few readers and are not cached.
+ *
+ * <p>Invariant: a read that waits for memory holds no batch. It reads the batch again afterwards.
  */
 public final class BatchReader {
   /**
@@ -90,7 +93,8 @@ public final class BatchReader {
 
   /** The state of one read. Not thread-safe. */
   private final class ReadProgress {
-    private final CacheKey start;
+    /** Where the current attempt has started. */
+    private CacheKey start;
 
     private final RecordCollector collector;
     private final List<RecordRun> runs = new ArrayList<>();
@@ -104,8 +108,15 @@ public final class BatchReader {
       this.nextOffset = start.offset();
     }
 
-    /** Collects as many of the batch's records as fit, and caches the batch if some remain. */
-    void collect(DecodedBatch batch) {
+    /**
+     * Collects as many of the batch's records as fit, and caches the batch if some remain.
+     *
+     * @param readBytes the size of the read buffer that the caller holds
+     */
+    void collect(DecodedBatch batch, int readBytes) {
+      if (!collector.tryHold(batch, readBytes)) {
+        return;
+      }
       int toIndex = collector.collect(batch, batch.indexOf(nextOffset), runs);
       if (toIndex < batch.records().size()) {
         nextOffset = batch.records().get(toIndex).offset();
@@ -123,7 +134,7 @@ public final class BatchReader {
       while (batch.isPresent()
           && batch.get().nextOffset() <= offsets.lastStableOffset()
           && !collector.isFull()) {
-        collect(batch.get());
+        collect(batch.get(), 0);
         batch = cachedBatch(start.withOffset(nextOffset));
       }
     }
@@ -198,14 +209,30 @@ public final class BatchReader {
       return progress.toResult();
     }
     boolean isCacheable = offset >= reader.compactableBelow(topicId, partition);
+    RecordRead read;
+    do {
+      read = readOnce(reader, progress, isCacheable);
+      progress.start = progress.start.withOffset(progress.nextOffset);
+    } while (collector.awaitMemory());
+    return read;
+  }
+
+  private RecordRead readOnce(PartitionReader reader, ReadProgress progress, boolean isCacheable)
+      throws IOException {
+    RecordCollector collector = progress.collector;
     FilteredScan scan = collector.scan();
     if (scan != null) {
-      scan.resume(topicId);
+      scan.resume(progress.start.topicId());
     }
     try {
-      return scan == null
-          ? readThroughCache(reader, progress, isCacheable)
-          : readFiltered(reader, progress, isCacheable);
+      return DecompressionBusyException.retry(
+          () ->
+              scan == null
+                  ? readThroughCache(reader, progress, isCacheable)
+                  : readFiltered(reader, progress, isCacheable));
+    } catch (DecompressionBusyException e) {
+      collector.stop(RecordCollector.toError(e));
+      return progress.toResult();
     } finally {
       collector.endRead();
       if (scan != null) {
@@ -239,7 +266,7 @@ public final class BatchReader {
     LogOffsets offsets = progress.offsets;
     DecodedBatch partialBatch = partialBatches.asMap().remove(progress.start);
     if (partialBatch != null && partialBatch.nextOffset() <= offsets.lastStableOffset()) {
-      progress.collect(partialBatch);
+      progress.collect(partialBatch, 0);
     } else if (isCacheable) {
       progress.collectCached();
     }
@@ -317,13 +344,22 @@ public final class BatchReader {
       case PartitionRead.Batches read -> {
         progress.offsets = read.offsets(); // The partition may have grown.
         int readBytes = read.bytes().remaining();
-        for (RecordBatch batch : RecordBatches.iterate(read.bytes())) {
-          if (progress.collector.isFull()) {
-            break;
+        try {
+          for (RecordBatch batch : RecordBatches.iterate(read.bytes())) {
+            while (progress.nextOffset < batch.nextOffset() && !progress.collector.isFull()) {
+              DecodedBatch decoded = DecodedBatch.of(batch, progress.nextOffset, readBytes);
+              listener.onDecoded(decoded);
+              progress.collect(decoded, readBytes);
+            }
+            if (progress.collector.isFull()) {
+              break;
+            }
           }
-          DecodedBatch decoded = DecodedBatch.of(batch, readBytes);
-          listener.onDecoded(decoded);
-          progress.collect(decoded);
+        } catch (CorruptBatchException | DecompressionBusyException e) {
+          // Return the records before this batch. The next read starts with it.
+          if (!progress.isDone()) {
+            throw e;
+          }
         }
         yield progress.toResult();
       }

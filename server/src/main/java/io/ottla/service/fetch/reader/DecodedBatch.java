@@ -2,8 +2,10 @@ package io.ottla.service.fetch.reader;
 
 import io.ottla.cluster.api.LeaderCallException;
 import io.ottla.cluster.api.ValueDecoder;
+import io.ottla.storage.record.BatchPart;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.CorruptBatchException;
+import io.ottla.storage.record.DecompressionBusyException;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.StoredRecord;
 import java.nio.ByteBuffer;
@@ -13,15 +15,13 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The decoded records of one batch, shared by all its readers. Thread-safe, and immutable except
- * for the results cached by {@link #encoded} and {@link #withDecodedValues}.
+ * The decoded records of one {@link BatchPart}, which is usually a whole batch, shared by all its
+ * readers. Thread-safe, and immutable except for the results cached by {@link #encoded} and {@link
+ * #withDecodedValues}.
  */
 public final class DecodedBatch {
   /** Estimated heap size of an empty batch, including its cache entry. */
   private static final int BATCH_OVERHEAD_BYTES = 500;
-
-  /** Estimated object overhead per record. */
-  private static final int RECORD_OVERHEAD_BYTES = 248;
 
   private static final long LARGE_BATCH_BYTES = 1024 * 1024;
 
@@ -60,19 +60,23 @@ public final class DecodedBatch {
   }
 
   /**
-   * Decodes a batch. A control batch yields no records.
+   * Decodes the part of a batch that covers an offset. A control batch yields no records.
    *
    * @param readBytes the size of the read buffer that contains the batch. A small batch is copied,
    *     so that caching it does not retain the entire buffer
    */
-  static DecodedBatch of(RecordBatch batch, int readBytes) throws CorruptBatchException {
-    List<StoredRecord> records =
-        batch.isControl() ? List.of() : copyIfSmallSlice(batch, readBytes).records();
+  static DecodedBatch of(RecordBatch batch, long offset, int readBytes)
+      throws CorruptBatchException, DecompressionBusyException {
+    if (batch.isControl()) {
+      return new DecodedBatch(batch.baseOffset(), batch.nextOffset(), List.of(), 0);
+    }
+    BatchPart part = copyIfSmallSlice(batch, readBytes).tryPartAt(offset);
+    List<StoredRecord> records = part.records();
     long contentBytes = 0;
     for (StoredRecord record : records) {
-      contentBytes += RecordCollector.sizeBytes(record);
+      contentBytes += RecordCollector.heapBytes(record);
     }
-    return new DecodedBatch(batch.baseOffset(), batch.nextOffset(), records, contentBytes);
+    return new DecodedBatch(part.baseOffset(), part.nextOffset(), records, contentBytes);
   }
 
   /** Copies the batch if its records would otherwise be views of a much larger buffer. */
@@ -87,7 +91,7 @@ public final class DecodedBatch {
 
   /**
    * Returns a batch with copies of some records, so that a response neither retains nor encodes the
-   * records that its filter has skipped.
+   * other records.
    *
    * @param selected at least one record, in offset order
    */
@@ -95,24 +99,11 @@ public final class DecodedBatch {
     List<StoredRecord> copies = new ArrayList<>(selected.size());
     long contentBytes = 0;
     for (StoredRecord record : selected) {
-      copies.add(
-          new StoredRecord(
-              record.offset(),
-              record.timestampMs(),
-              copy(record.key()),
-              copy(record.value()),
-              record.headers(),
-              record.decoded()));
-      contentBytes += RecordCollector.sizeBytes(record);
+      copies.add(record.detach());
+      contentBytes += RecordCollector.heapBytes(record);
     }
     return new DecodedBatch(
         selected.getFirst().offset(), selected.getLast().offset() + 1, copies, contentBytes);
-  }
-
-  private static @Nullable ByteBuffer copy(@Nullable ByteBuffer bytes) {
-    return bytes == null
-        ? null
-        : ByteBuffer.allocate(bytes.remaining()).put(bytes.duplicate()).flip().asReadOnlyBuffer();
   }
 
   /** Returns the first offset that the batch covers. */
@@ -145,9 +136,16 @@ public final class DecodedBatch {
   long memoryBytes() {
     long ownBytes =
         BATCH_OVERHEAD_BYTES
-            + (long) RECORD_OVERHEAD_BYTES * records.size()
+            + (long) BatchPart.RECORD_HEAP_BYTES * records.size()
             + (isLarge() ? 1 : 3) * contentBytes;
     return mayCacheValues() ? (1 + MAX_CACHED_GROWTH) * ownBytes : ownBytes;
+  }
+
+  /** Estimates the memory that a run of the given length retains for the batch's other records. */
+  long memoryBytesOutside(int runLength, long runContentBytes) {
+    return contentBytes
+        - runContentBytes
+        + (long) BatchPart.RECORD_HEAP_BYTES * (records.size() - runLength);
   }
 
   private boolean mayCacheValues() {
@@ -181,12 +179,12 @@ public final class DecodedBatch {
 
   private DecodedBatch decodeValues(ValueDecoder decoder) throws LeaderCallException {
     long maxBytes =
-        MAX_CACHED_GROWTH * contentBytes + (long) RECORD_OVERHEAD_BYTES * records.size();
+        MAX_CACHED_GROWTH * contentBytes + (long) BatchPart.RECORD_HEAP_BYTES * records.size();
     List<StoredRecord> decoded = new ArrayList<>(records.size());
     long decodedBytes = 0;
     for (StoredRecord record : records) {
       decoded.add(decoder.decode(record));
-      decodedBytes += RecordCollector.sizeBytes(decoded.getLast());
+      decodedBytes += RecordCollector.heapBytes(decoded.getLast());
       if (decodedBytes > maxBytes || decoder.isParseLimitReached()) {
         return this;
       }

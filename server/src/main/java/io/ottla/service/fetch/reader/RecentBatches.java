@@ -6,6 +6,8 @@ import com.github.benmanes.caffeine.cache.Scheduler;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionRead;
 import io.ottla.state.partition.PartitionReader;
+import io.ottla.storage.record.CorruptBatchException;
+import io.ottla.storage.record.DecompressionBusyException;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import java.io.IOException;
@@ -59,7 +61,8 @@ public final class RecentBatches {
   }
 
   /**
-   * Returns the batch that contains an offset, or the next batch if the offset is in a gap.
+   * Returns the batch that contains an offset, or the next batch if the offset is in a gap. May
+   * block as {@link DecompressionBusyException#retry} does.
    *
    * @param isScattered whether the caller is likely to return to earlier batches, as the workers of
    *     a queue that is ordered by key do
@@ -79,6 +82,12 @@ public final class RecentBatches {
         }
       }
     }
+    return DecompressionBusyException.retry(() -> readAndCache(reader, key, offset, isScattered));
+  }
+
+  private @Nullable DecodedBatch readAndCache(
+      PartitionReader reader, CacheKey key, long offset, boolean isScattered) throws IOException {
+    PartitionId id = key.partition();
     PartitionRead result = reader.read(id.topicId(), id.partition(), offset, READ_BYTES);
     if (result instanceof PartitionRead.OutOfRange range
         && offset < range.offsets().logStartOffset()) {
@@ -89,10 +98,19 @@ public final class RecentBatches {
     }
     List<DecodedBatch> batches = new ArrayList<>();
     long decodedBytes = 0;
-    for (RecordBatch batch : RecordBatches.iterate(bytes)) {
-      if (decodedBytes < MAX_DECODED_BYTES) {
-        batches.add(DecodedBatch.of(batch, batch.sizeBytes()));
-        decodedBytes += batches.getLast().memoryBytes();
+    try {
+      for (RecordBatch batch : RecordBatches.iterate(bytes)) {
+        DecodedBatch decoded = DecodedBatch.of(batch, offset, batch.sizeBytes());
+        batches.add(decoded);
+        decodedBytes += decoded.memoryBytes();
+        if (decodedBytes >= MAX_DECODED_BYTES || decoded.nextOffset() < batch.nextOffset()) {
+          break;
+        }
+      }
+    } catch (CorruptBatchException | DecompressionBusyException e) {
+      // Only the first batch has been asked for.
+      if (batches.isEmpty()) {
+        throw e;
       }
     }
     Read read =

@@ -8,8 +8,12 @@ import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
+import io.ottla.storage.record.BatchPart;
+import io.ottla.storage.record.DecodedSize;
 import io.ottla.storage.record.DecodedValue;
+import io.ottla.storage.record.DecompressionBusyException;
 import io.ottla.storage.record.Header;
+import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.StoredRecord;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -22,6 +26,10 @@ import org.jspecify.annotations.Nullable;
  * Decodes the values of records as they are added to a response, enforces its limits, and reserves
  * memory for their JSON encoding. The first record is exempt from the size limit, but still needs
  * memory. Not thread-safe.
+ *
+ * <p>Invariants: a response retains only records for which it has reserved memory. Adding a record
+ * never waits for memory, because the caller holds the record's batch, which is not reserved. The
+ * caller drops the batch, calls {@link #awaitMemory}, and reads it again.
  */
 public final class RecordCollector {
   /** Approximate per-record overhead that counts toward the response size limit. */
@@ -34,17 +42,11 @@ public final class RecordCollector {
   private static final int MAX_ESCAPE_BYTES = 6;
 
   private static final long MAX_RESERVATION_STEP_BYTES = 256 * 1024;
+  private static final long MAX_UNRESERVED_BYTES = 32 * 1024;
   private static final Duration MEMORY_TIMEOUT = Duration.ofSeconds(5);
 
   /** The size of a filtered read, which is unrelated to that of the response. */
   private static final int SCAN_READ_BYTES = 256 * 1024;
-
-  private static final int LARGE_JSON_BYTES = 256 * 1024;
-
-  /**
-   * A large decoded value is not accounted for yet, so it waits for only one attempt to reclaim.
-   */
-  private static final Duration LARGE_JSON_TIMEOUT = Duration.ofMillis(5);
 
   private final MemoryReservation memory;
   private final boolean raw;
@@ -57,10 +59,16 @@ public final class RecordCollector {
   private int remainingEvents;
   private long collectedEvents;
   private long collectedBytes;
+  private long collectedHeapBytes;
   private long remainingBytes;
 
   /** Memory that has been reserved but not yet assigned to a record. */
   private long unusedReservedBytes;
+
+  /** The most memory that an attempt to add the first record has needed. */
+  private long firstRecordBytes;
+
+  private boolean lacksMemory;
 
   private long reservationStepBytes = JSON_OVERHEAD_BYTES;
   private boolean empty = true;
@@ -88,6 +96,7 @@ public final class RecordCollector {
   void endRead() {
     throttle.release();
     decoder.resetBarrier();
+    releaseUnusedMemory();
   }
 
   @Nullable FilteredScan scan() {
@@ -121,11 +130,64 @@ public final class RecordCollector {
   }
 
   /** Ends the response with the records that it has, or else with the error. */
-  private void stop(ServiceError cause) {
+  void stop(ServiceError cause) {
     if (empty) {
       error = Optional.of(cause);
     } else {
       remainingBytes = 0;
+    }
+  }
+
+  /**
+   * If the first record lacked memory, blocks for up to five seconds to reserve it. The caller must
+   * not hold a batch or a record.
+   *
+   * @return whether the memory has been reserved, so that the caller should add the record again
+   */
+  public boolean awaitMemory() {
+    if (!lacksMemory) {
+      return false;
+    }
+    lacksMemory = false;
+    // Waiting readers must not keep memory from each other.
+    memory.release(unusedReservedBytes);
+    unusedReservedBytes = 0;
+    if (!memory.reserve(firstRecordBytes, MEMORY_TIMEOUT)) {
+      return false;
+    }
+    unusedReservedBytes = firstRecordBytes;
+    clearError();
+    return true;
+  }
+
+  /**
+   * Reserves memory for a batch if decoding its values may block, since the caller holds it
+   * meanwhile. Records use up that memory, and {@link #releaseUnusedMemory} returns the rest.
+   *
+   * @param readBytes the size of the read buffer that the caller holds as well
+   * @return false if memory is exhausted, which ends the response
+   */
+  public boolean tryHold(DecodedBatch batch, int readBytes) {
+    // Filtered reads have permits instead.
+    if (scan != null || raw || !batch.hasFramedValues()) {
+      return true;
+    }
+    long bytes = readBytes + batch.memoryBytesOutside(0, 0);
+    if (bytes <= MAX_UNRESERVED_BYTES || (empty && memory.wouldExceedCapacity(bytes))) {
+      return true;
+    }
+    if (!ensureUnusedMemory(bytes)) {
+      stop(memoryExhaustedError());
+      return false;
+    }
+    return true;
+  }
+
+  /** Releases what {@link #tryHold} has reserved beyond the needs of the records. */
+  public void releaseUnusedMemory() {
+    if (unusedReservedBytes > (empty ? 0 : MAX_RESERVATION_STEP_BYTES)) {
+      memory.release(unusedReservedBytes);
+      unusedReservedBytes = 0;
     }
   }
 
@@ -145,7 +207,7 @@ public final class RecordCollector {
 
   /** Returns the number of bytes to request in the next read, at least 1. */
   int readSizeBytes() {
-    return scan == null ? (int) Math.max(1, remainingBytes) : SCAN_READ_BYTES;
+    return scan == null ? Math.clamp(remainingBytes, 1, RecordBatch.MAX_BYTES) : SCAN_READ_BYTES;
   }
 
   /**
@@ -173,13 +235,23 @@ public final class RecordCollector {
   }
 
   private int collectRun(DecodedBatch batch, int from, List<RecordRun> runs) {
+    List<StoredRecord> records = batch.records();
+    long heapBytesBefore = collectedHeapBytes;
     int to = from;
-    while (to < batch.records().size() && tryAdd(batch.records().get(to))) {
+    while (to < records.size() && tryAdd(records.get(to))) {
       to++;
     }
-    if (to > from) {
-      runs.add(new RecordRun(batch, from, to));
+    if (to == from) {
+      return to;
     }
+    long otherBytes = batch.memoryBytesOutside(to - from, collectedHeapBytes - heapBytesBefore);
+    boolean mayRetainBatch =
+        to - from == records.size()
+            || memory.tryEnsureLongLived(memory.reservedBytes() + otherBytes);
+    runs.add(
+        mayRetainBatch
+            ? new RecordRun(batch, from, to)
+            : new RecordRun(DecodedBatch.copyOf(records.subList(from, to)), 0, to - from));
     return to;
   }
 
@@ -220,31 +292,32 @@ public final class RecordCollector {
   }
 
   /**
-   * Adds a record that the caller has read itself. May block.
+   * Adds a record that the caller has read itself.
    *
-   * @return the record as the response must contain it, or null if it does not fit
+   * @return a copy of the record as the response must contain it, or null if it does not fit
    * @throws LeaderCallException if its schema cannot be looked up
    */
   public @Nullable StoredRecord decodeAndAdd(StoredRecord stored) throws LeaderCallException {
     try {
       StoredRecord record = raw ? stored : decoder.decode(stored);
-      return tryAdd(record) ? record : null;
+      return tryAdd(record) ? record.detach() : null;
     } finally {
       throttle.release();
     }
   }
 
-  /**
-   * Counts a record toward the response if it fits, and returns whether it did. For the first
-   * record, may block for up to five seconds waiting for memory.
-   */
+  /** Counts a record toward the response if it fits, and returns whether it did. */
   private boolean tryAdd(StoredRecord record) {
     if (record.offset() >= endOffset) {
       reachedEnd = true;
       return false;
     }
     long contentBytes = sizeBytes(record);
-    long sizeBytes = RECORD_OVERHEAD_BYTES + contentBytes;
+    int headerCount = record.headers().size();
+    long sizeBytes =
+        RECORD_OVERHEAD_BYTES
+            + contentBytes
+            + (long) DecodedSize.HEADER_OVERHEAD_BYTES * headerCount;
     if (!empty && (remainingEvents < 1 || remainingBytes < sizeBytes)) {
       remainingEvents = Math.min(remainingEvents, 0);
       remainingBytes = 0;
@@ -256,44 +329,48 @@ public final class RecordCollector {
       remainingBytes = 0;
       return false;
     }
-    boolean hasLargeJson = record.decoded() != null && contentBytes > LARGE_JSON_BYTES;
-    if (!reserveMemory(maxJsonBytes(record), hasLargeJson ? LARGE_JSON_TIMEOUT : MEMORY_TIMEOUT)) {
+    long jsonBytes = maxJsonBytes(record);
+    if (!ensureUnusedMemory(jsonBytes)) {
       stop(memoryExhaustedError());
       return false;
     }
+    unusedReservedBytes -= jsonBytes;
     empty = false;
     remainingEvents--;
     remainingBytes -= sizeBytes;
     collectedEvents++;
     collectedBytes += contentBytes;
+    collectedHeapBytes += contentBytes + headerObjectsBytes(record);
     return true;
   }
 
-  /**
-   * Reserves memory for a record, growing the reservation in exponentially larger steps. Blocks
-   * only for the first record. Returns whether it succeeded.
-   */
-  private boolean reserveMemory(long bytes, Duration timeout) {
+  /** Grows the reservation in exponentially larger steps, without blocking. */
+  private boolean ensureUnusedMemory(long bytes) {
     if (unusedReservedBytes < bytes) {
       long missingBytes = bytes - unusedReservedBytes;
       reservationStepBytes = Math.min(2 * reservationStepBytes, MAX_RESERVATION_STEP_BYTES);
       if (reservationStepBytes > missingBytes && memory.tryReserve(reservationStepBytes)) {
         unusedReservedBytes += reservationStepBytes;
-      } else if (empty ? memory.reserve(missingBytes, timeout) : memory.tryReserve(missingBytes)) {
+      } else if (memory.tryReserve(missingBytes)) {
         unusedReservedBytes += missingBytes;
       } else {
+        lacksMemory = empty;
+        firstRecordBytes = Math.max(firstRecordBytes, bytes);
         return false;
       }
     }
-    unusedReservedBytes -= bytes;
     return true;
   }
 
-  /** Returns the maximum size of the record as JSON. */
+  /** Returns the maximum size of the record as JSON. A header takes less than its objects do. */
   private static long maxJsonBytes(StoredRecord record) {
     long stringBytes = sizeBytes(record.key()) + headersBytes(record);
     long valueBytes = valueBytes(record);
-    return JSON_OVERHEAD_BYTES + MAX_ESCAPE_BYTES * stringBytes + valueBytes + valueBytes / 2;
+    return JSON_OVERHEAD_BYTES
+        + headerObjectsBytes(record)
+        + MAX_ESCAPE_BYTES * stringBytes
+        + valueBytes
+        + valueBytes / 2;
   }
 
   /**
@@ -302,6 +379,15 @@ public final class RecordCollector {
    */
   public static long sizeBytes(StoredRecord record) {
     return sizeBytes(record.key()) + valueBytes(record) + headersBytes(record);
+  }
+
+  /** Returns {@link #sizeBytes} plus the objects of the headers, which may all be empty. */
+  public static long heapBytes(StoredRecord record) {
+    return sizeBytes(record) + headerObjectsBytes(record);
+  }
+
+  private static long headerObjectsBytes(StoredRecord record) {
+    return (long) BatchPart.HEADER_HEAP_BYTES * record.headers().size();
   }
 
   private static long valueBytes(StoredRecord record) {
@@ -332,5 +418,10 @@ public final class RecordCollector {
     return ServiceError.of(
             ErrorCode.OVERLOADED, "response memory is exhausted by slow clients; retry the request")
         .retrySoon();
+  }
+
+  /** Returns the retriable error for a read that could not decompress a large batch in time. */
+  public static ServiceError toError(DecompressionBusyException e) {
+    return ServiceError.of(ErrorCode.OVERLOADED, String.valueOf(e.getMessage())).retrySoon();
   }
 }

@@ -23,6 +23,7 @@ import io.ottla.state.partition.PartitionRead;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
+import io.ottla.storage.record.TestRecords;
 import io.ottla.testkit.DisconnectingProxy;
 import io.ottla.testkit.Loopback;
 import io.ottla.testkit.Seeds;
@@ -240,7 +241,7 @@ class IdempotentProducerFaultTest {
         return values;
       }
       for (RecordBatch batch : RecordBatches.iterate(read.bytes())) {
-        for (StoredRecord record : batch.records()) {
+        for (StoredRecord record : TestRecords.of(batch)) {
           values.add(StandardCharsets.UTF_8.decode(record.value().duplicate()).toString());
         }
       }

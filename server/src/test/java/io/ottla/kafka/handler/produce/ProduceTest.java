@@ -21,6 +21,7 @@ import io.ottla.state.partition.PartitionRead;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
+import io.ottla.storage.record.TestRecords;
 import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -308,7 +309,7 @@ class ProduceTest {
     assertThat(timeMs).isBetween(beforeMs, broker.cluster().clock().millis());
     assertThat(send(9, topic, idempotentBatch(id, 0, 0, "a", "b")).logAppendTimeMs())
         .isEqualTo(timeMs);
-    assertThat(storedBatches(topic).getFirst().records())
+    assertThat(TestRecords.of(storedBatches(topic).getFirst()))
         .extracting(StoredRecord::timestampMs)
         .containsExactly(timeMs, timeMs);
     assertThat(storedValues(topic)).containsExactly("a", "b");
@@ -651,7 +652,7 @@ class ProduceTest {
     List<String> values = new ArrayList<>();
     for (RecordBatch batch : storedBatches(topic)) {
       batch.verifyChecksum();
-      for (StoredRecord record : batch.records()) {
+      for (StoredRecord record : TestRecords.of(batch)) {
         values.add(StandardCharsets.UTF_8.decode(record.value().duplicate()).toString());
       }
     }

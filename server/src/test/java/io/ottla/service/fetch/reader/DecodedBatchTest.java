@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.storage.record.Compression;
-import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatchBuilder;
 import io.ottla.storage.record.RecordBatches;
+import java.io.IOException;
 import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -41,7 +41,7 @@ class DecodedBatchTest {
    * that backs the read.
    */
   private static WeakReference<byte[]> readAndRetainOneBatch(List<DecodedBatch> retained)
-      throws CorruptBatchException {
+      throws IOException {
     List<ByteBuffer> batches = new ArrayList<>();
     int totalBytes = 0;
     for (int i = 0; i < BATCHES; i++) {
@@ -56,7 +56,7 @@ class DecodedBatchTest {
     int i = 0;
     for (RecordBatch batch : RecordBatches.iterate(readBuffer.flip())) {
       if (i++ == 7) {
-        retained.add(DecodedBatch.of(batch, readBuffer.limit()));
+        retained.add(DecodedBatch.of(batch, 0, readBuffer.limit()));
       }
     }
     return new WeakReference<>(readBuffer.array());

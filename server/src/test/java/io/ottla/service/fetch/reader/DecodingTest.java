@@ -13,10 +13,10 @@ import io.ottla.security.authorization.Permissions;
 import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
 import io.ottla.state.partition.KafkaBatches;
 import io.ottla.state.schema.SchemaChange;
-import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.DecodedValue;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.StoredRecord;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -201,8 +201,8 @@ class DecodingTest {
     return "\0\0\0\0" + (char) schemaId + (char) (2 * number);
   }
 
-  private static DecodedBatch batchOf(String... values) throws CorruptBatchException {
-    return DecodedBatch.of(RecordBatch.wrap(KafkaBatches.batch(1, 0, 0, values)), 0);
+  private static DecodedBatch batchOf(String... values) throws IOException {
+    return DecodedBatch.of(RecordBatch.wrap(KafkaBatches.batch(1, 0, 0, values)), 0, 0);
   }
 
   private static String describe(StoredRecord record) {

@@ -1,0 +1,38 @@
+package io.ottla.storage.record;
+
+/**
+ * The limits on what a batch may contain once it is decoded. See decision 106.
+ *
+ * <p>The <i>decoded size</i> of a batch is the size of its uncompressed records, plus an overhead
+ * for each record and each header. The overheads are as large as they can be without rejecting an
+ * uncompressed batch of 3.5 MiB, in which a record takes at least 7 bytes and a header 2.
+ *
+ * <p>Invariant: {@link BatchValidator} accepts, {@link RecordBatchBuilder} builds and readers
+ * decode only batches within these limits. To readers, any other batch is corrupt, wherever it has
+ * come from.
+ */
+public final class DecodedSize {
+  /** The maximum decoded size of a batch, inclusive. */
+  public static final int MAX_BYTES = 32 * 1024 * 1024;
+
+  /**
+   * The maximum number of headers of a record, inclusive. A record is always decoded as a whole.
+   */
+  public static final int MAX_HEADERS = 10_000;
+
+  /** What each header adds to the decoded size. */
+  public static final int HEADER_OVERHEAD_BYTES = 16;
+
+  private static final int RECORD_OVERHEAD_BYTES = 48;
+
+  private DecodedSize() {}
+
+  /**
+   * Returns the decoded size of records that have the given size and number of headers in total.
+   */
+  public static long of(long uncompressedBytes, long recordCount, long headerCount) {
+    return uncompressedBytes
+        + RECORD_OVERHEAD_BYTES * recordCount
+        + HEADER_OVERHEAD_BYTES * headerCount;
+  }
+}

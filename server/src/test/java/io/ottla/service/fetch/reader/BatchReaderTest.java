@@ -1,0 +1,195 @@
+package io.ottla.service.fetch.reader;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.ottla.cluster.api.LaggingSchemas;
+import io.ottla.platform.memory.MemoryPool;
+import io.ottla.platform.memory.MemoryReservation;
+import io.ottla.service.fetch.reader.BatchReader.RecordRead;
+import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
+import io.ottla.state.partition.LogOffsets;
+import io.ottla.state.partition.PartitionId;
+import io.ottla.state.partition.PartitionRead;
+import io.ottla.state.partition.PartitionReader;
+import io.ottla.storage.record.Compression;
+import io.ottla.storage.record.CorruptBatchException;
+import io.ottla.storage.record.RawBatches;
+import io.ottla.storage.record.RecordBatch;
+import io.ottla.storage.record.RecordBatchBuilder;
+import io.ottla.storage.record.RecordBatches;
+import io.ottla.storage.record.StoredRecord;
+import java.io.IOException;
+import java.lang.ref.WeakReference;
+import java.lang.reflect.Proxy;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+/** Tests the memory that readers hold, and how they get past large and oversized batches. */
+class BatchReaderTest {
+  private static final UUID ID = new UUID(1, 2);
+
+  private final BatchReader batchReader = new BatchReader();
+  private final ByteBuffer log = ByteBuffer.allocate(4 << 20);
+  private long endOffset;
+  private WeakReference<byte[]> lastReadBuffer = new WeakReference<>(null);
+
+  @Test
+  void responseRetainsOnlyAPartOfALargeBatch() throws IOException {
+    append(RawBatches.of(Compression.ZSTD, 15, 1_000_000, 0));
+
+    RecordRead.Records read = read(7, new ReadLimits(1, 1 << 20, Duration.ZERO));
+
+    assertThat(offsetsOf(read)).containsExactly(7L);
+    assertThat(read.runs().getFirst().batch().memoryBytes()).isLessThan(5 << 20);
+  }
+
+  @Test
+  void responseRetainsNoMoreThanItHasReserved() throws IOException {
+    append(RawBatches.of(Compression.ZSTD, 3_000, 1_000, 0));
+
+    for (int poolBytes : List.of(100_000, 100_000_000)) {
+      var memory = new MemoryReservation(new MemoryPool(poolBytes));
+      RecordRead.Records read = read(2_999, new ReadLimits(1, 1 << 20, Duration.ZERO, memory));
+
+      assertThat(offsetsOf(read)).containsExactly(2_999L);
+      assertThat(1_000L * read.runs().getFirst().batch().records().size())
+          .isLessThan(memory.reservedBytes());
+    }
+  }
+
+  @Test
+  void emptyHeadersCountTowardTheLimitsOfAResponse() throws IOException {
+    append(RawBatches.of(Compression.ZSTD, 100, 0, 10_000));
+    var memory = MemoryReservation.unbounded();
+
+    List<Long> offsets = offsetsOf(read(0, new ReadLimits(100, 1 << 20, Duration.ZERO, memory)));
+
+    assertThat(offsets).hasSizeBetween(1, 10);
+    assertThat(memory.reservedBytes()).isGreaterThan(offsets.size() * 10_000L * 24);
+  }
+
+  @Test
+  void readerWaitsForMemoryWithoutHoldingItsBatch() throws IOException {
+    append(RawBatches.of(Compression.ZSTD, 1, 1_000, 0));
+    var otherResponse = new ArrayList<MemoryReservation>();
+    var heldBatch = new AtomicBoolean(true);
+    var pool =
+        new MemoryPool(
+            10_000,
+            () -> {
+              System.gc();
+              heldBatch.set(lastReadBuffer.get() != null);
+              otherResponse.getFirst().close();
+            });
+    otherResponse.add(new MemoryReservation(pool));
+    assertThat(otherResponse.getFirst().tryReserve(10_000)).isTrue();
+
+    var limits = new ReadLimits(1, 1 << 20, Duration.ZERO, new MemoryReservation(pool));
+
+    assertThat(offsetsOf(read(0, limits))).containsExactly(0L);
+    assertThat(heldBatch).isFalse();
+  }
+
+  @Test
+  void batchIsReservedBeforeItsValuesAreDecodedWithSchemas() throws IOException {
+    var builder = new RecordBatchBuilder(Compression.ZSTD);
+    for (int i = 0; i < 3; i++) {
+      builder.append(
+          0, null, ByteBuffer.allocate(i == 0 ? 10 : 1_000_000).put(4, (byte) 1), List.of());
+    }
+    append(builder.build());
+    var otherResponse = new ArrayList<MemoryReservation>();
+    var pool = new MemoryPool(5_000_000, () -> otherResponse.getFirst().close());
+    otherResponse.add(new MemoryReservation(pool));
+    assertThat(otherResponse.getFirst().tryReserve(4_000_000)).isTrue();
+
+    var limits = new ReadLimits(1, 1 << 20, Duration.ZERO, new MemoryReservation(pool));
+
+    assertThat(offsetsOf(read(0, limits))).containsExactly(0L);
+    assertThat(pool.reservedBytes()).isLessThan(100_000);
+  }
+
+  @Test
+  void readsEveryRecordOfALargeBatchOnce() throws IOException {
+    append(RawBatches.of(Compression.LZ4, 40_000, 200, 1));
+    append(RawBatches.of(Compression.NONE, 40_000, 0, 0));
+    var recentBatches = new RecentBatches();
+
+    List<Long> offsets = new ArrayList<>();
+    while (offsets.size() < endOffset) {
+      long offset = offsets.size();
+      DecodedBatch batch =
+          recentBatches.batchAt(reader(), ID, new PartitionId(ID, 0), offset, false);
+      assertThat(batch.records().get(batch.indexOf(offset)).offset()).isEqualTo(offset);
+      offsets.addAll(offsetsOf(read(offset, new ReadLimits(7_001, 16 << 20, Duration.ZERO))));
+    }
+
+    assertThat(offsets).isEqualTo(LongStream.range(0, endOffset).boxed().toList());
+  }
+
+  @Test
+  void oversizedBatchIsCorruptAndItsNeighborsAreReadable() throws IOException {
+    append(RawBatches.of(Compression.NONE, 1, 1, 0));
+    append(RawBatches.of(Compression.ZSTD, 1, 0, 20_000));
+    append(RawBatches.of(Compression.NONE, 1, 1, 0));
+    var limits = new ReadLimits(100, 1 << 20, Duration.ZERO);
+    var recentBatches = new RecentBatches();
+    var partition = new PartitionId(ID, 0);
+
+    assertThat(offsetsOf(read(0, limits))).containsExactly(0L);
+    assertThatThrownBy(() -> read(1, limits)).isInstanceOf(CorruptBatchException.class);
+    assertThat(offsetsOf(read(2, limits))).containsExactly(2L);
+    assertThat(recentBatches.batchAt(reader(), ID, partition, 0, false).records()).hasSize(1);
+    assertThatThrownBy(() -> recentBatches.batchAt(reader(), ID, partition, 1, false))
+        .isInstanceOf(CorruptBatchException.class);
+  }
+
+  private void append(ByteBuffer batch) throws CorruptBatchException {
+    endOffset = RecordBatch.wrap(batch.putLong(0, endOffset)).nextOffset();
+    log.put(batch);
+  }
+
+  private RecordRead.Records read(long offset, ReadLimits limits) throws IOException {
+    var collector = new RecordCollector(new LaggingSchemas(), limits);
+    return (RecordRead.Records) batchReader.read(reader(), ID, ID, 0, offset, collector);
+  }
+
+  private static List<Long> offsetsOf(RecordRead.Records read) {
+    return RecordRun.records(read.runs()).stream().map(StoredRecord::offset).toList();
+  }
+
+  /** Returns a reader of a compacted partition, whose batches bypass the tail cache. */
+  private PartitionReader reader() {
+    var offsets = new LogOffsets(0, endOffset, endOffset);
+    return (PartitionReader)
+        Proxy.newProxyInstance(
+            getClass().getClassLoader(),
+            new Class<?>[] {PartitionReader.class},
+            (_, method, arguments) ->
+                switch (method.getName()) {
+                  case "offsets" -> Optional.of(offsets);
+                  case "compactableBelow" -> Long.MAX_VALUE;
+                  case "read" -> new PartitionRead.Batches(bytesFrom((long) arguments[2]), offsets);
+                  default -> throw new UnsupportedOperationException(method.getName());
+                });
+  }
+
+  private ByteBuffer bytesFrom(long offset) {
+    ByteBuffer bytes = ByteBuffer.allocate(log.position());
+    for (RecordBatch batch : RecordBatches.iterate(log.duplicate().flip())) {
+      if (batch.nextOffset() > offset) {
+        bytes.put(batch.bytes());
+      }
+    }
+    lastReadBuffer = new WeakReference<>(bytes.array());
+    return bytes.flip();
+  }
+}
