@@ -41,6 +41,9 @@ final class BatchSplitter {
           .limit(Math.clamp(HEAP_BYTES / 8 / (2L * DecodedSize.MAX_BYTES), 1, 16))
           .toList();
 
+  /** An uncompressed batch of this size has one part, so it is not looked up in the cache. */
+  private static final int MAX_SMALL_BATCH_BYTES = 64 * 1024;
+
   private static final int ENTRY_OVERHEAD_BYTES = 1024;
 
   /** The batches that have several parts or are corrupt, by checksum. */
@@ -99,7 +102,9 @@ final class BatchSplitter {
   /** Returns null if the batch is not in the cache, and is too large to decompress. */
   private static @Nullable List<Content> splitWithoutSlot(RecordBatch batch)
       throws CorruptBatchException {
-    List<Content> cached = findCached(batch);
+    boolean isSmall =
+        batch.compression() == Compression.NONE && batch.sizeBytes() <= MAX_SMALL_BATCH_BYTES;
+    List<Content> cached = isSmall ? null : findCached(batch);
     if (cached != null) {
       return cached;
     }
@@ -206,15 +211,16 @@ final class BatchSplitter {
   private static CorruptBatchException recordCorruption(
       RecordBatch batch, CorruptBatchException cause) {
     String message = "the batch cannot be decoded: " + cause.getMessage();
-    LOG.error(
-        "treating an undecodable batch as corrupt: baseOffset={} nextOffset={} sizeBytes={}"
-            + " reason={}",
-        batch.baseOffset(),
-        batch.nextOffset(),
-        batch.sizeBytes(),
-        cause.getMessage());
-    CACHE.put(
-        batch.storedChecksum(), new Entry(copy(batch.checksummedBytes()), List.of(), message));
+    var entry = new Entry(copy(batch.checksummedBytes()), List.of(), message);
+    if (!entry.equals(CACHE.asMap().put(batch.storedChecksum(), entry))) {
+      LOG.error(
+          "treating an undecodable batch as corrupt: baseOffset={} nextOffset={} sizeBytes={}"
+              + " reason={}",
+          batch.baseOffset(),
+          batch.nextOffset(),
+          batch.sizeBytes(),
+          cause.getMessage());
+    }
     return new CorruptBatchException(message, cause);
   }
 

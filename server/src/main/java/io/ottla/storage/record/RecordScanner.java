@@ -4,6 +4,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A cursor over the records of a batch, or of one of its parts, that does not allocate per record.
@@ -19,8 +20,8 @@ public final class RecordScanner extends RecordFieldReader {
   private final boolean hasLogAppendTime;
   private final long endOffset;
 
-  /** A read-only view of all of {@link #array}; keys and values are slices of this view. */
-  private ByteBuffer readOnlyView;
+  /** A read-only view of all of {@link #array}, or null until a record of the part is decoded. */
+  private @Nullable ByteBuffer readOnlyView;
 
   private long partEndOffset;
   private int recordsStart;
@@ -47,7 +48,7 @@ public final class RecordScanner extends RecordFieldReader {
 
   private void startPart(BatchPart.Content part) {
     setInput(part.bytes());
-    readOnlyView = ByteBuffer.wrap(bytes).asReadOnlyBuffer();
+    readOnlyView = null;
     partEndOffset = baseOffset + part.endDelta();
     recordsStart = position;
     remainingRecords = part.recordCount();
@@ -197,6 +198,9 @@ public final class RecordScanner extends RecordFieldReader {
 
   /** Decodes the current record. Its key and value are views, which keep the part in memory. */
   public StoredRecord record() throws CorruptBatchException {
+    if (readOnlyView == null) {
+      readOnlyView = ByteBuffer.wrap(bytes).asReadOnlyBuffer();
+    }
     return new StoredRecord(
         offset,
         timestampMs,

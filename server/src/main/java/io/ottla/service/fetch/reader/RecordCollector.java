@@ -422,6 +422,6 @@ public final class RecordCollector {
 
   /** Returns the retriable error for a read that could not decompress a large batch in time. */
   public static ServiceError toError(DecompressionBusyException e) {
-    return ServiceError.of(ErrorCode.OVERLOADED, String.valueOf(e.getMessage())).retrySoon();
+    return ServiceError.of(ErrorCode.OVERLOADED, e.getMessage()).retrySoon();
   }
 }
