@@ -293,7 +293,7 @@ class PackageDependenciesTest {
   @CsvSource({
     "ch.qos.logback, server",
     "com.github.benmanes, security state.datagroup state.producer state.transaction content"
-        + " cluster.api cluster.scan service",
+        + " cluster.api cluster.scan service storage.record",
     "com.github.luben, storage.record http",
     "com.google.protobuf, content.schema",
     "com.google.re2j, content.schema service",
