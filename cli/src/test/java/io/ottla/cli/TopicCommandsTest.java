@@ -67,6 +67,8 @@ class TopicCommandsTest {
             """);
     assertThat(json.out()).isEqualTo("{\"topics\":[" + Shell.TOPIC + "]}\n");
     assertThat(all.out()).isEqualTo("{\"topics\":[" + INTERNAL_TOPIC + "," + Shell.TOPIC + "]}\n");
+    assertThat(shell.run("topic", "list", "--cluster", "c1", "--json", "--names").err())
+        .contains("--names cannot be combined with --json");
   }
 
   @Test

@@ -104,7 +104,7 @@ public final class ClusterCommands {
     @Override
     protected void run(OttlaAdmin admin) {
       List<ClusterDescription> clusters = admin.listClusters();
-      if (names.isSet() && !json()) {
+      if (names.isSet(json())) {
         clusters.forEach(cluster -> console().printLine(cluster.name()));
       } else {
         print(

@@ -54,7 +54,7 @@ public final class GroupCommands {
         table.addRow(
             group.group(), group.cluster(), group.state(), group.members(), group.generation());
       }
-      if (names.isSet() && !json()) {
+      if (names.isSet(json())) {
         groups.forEach(group -> console().printLine(group.group()));
       } else {
         print(jsonList("groups", groups, GroupListing::json), table);

@@ -84,7 +84,7 @@ public final class TopicCommands {
           admin.listTopics(cluster.name()).stream()
               .filter(topic -> internal || !topic.internal())
               .toList();
-      if (names.isSet() && !json()) {
+      if (names.isSet(json())) {
         topics.forEach(topic -> console().printLine(topic.name()));
       } else {
         print(jsonList("topics", topics, TopicDescription::json), TopicTables.topics(topics));

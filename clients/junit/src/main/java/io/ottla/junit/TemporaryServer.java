@@ -16,6 +16,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An empty server in development mode, running as a child process on free ports. It stops and
@@ -41,7 +42,7 @@ public final class TemporaryServer implements AutoCloseable {
   private final Deque<String> logLines = new ArrayDeque<>();
 
   private volatile String url = "";
-  private volatile String bootstrapServers = "";
+  private volatile @Nullable String bootstrapServers;
 
   private TemporaryServer(Process process) {
     this.process = process;
@@ -99,7 +100,7 @@ public final class TemporaryServer implements AutoCloseable {
         appendToLog(line);
         Matcher ready = READY_LINE.matcher(line);
         if (ready.lookingAt()) {
-          bootstrapServers = ready.group(2) == null ? "" : ready.group(2);
+          bootstrapServers = ready.group(2);
           url = ready.group(1);
           readyOrExited.countDown();
         }
@@ -131,8 +132,15 @@ public final class TemporaryServer implements AutoCloseable {
     return url;
   }
 
-  /** {@return the {@code bootstrap.servers} of Kafka clients; empty if the Kafka port is off} */
+  /**
+   * {@return the {@code bootstrap.servers} of Kafka clients}
+   *
+   * @throws IllegalStateException if the server was started without a Kafka port
+   */
   public String bootstrapServers() {
+    if (bootstrapServers == null) {
+      throw new IllegalStateException("The server was started without a Kafka port.");
+    }
     return bootstrapServers;
   }
 
