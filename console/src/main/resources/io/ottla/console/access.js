@@ -33,7 +33,14 @@ function CurrentPrincipal() {
   const live = useLive((signal) => get('/caller', {}, signal), [], NO_POLLING);
   return h(Loaded, { live }, (principal) =>
     principal.authentication === 'none'
-      ? h(Notice, { tone: 'warning' }, h('strong', null, 'Authentication is off.'), ' Anyone who can reach this server has full access. Start it with ', h('kbd', null, '--tokens'), ' to require a token.')
+      ? h(
+          Notice,
+          { tone: 'warning' },
+          h('strong', null, 'Authentication is off.'),
+          ' Anyone who can reach this server has full access. Start it with ',
+          h('kbd', null, '--tokens'),
+          ' to require a token.',
+        )
       : [h('p', null, 'Signed in as ', h('strong', null, principal.name), `. Permissions: ${principal.permissions.join(', ')}`), h(Tokens)],
   );
 }
@@ -42,9 +49,17 @@ function Consumers() {
   const live = useLive((signal) => get('/consumer', { max_consumers: 1000 }, signal), []);
   const columns = [
     { name: 'consumer', value: memberName },
-    { name: 'group', value: (consumer) => consumer.group, show: (consumer) => h('a', { href: link(['group', consumer.cluster, consumer.group]) }, consumer.group) },
+    {
+      name: 'group',
+      value: (consumer) => consumer.group,
+      show: (consumer) => h('a', { href: link(['group', consumer.cluster, consumer.group]) }, consumer.group),
+    },
     { name: 'cluster', isMinor: true, value: (consumer) => consumer.cluster },
-    { name: 'state', value: (consumer) => (consumer.active ? 'active' : 'inactive'), show: (consumer) => h(Badge, consumer.active ? { tone: 'good', text: 'active' } : { tone: 'idle', text: 'inactive' }) },
+    {
+      name: 'state',
+      value: (consumer) => (consumer.active ? 'active' : 'inactive'),
+      show: (consumer) => h(Badge, consumer.active ? { tone: 'good', text: 'active' } : { tone: 'idle', text: 'inactive' }),
+    },
     { name: 'seen', isMinor: true, title: 'last seen', value: (consumer) => Date.parse(consumer.last_seen_at), format: time },
     { name: 'client', isMinor: true, value: (consumer) => `${consumer.protocol === 'ottla' ? 'HTTP' : 'Kafka'} ${consumer.address ?? ''}` },
     { name: 'owner', isMinor: true, value: (consumer) => consumer.owner ?? '' },
@@ -58,7 +73,8 @@ function Consumers() {
       rows: consumers,
       keyOf: (consumer) => `${consumer.cluster}/${consumer.group}/${consumer.member_id}`,
       defaultSort: '-seen',
-      search: (consumer) => `${consumer.member_id} ${consumer.group} ${consumer.client_id ?? ''} ${consumer.address ?? ''} ${consumer.topics.join(' ')}`,
+      search: (consumer) =>
+        `${consumer.member_id} ${consumer.group} ${consumer.client_id ?? ''} ${consumer.address ?? ''} ${consumer.topics.join(' ')}`,
       empty: 'No consumers yet.',
     }),
   );
@@ -74,7 +90,13 @@ function Producers() {
     { name: 'registered', isMinor: true, value: (producer) => producer.created_at, format: time },
   ];
   return h(AdminOnly, { live }, ({ producers }) =>
-    h(Table, { label: 'Producers', columns, rows: producers, keyOf: (producer) => producer.producer_id, empty: 'No registered producers. Only idempotent producers are listed.' }),
+    h(Table, {
+      label: 'Producers',
+      columns,
+      rows: producers,
+      keyOf: (producer) => producer.producer_id,
+      empty: 'No registered producers. Only idempotent producers are listed.',
+    }),
   );
 }
 
@@ -88,6 +110,13 @@ function Audit() {
     { name: 'status', value: (entry) => entry.status },
   ];
   return h(AdminOnly, { live }, ({ entries }) =>
-    h(Table, { label: 'Audit log', columns, rows: entries, keyOf: (entry) => `${entry.time} ${entry.path} ${entry.status}`, defaultSort: '-time', empty: 'No changes since the server started.' }),
+    h(Table, {
+      label: 'Audit log',
+      columns,
+      rows: entries,
+      keyOf: (entry) => `${entry.time} ${entry.path} ${entry.status}`,
+      defaultSort: '-time',
+      empty: 'No changes since the server started.',
+    }),
   );
 }

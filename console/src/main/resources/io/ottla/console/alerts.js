@@ -69,8 +69,14 @@ function diskAlerts(metrics) {
     .filter((disk) => disk.freeBytes < 2 * disk.reserveBytes)
     .map(({ directory, freeBytes, reserveBytes }) =>
       freeBytes < reserveBytes
-        ? { tone: 'error', text: `The disk of ${directory} is full: ${bytes(freeBytes)} free, and publishing requires ${bytes(reserveBytes)}.` }
-        : { tone: 'warning', text: `The disk of ${directory} is nearly full: ${bytes(freeBytes)} free. Ottla rejects new events below ${bytes(reserveBytes)}.` },
+        ? {
+            tone: 'error',
+            text: `The disk of ${directory} is full: ${bytes(freeBytes)} free, and publishing requires ${bytes(reserveBytes)}.`,
+          }
+        : {
+            tone: 'warning',
+            text: `The disk of ${directory} is nearly full: ${bytes(freeBytes)} free. Ottla rejects new events below ${bytes(reserveBytes)}.`,
+          },
     );
 }
 
@@ -80,7 +86,9 @@ function replicaAlerts(metrics) {
     if (name === 'ottla_replica_stalled' && value === 1) {
       return [{ tone: 'error', text: `${replica} is stalled. Its disk may be unresponsive.` }];
     }
-    return name === 'ottla_replica_lag_entries' && value > MAX_LAG_ENTRIES ? [{ tone: 'warning', text: `${replica} is ${number(value)} entries behind.` }] : [];
+    return name === 'ottla_replica_lag_entries' && value > MAX_LAG_ENTRIES
+      ? [{ tone: 'warning', text: `${replica} is ${number(value)} entries behind.` }]
+      : [];
   });
 }
 

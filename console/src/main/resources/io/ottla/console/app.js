@@ -105,17 +105,30 @@ function App() {
       h(
         'nav',
         { 'aria-label': 'Main navigation' },
-        SECTIONS.map(([section, title]) => h('a', { key: section, href: link(section ? [section] : []), 'aria-current': isInSection(path, section) ? 'page' : undefined }, h(Icon, { name: section || 'overview' }), title)),
+        SECTIONS.map(([section, title]) =>
+          h(
+            'a',
+            { key: section, href: link(section ? [section] : []), 'aria-current': isInSection(path, section) ? 'page' : undefined },
+            h(Icon, { name: section || 'overview' }),
+            title,
+          ),
+        ),
       ),
       h(
         'div',
         { class: 'actions' },
         h(QueryCheckbox, { label: 'UTC', name: 'utc' }),
         h(Checkbox, { label: 'Read-only', checked: isReadOnly(), onInput: toggleReadOnly }),
-        isSignedIn() && !authError && [h('strong', { key: 'name' }, principalName()), h('button', { key: 'sign-out', type: 'button', onClick: signOut }, 'Sign out')],
+        isSignedIn() &&
+          !authError && [
+            h('strong', { key: 'name' }, principalName()),
+            h('button', { key: 'sign-out', type: 'button', onClick: signOut }, 'Sign out'),
+          ],
       ),
     ),
-    authError && path[0] !== 'api' ? h(SignIn, { onSignIn: handleSignIn }) : generation !== null && h(ErrorBoundary, { key: `${generation} ${view.key}` }, view),
+    authError && path[0] !== 'api'
+      ? h(SignIn, { onSignIn: handleSignIn })
+      : generation !== null && h(ErrorBoundary, { key: `${generation} ${view.key}` }, view),
   ];
 }
 
@@ -150,7 +163,15 @@ function SignIn({ onSignIn }) {
     h(
       Form,
       { submitLabel: 'Sign in', run: handleSignIn, state: { isRunning: false, problem: null } },
-      h(Field, { label: 'Token', type: 'password', required: true, autocomplete: 'current-password', hint: 'An administrator can create one with ottla token create. It is not stored after you leave this page.', value: token, onInput: setToken }),
+      h(Field, {
+        label: 'Token',
+        type: 'password',
+        required: true,
+        autocomplete: 'current-password',
+        hint: 'An administrator can create one with ottla token create. It is not stored after you leave this page.',
+        value: token,
+        onInput: setToken,
+      }),
     ),
   );
 }

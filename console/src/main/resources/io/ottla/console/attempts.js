@@ -26,12 +26,23 @@ function resendButton(commands, webhook, attempt) {
     const { count } = await resend(webhook, { topic, partition, offset });
     return count > 0 ? `${jobName(attempt)} will be sent again.` : `${jobName(attempt)} is already waiting to be sent.`;
   };
-  const command = { title: `Resend ${jobName(attempt)}`, text: 'The endpoint will receive this event again, with the same webhook-id.', submitLabel: 'Resend the event', perform };
+  const command = {
+    title: `Resend ${jobName(attempt)}`,
+    text: 'The endpoint will receive this event again, with the same webhook-id.',
+    submitLabel: 'Resend the event',
+    perform,
+  };
   return !attempt.test && canManageQueue(webhook) && commands.button('Resend', command);
 }
 
 function resendRangeCommand(webhook) {
-  const timeField = (name, label, input) => ({ name, label, isHalfWidth: true, parse: parseTime, input: { type: 'datetime-local', ...input } });
+  const timeField = (name, label, input) => ({
+    name,
+    label,
+    isHalfWidth: true,
+    parse: parseTime,
+    input: { type: 'datetime-local', ...input },
+  });
   // After an error, submitting the same range continues it, so that its first events are not sent a third time.
   const progressByRange = new Map();
   const perform = async (range) => {
@@ -47,20 +58,38 @@ function resendRangeCommand(webhook) {
     title: 'Resend a time range',
     text: 'The stored events in this range that match the filter are sent again, even if they were delivered. They keep their webhook-id.',
     submitLabel: 'Resend events',
-    fields: [timeField('since', 'Since', { required: true, hint: timeZoneHint() }), timeField('until', 'Until', { hint: 'Optional and exclusive.' })],
+    fields: [
+      timeField('since', 'Since', { required: true, hint: timeZoneHint() }),
+      timeField('until', 'Until', { hint: 'Optional and exclusive.' }),
+    ],
     perform,
   };
 }
 
 function Result({ attempt }) {
-  return h(Badge, { tone: attempt.succeeded ? 'good' : 'error', text: attempt.status === 0 ? 'No response' : `${attempt.status} ${attempt.succeeded ? 'Succeeded' : 'Failed'}` });
+  return h(Badge, {
+    tone: attempt.succeeded ? 'good' : 'error',
+    text: attempt.status === 0 ? 'No response' : `${attempt.status} ${attempt.succeeded ? 'Succeeded' : 'Failed'}`,
+  });
 }
 
 function columnsOf(webhook, commands, open) {
   return [
-    { name: 'event', show: (attempt) => h('button', { type: 'button', class: 'plain link', onClick: () => open(attempt) }, attempt.test ? 'Test message' : jobName(attempt)) },
+    {
+      name: 'event',
+      show: (attempt) =>
+        h(
+          'button',
+          { type: 'button', class: 'plain link', onClick: () => open(attempt) },
+          attempt.test ? 'Test message' : jobName(attempt),
+        ),
+    },
     { name: 'result', show: (attempt) => h(Result, { attempt }) },
-    { name: 'response', isFlexible: true, show: ({ error, response }) => (error || response) && h('code', { class: 'muted' }, error || response) },
+    {
+      name: 'response',
+      isFlexible: true,
+      show: ({ error, response }) => (error || response) && h('code', { class: 'muted' }, error || response),
+    },
     { name: 'attempt', isNumber: true, isMinor: true, show: (attempt) => number(attempt.delivery) },
     { name: 'duration', isNumber: true, isMinor: true, show: (attempt) => `${number(attempt.duration_ms)} ms` },
     { name: 'time', show: (attempt) => timeToSecond(attempt.at) },
@@ -74,17 +103,24 @@ export function Attempts({ webhook, onChange }) {
   const [opened, setOpened] = useState(null);
   const commands = useCommands(onChange);
   const load = async (after, signal) => {
-    const { attempts, next } = await get(pathOf('webhook', webhook.name, 'attempts'), { cluster: webhook.cluster, outcome, id: search, after, limit: PAGE_SIZE }, signal);
+    const { attempts, next } = await get(
+      pathOf('webhook', webhook.name, 'attempts'),
+      { cluster: webhook.cluster, outcome, id: search, after, limit: PAGE_SIZE },
+      signal,
+    );
     return { rows: attempts, next };
   };
-  const outcomeButton = ([name, text]) => h('button', { key: name, type: 'button', 'aria-pressed': name === outcome, onClick: () => updateQuery({ outcome: name }) }, text);
+  const outcomeButton = ([name, text]) =>
+    h('button', { key: name, type: 'button', 'aria-pressed': name === outcome, onClick: () => updateQuery({ outcome: name }) }, text);
   const buttons = [
     h('div', { class: 'choices', role: 'group', 'aria-label': 'Outcome' }, OUTCOMES.map(outcomeButton)),
     canManageQueue(webhook) && commands.button('Resend a time range', resendRangeCommand(webhook)),
   ];
   return [
     // Like the URL, event ids are visible only to those who manage the webhook.
-    webhook.url ? h(SearchForm, { label: 'Event id', value: search, onSearch: (id) => updateQuery({ search: id }) }, buttons) : h('div', { class: 'toolbar' }, buttons),
+    webhook.url
+      ? h(SearchForm, { label: 'Event id', value: search, onSearch: (id) => updateQuery({ search: id }) }, buttons)
+      : h('div', { class: 'toolbar' }, buttons),
     commands.output,
     h(PagedTable, {
       key: `${outcome} ${search}`,
@@ -113,7 +149,8 @@ function AttemptDialog({ webhook, attempt, onChange, onClose }) {
     { title: attempt.test ? 'Test message' : `Attempt ${attempt.delivery} of ${jobName(attempt)}`, onClose },
     commands.output,
     h(PropertyList, { items }),
-    attempt.response && h('section', null, h('h3', { class: 'title' }, 'Start of the response'), h('pre', { tabIndex: 0 }, attempt.response)),
+    attempt.response &&
+      h('section', null, h('h3', { class: 'title' }, 'Start of the response'), h('pre', { tabIndex: 0 }, attempt.response)),
     !attempt.test && webhook.url && h(SentValue, { cluster: webhook.cluster, attempt }),
     h('div', { class: 'actions' }, resendButton(commands, webhook, attempt)),
   );

@@ -33,7 +33,9 @@ export function Chart({ label, times, series, format, bars = false, onPick }) {
   useLayoutEffect(() => {
     const instance = draw(container.current, data, latestProps, readout.current);
     chart.current = instance;
-    const resizeObserver = new ResizeObserver(() => instance.setSize({ width: container.current.clientWidth, height: bars ? BARS_PIXELS : LINES_PIXELS }));
+    const resizeObserver = new ResizeObserver(() =>
+      instance.setSize({ width: container.current.clientWidth, height: bars ? BARS_PIXELS : LINES_PIXELS }),
+    );
     resizeObserver.observe(container.current);
     return () => {
       resizeObserver.disconnect();
@@ -43,7 +45,9 @@ export function Chart({ label, times, series, format, bars = false, onPick }) {
 
   useLayoutEffect(() => chart.current.setData(data));
 
-  const highest = series.map((each) => `${each.name}: highest ${format(Math.max(0, ...each.values.filter((value) => value !== null)))}`).join('; ');
+  const highest = series
+    .map((each) => `${each.name}: highest ${format(Math.max(0, ...each.values.filter((value) => value !== null)))}`)
+    .join('; ');
   return h(
     'figure',
     { class: bars ? 'chart bars' : 'chart' },
@@ -51,7 +55,12 @@ export function Chart({ label, times, series, format, bars = false, onPick }) {
       'figcaption',
       null,
       label,
-      series.length > 1 && h('span', null, series.map((each, index) => h('span', { key: each.name, class: `line ${colourOf(each, index).slice(2)}` }, each.name))),
+      series.length > 1 &&
+        h(
+          'span',
+          null,
+          series.map((each, index) => h('span', { key: each.name, class: `line ${colourOf(each, index).slice(2)}` }, each.name)),
+        ),
       h('span', { class: 'readout', ref: readout }),
     ),
     h('div', { ref: container, role: 'img', 'aria-label': `${label}. ${highest}` }),
@@ -66,7 +75,12 @@ function colourOf(series, index) {
 function draw(container, data, latestProps, readout) {
   const { series, bars, onPick } = latestProps.current;
   const colour = (name) => resolveColour(container, name);
-  const axis = { stroke: colour('--muted'), grid: { stroke: colour('--line'), width: 1 }, ticks: { show: false }, font: `11px ${getComputedStyle(container).fontFamily}` };
+  const axis = {
+    stroke: colour('--muted'),
+    grid: { stroke: colour('--line'), width: 1 },
+    ticks: { show: false },
+    font: `11px ${getComputedStyle(container).fontFamily}`,
+  };
   const plot = new uPlot(
     {
       width: container.clientWidth,
@@ -77,7 +91,13 @@ function draw(container, data, latestProps, readout) {
       cursor: { y: false, drag: { x: Boolean(onPick), y: false, setScale: false }, ...(bars && { points: { show: false } }) },
       scales: { y: { range: (_, _low, high) => [0, high > 0 ? high * 1.1 : 10] } },
       axes: [
-        { ...axis, grid: { show: false }, size: 26, space: bars ? 100 : 64, values: (_, ticks, _axis, _space, stepSeconds) => labelsOf(ticks, stepSeconds) },
+        {
+          ...axis,
+          grid: { show: false },
+          size: 26,
+          space: bars ? 100 : 64,
+          values: (_, ticks, _axis, _space, stepSeconds) => labelsOf(ticks, stepSeconds),
+        },
         { ...axis, size: 56, space: bars ? 18 : 30, values: (_, ticks) => ticks.map((tick) => latestProps.current.format(tick)) },
       ],
       series: [
@@ -87,11 +107,17 @@ function draw(container, data, latestProps, readout) {
           stroke: colour(colourOf(each, index)),
           fill: bars ? colour(colourOf(each, index)) : colour(colourOf(each, index)).replace(')', ', 0.07)'),
           width: bars ? 0 : 1.5,
-          points: { show: (self, line) => !bars && self.data[line].filter((value) => value !== null).length < POINT_MARKER_THRESHOLD, size: 5 },
+          points: {
+            show: (self, line) => !bars && self.data[line].filter((value) => value !== null).length < POINT_MARKER_THRESHOLD,
+            size: 5,
+          },
           paths: bars ? uPlot.paths.bars({ size: [0.75, 64], align: 1 }) : undefined,
         })),
       ],
-      hooks: { setSelect: [(self) => handleDrag(self, latestProps.current)], setCursor: [(self) => updateReadout(self, latestProps.current, readout)] },
+      hooks: {
+        setSelect: [(self) => handleDrag(self, latestProps.current)],
+        setCursor: [(self) => updateReadout(self, latestProps.current, readout)],
+      },
     },
     data,
     container,
@@ -129,7 +155,10 @@ function updateReadout(plot, properties, readout) {
   const index = indexAt(plot, properties);
   const { times, series, format } = properties;
   const known = series.filter((each) => index >= 0 && each.values[index] !== null);
-  readout.textContent = known.length > 0 ? `${time(times[index]).slice(0, 19)}: ${known.map((each) => `${format(each.values[index])} ${each.name}`).join(', ')}` : '';
+  readout.textContent =
+    known.length > 0
+      ? `${time(times[index]).slice(0, 19)}: ${known.map((each) => `${format(each.values[index])} ${each.name}`).join(', ')}`
+      : '';
 }
 
 function handleClick(plot, properties) {

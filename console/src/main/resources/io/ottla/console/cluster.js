@@ -29,7 +29,11 @@ export function Cluster({ name }) {
     View,
     {
       title: `Cluster ${name}`,
-      actions: [h('a', { href: link(['topics'], { cluster: name }) }, 'Topics'), '·', h('a', { href: link(['groups'], { cluster: name }) }, 'Groups')],
+      actions: [
+        h('a', { href: link(['topics'], { cluster: name }) }, 'Topics'),
+        '·',
+        h('a', { href: link(['groups'], { cluster: name }) }, 'Groups'),
+      ],
     },
     h(Alerts, { cluster: name }),
     h(Loaded, { live }, (cluster) => [
@@ -47,7 +51,14 @@ export function Cluster({ name }) {
 export function Durability({ cluster }) {
   const problem = cluster.backup && backupProblem(cluster.backup);
   return [
-    problem && h(Notice, { tone: 'warning' }, `The backup of cluster ${cluster.name} ${problem}. For details, run `, h('code', null, 'ottla backup status'), '.'),
+    problem &&
+      h(
+        Notice,
+        { tone: 'warning' },
+        `The backup of cluster ${cluster.name} ${problem}. For details, run `,
+        h('code', null, 'ottla backup status'),
+        '.',
+      ),
     h('p', { class: 'hint' }, h('a', { href: link(['cluster', cluster.name]) }, `Cluster ${cluster.name}`), ` ${cluster.durability}.`),
   ];
 }
@@ -68,9 +79,17 @@ function backupProblem(backup) {
 /** All brokers side by side, each with the same topics in the same order. */
 function Brokers({ cluster, reload }) {
   const { name, brokers } = cluster;
-  const count = useLive(async (signal) => (await get('/topic', { cluster: name, view: 'summary' }, signal)).topics.filter((topic) => !topic.internal).length, [name], 30_000).value;
+  const count = useLive(
+    async (signal) => (await get('/topic', { cluster: name, view: 'summary' }, signal)).topics.filter((topic) => !topic.internal).length,
+    [name],
+    30_000,
+  ).value;
   const isSmall = count !== null && count <= MAX_TOPICS;
-  const live = useLive(async (signal) => (isSmall ? (await get(pathOf('cluster', name), {}, signal)).topics : []), [name, isSmall], isSmall ? 2000 : NO_POLLING);
+  const live = useLive(
+    async (signal) => (isSmall ? (await get(pathOf('cluster', name), {}, signal)).topics : []),
+    [name, isSmall],
+    isSmall ? 2000 : NO_POLLING,
+  );
   const topics = (live.value ?? []).filter((topic) => topic.name !== '__consumer_offsets');
   return h(
     Section,
@@ -79,9 +98,22 @@ function Brokers({ cluster, reload }) {
     h(
       'p',
       { class: 'hint' },
-      count > MAX_TOPICS ? `This cluster has ${number(count)} topics. See the Partitions tab of a topic for its leaders.` : topics.length > 0 ? ['Partitions that a broker ', h('span', { class: 'broker leads' }, 'leads'), ' and ', h('span', { class: 'broker follows' }, 'follows')] : count === 0 && 'No topics yet.',
+      count > MAX_TOPICS
+        ? `This cluster has ${number(count)} topics. See the Partitions tab of a topic for its leaders.`
+        : topics.length > 0
+          ? [
+              'Partitions that a broker ',
+              h('span', { class: 'broker leads' }, 'leads'),
+              ' and ',
+              h('span', { class: 'broker follows' }, 'follows'),
+            ]
+          : count === 0 && 'No topics yet.',
     ),
-    h('div', { class: 'cards' }, brokers.map((broker) => h(Broker, { key: broker.id, cluster: name, broker, topics, reload }))),
+    h(
+      'div',
+      { class: 'cards' },
+      brokers.map((broker) => h(Broker, { key: broker.id, cluster: name, broker, topics, reload })),
+    ),
   );
 }
 
@@ -102,12 +134,29 @@ function Broker({ cluster, broker, topics, reload }) {
       h('h3', null, `Broker ${broker.id} `, h(Badge, { tone: broker.state, text: broker.state })),
       canOperate() &&
         (isRunning
-          ? h('button', { type: 'button', class: 'plain', 'aria-label': `Stop broker ${broker.id}`, onClick: () => setStopping(true) }, 'Stop…')
-          : h('button', { type: 'button', disabled: starting.isRunning, onClick: start }, starting.isRunning ? 'Starting…' : `Start broker ${broker.id}`)),
+          ? h(
+              'button',
+              { type: 'button', class: 'plain', 'aria-label': `Stop broker ${broker.id}`, onClick: () => setStopping(true) },
+              'Stop…',
+            )
+          : h(
+              'button',
+              { type: 'button', disabled: starting.isRunning, onClick: start },
+              starting.isRunning ? 'Starting…' : `Start broker ${broker.id}`,
+            )),
     ),
-    h('p', null, h('code', { class: 'muted' }, `${broker.host}:${broker.port}`, h('br'), broker.directory), broker.reason && ` ${broker.reason}`),
+    h(
+      'p',
+      null,
+      h('code', { class: 'muted' }, `${broker.host}:${broker.port}`, h('br'), broker.directory),
+      broker.reason && ` ${broker.reason}`,
+    ),
     h(ErrorNotice, { problem: starting.problem }),
-    h('ul', { class: 'plain' }, topics.map((topic) => h(BrokerTopic, { key: topic.name, cluster, broker: broker.id, topic }))),
+    h(
+      'ul',
+      { class: 'plain' },
+      topics.map((topic) => h(BrokerTopic, { key: topic.name, cluster, broker: broker.id, topic })),
+    ),
     isStopping && h(StopBroker, { path, id: broker.id, reload, onClose: () => setStopping(false) }),
   );
 }
@@ -122,7 +171,19 @@ function BrokerTopic({ cluster, broker, topic }) {
     h(
       'span',
       null,
-      hosted.slice(0, MAX_PARTITIONS).map((partition) => h('span', { key: partition.partition, class: `broker ${roleOf(partition)}`, title: `${roleOf(partition)} partition ${partition.partition}` }, partition.partition)),
+      hosted
+        .slice(0, MAX_PARTITIONS)
+        .map((partition) =>
+          h(
+            'span',
+            {
+              key: partition.partition,
+              class: `broker ${roleOf(partition)}`,
+              title: `${roleOf(partition)} partition ${partition.partition}`,
+            },
+            partition.partition,
+          ),
+        ),
       hosted.length > MAX_PARTITIONS && `and ${number(hosted.length - MAX_PARTITIONS)} more`,
     ),
   );
@@ -140,7 +201,11 @@ function StopBroker({ path, id, reload, onClose }) {
   return h(
     Dialog,
     { title: `Stop broker ${id}`, onClose },
-    h('p', null, 'A clean stop transfers partition leadership first. A crash simulates a machine failure. Other brokers take over either way, and no committed event is lost.'),
+    h(
+      'p',
+      null,
+      'A clean stop transfers partition leadership first. A crash simulates a machine failure. Other brokers take over either way, and no committed event is lost.',
+    ),
     h(ErrorNotice, { problem: clean.problem ?? crashed.problem }),
     h(
       'div',
@@ -154,7 +219,17 @@ function StopBroker({ path, id, reload, onClose }) {
 function DeleteCluster({ name }) {
   return h(
     DeleteSection,
-    { noun: 'cluster', name, path: pathOf('cluster', name), summary: 'Deleting a cluster deletes all its topics and groups.', onDeleted: () => navigate([]) },
-    h('p', null, 'All topics of the cluster, their events, and the offsets of all consumer groups are deleted on all brokers. They can only be restored from a backup.'),
+    {
+      noun: 'cluster',
+      name,
+      path: pathOf('cluster', name),
+      summary: 'Deleting a cluster deletes all its topics and groups.',
+      onDeleted: () => navigate([]),
+    },
+    h(
+      'p',
+      null,
+      'All topics of the cluster, their events, and the offsets of all consumer groups are deleted on all brokers. They can only be restored from a backup.',
+    ),
   );
 }

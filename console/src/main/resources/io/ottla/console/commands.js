@@ -49,7 +49,11 @@ export function useCommands(onChange = () => {}) {
   });
   // A disabled button would lose the focus.
   const button = (label, command, properties = {}) =>
-    h('button', { type: 'button', 'aria-disabled': state.isRunning, onClick: () => state.isRunning || start(command), ...properties }, label);
+    h(
+      'button',
+      { type: 'button', 'aria-disabled': state.isRunning, onClick: () => state.isRunning || start(command), ...properties },
+      label,
+    );
   const output = [
     (message || state.problem) &&
       h(
@@ -106,7 +110,13 @@ function CommandDialog({ command, perform, onClose }) {
         'div',
         { ref: container },
         h('div', { class: 'fields' }, shown.filter((field) => !field.isAdvanced).map(inputOf)),
-        advanced.length > 0 && h('details', { class: 'advanced' }, h('summary', null, 'Advanced settings'), h('div', { class: 'fields' }, advanced.map(inputOf))),
+        advanced.length > 0 &&
+          h(
+            'details',
+            { class: 'advanced' },
+            h('summary', null, 'Advanced settings'),
+            h('div', { class: 'fields' }, advanced.map(inputOf)),
+          ),
       ),
     ),
   );

@@ -49,8 +49,20 @@ export function EventList({ events, label }) {
     h(
       'table',
       { class: isExpanded ? 'events expanded' : 'events', 'aria-label': label },
-      h('thead', null, h('tr', null, headings.map((name, index) => h('th', { scope: 'col', class: index === 3 ? 'number' : '' }, name)))),
-      h('tbody', null, events.map((event, index) => h(Row, { key: eventRef(event), event, isExpanded, previousDay: dayAt(index - 1) }))),
+      h(
+        'thead',
+        null,
+        h(
+          'tr',
+          null,
+          headings.map((name, index) => h('th', { scope: 'col', class: index === 3 ? 'number' : '' }, name)),
+        ),
+      ),
+      h(
+        'tbody',
+        null,
+        events.map((event, index) => h(Row, { key: eventRef(event), event, isExpanded, previousDay: dayAt(index - 1) })),
+      ),
     ),
   );
 }
@@ -61,13 +73,32 @@ function Row({ event, isExpanded, previousDay }) {
     'tr',
     { onClick: () => updateQuery({ event: eventRef(event) }) },
     h('td', { class: 'time' }, h('span', { class: day === previousDay ? 'visually-hidden' : 'day' }, `${day} `), clock),
-    h('td', { class: 'text key', dir: 'auto' }, event.key_base64 === undefined ? truncate(event.key ?? '', MAX_DISPLAY_CHARACTERS) : h('i', null, `bytes ${event.key_base64}`)),
+    h(
+      'td',
+      { class: 'text key', dir: 'auto' },
+      event.key_base64 === undefined ? truncate(event.key ?? '', MAX_DISPLAY_CHARACTERS) : h('i', null, `bytes ${event.key_base64}`),
+    ),
     h('td', { class: 'text value', dir: 'auto' }, isExpanded ? expanded(event) : preview(event)),
-    h('td', { class: 'number' }, h('button', { type: 'button', class: 'plain link', 'aria-label': `Open event ${event.partition} / ${event.offset}` }, `${event.partition} / ${event.offset}`)),
+    h(
+      'td',
+      { class: 'number' },
+      h(
+        'button',
+        { type: 'button', class: 'plain link', 'aria-label': `Open event ${event.partition} / ${event.offset}` },
+        `${event.partition} / ${event.offset}`,
+      ),
+    ),
   );
 }
 
 /** Warns about events that are not shown because the filter expression failed on them. */
 export function FilterErrors({ count }) {
-  return count > 0 && h(Notice, { tone: 'warning' }, `The filter failed on ${pluralize(count, 'event')}, for example because a field is missing. Such events do not match.`);
+  return (
+    count > 0 &&
+    h(
+      Notice,
+      { tone: 'warning' },
+      `The filter failed on ${pluralize(count, 'event')}, for example because a field is missing. Such events do not match.`,
+    )
+  );
 }

@@ -69,7 +69,11 @@ export async function fetchEvent(cluster, topic, reference, signal) {
 export function EventDialog({ reference, cluster, topic, onClose }) {
   const [partition, offset] = reference.split('-');
   const live = useLive((signal) => fetchEvent(cluster, topic, reference, signal), [reference], NO_POLLING);
-  return h(Dialog, { title: `${topic} · partition ${partition} · offset ${offset}`, onClose, isWide: true }, h(Loaded, { live }, (event) => h(Details, { event, cluster, topic })));
+  return h(
+    Dialog,
+    { title: `${topic} · partition ${partition} · offset ${offset}`, onClose, isWide: true },
+    h(Loaded, { live }, (event) => h(Details, { event, cluster, topic })),
+  );
 }
 
 function Details({ event, cluster, topic }) {
@@ -85,7 +89,10 @@ function Details({ event, cluster, topic }) {
         ['UID', event.uid],
         event.due_at_ms !== undefined && ['Due', `${time(event.due_at_ms)} (${event.due_at_ms})`],
         ['Key', h(Key, { event })],
-        ...headersOf(event).map((header) => [`Header ${header.name}`, header.value === null ? h('i', null, 'none') : h('code', { dir: 'auto' }, header.value ?? `bytes ${header.value_base64}`)]),
+        ...headersOf(event).map((header) => [
+          `Header ${header.name}`,
+          header.value === null ? h('i', null, 'none') : h('code', { dir: 'auto' }, header.value ?? `bytes ${header.value_base64}`),
+        ]),
         event.schema_id && ['Decoded with schema', h('code', null, event.schema_id)],
         event.decode_error && ['Not decoded', event.decode_error],
         isTombstone(event) && ['Value', h(Tombstone)],
@@ -98,7 +105,8 @@ function Details({ event, cluster, topic }) {
       h(CopyButton, { text: new URL(link(['topic', cluster, topic], { event: eventRef(event) }), location.href).href }, 'Copy link'),
       h(CopyButton, { text: () => curlFor(event, cluster, topic) }, 'Copy as curl'),
       canProduce(cluster, topic) && h('button', { type: 'button', onClick: republish }, 'Edit and republish'),
-      canOperate() && h('button', { type: 'button', 'aria-expanded': isSkipping, onClick: () => setSkipping(!isSkipping) }, 'Skip for a group…'),
+      canOperate() &&
+        h('button', { type: 'button', 'aria-expanded': isSkipping, onClick: () => setSkipping(!isSkipping) }, 'Skip for a group…'),
     ),
     isSkipping && h(Section, { title: 'Skip this event for a group' }, h(Skip, { cluster, topic, event })),
   ];
@@ -120,7 +128,9 @@ export function Value({ event }) {
       h(
         'div',
         { class: 'actions', role: 'group', 'aria-label': 'Show the value as' },
-        formats.map((name) => h('button', { key: name, type: 'button', 'aria-pressed': name === format, onClick: () => setFormat(name) }, name)),
+        formats.map((name) =>
+          h('button', { key: name, type: 'button', 'aria-pressed': name === format, onClick: () => setFormat(name) }, name),
+        ),
         h(CopyButton, { text: () => new TextDecoder().decode(content) }, 'Copy'),
       ),
     ),
@@ -132,7 +142,9 @@ export function Value({ event }) {
 
 /** Returns the bytes of an event's value as it is stored, or as JSON if the server has decoded it. */
 function contentOf(event) {
-  return event.value_base64 === undefined ? new TextEncoder().encode(event.value_text ?? event.value ?? '') : fromBase64(event.value_base64);
+  return event.value_base64 === undefined
+    ? new TextEncoder().encode(event.value_text ?? event.value ?? '')
+    : fromBase64(event.value_base64);
 }
 
 /** Returns a hex dump of the first 1 MiB, with 16 bytes per line. */
@@ -169,7 +181,8 @@ function Tree({ name, node, isOpen = false }) {
     'details',
     { open: opened, onToggle: (event) => setOpened(event.currentTarget.open) },
     h('summary', null, label, h('small', null, node.kind === 'array' ? `[${count}]` : `{${count}}`)),
-    opened && node.items.slice(0, shown).map((item, index) => h(Tree, { key: index, name: item.name, node: item.value, isOpen: count <= 20 })),
+    opened &&
+      node.items.slice(0, shown).map((item, index) => h(Tree, { key: index, name: item.name, node: item.value, isOpen: count <= 20 })),
     opened && count > shown && h('button', { type: 'button', onClick: () => setShown(shown + 1000) }, `${count - shown} more`),
   );
 }

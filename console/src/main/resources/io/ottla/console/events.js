@@ -45,9 +45,17 @@ export function Events({ cluster, topic }) {
   return [
     h(Volume, { cluster, topic, filters }),
     h(Filters, { key: JSON.stringify([urlFilters, query.utc]), filters: urlFilters, last }),
-    (isTail || filters.offset) && hasSearchFilters && h(Notice, { tone: 'warning' }, `Only the partition and the filter expression apply ${isTail ? 'to new events' : 'from an offset'}.`),
+    (isTail || filters.offset) &&
+      hasSearchFilters &&
+      h(Notice, { tone: 'warning' }, `Only the partition and the filter expression apply ${isTail ? 'to new events' : 'from an offset'}.`),
     isTail
-      ? h(Tail, { key: `tail ${filters.partition} ${filters.filter}`, cluster, topic, partition: filters.partition, filter: filters.filter })
+      ? h(Tail, {
+          key: `tail ${filters.partition} ${filters.filter}`,
+          cluster,
+          topic,
+          partition: filters.partition,
+          filter: filters.filter,
+        })
       : h(SearchResults, { key: `found ${JSON.stringify(filters)}`, cluster, topic, filters }),
     query.event && h(EventDialog, { key: query.event, reference: query.event, cluster, topic, onClose: () => updateQuery({ event: '' }) }),
   ];
@@ -77,7 +85,11 @@ async function volumeOf(topic, query, signal) {
 /** The event histogram. Clicking a bar or dragging a range sets the `since` and `until` filters. */
 function Volume({ cluster, topic, filters }) {
   const { since, until, partition } = filters;
-  const live = useLive((signal) => volumeOf(topic, { cluster, since, until, partition }, signal), [cluster, topic, since, until, partition], 10_000);
+  const live = useLive(
+    (signal) => volumeOf(topic, { cluster, since, until, partition }, signal),
+    [cluster, topic, since, until, partition],
+    10_000,
+  );
   const volume = live.value;
   if (!volume || volume.counts.every((count) => count === 0)) {
     return null; // if the request failed, the search results show the error
@@ -99,7 +111,8 @@ function Filters({ filters, last }) {
   const [showsMore, setShowsMore] = useState(FILTERS.slice(2).some((name) => filters[name]));
   const hasFilters = last || FILTERS.some((name) => filters[name]);
   const isCustom = filters.since || filters.until;
-  const field = (name, rest = {}) => h(Field, { label: LABELS[name], value: typed[name], onInput: (value) => setTyped({ ...typed, [name]: value }), ...rest });
+  const field = (name, rest = {}) =>
+    h(Field, { label: LABELS[name], value: typed[name], onInput: (value) => setTyped({ ...typed, [name]: value }), ...rest });
   const search = (event) => {
     event.preventDefault();
     updateQuery({ ...typed, since: withTimeZone(typed.since), until: withTimeZone(typed.until), tail: '' });
@@ -119,14 +132,26 @@ function Filters({ filters, last }) {
     }),
     h('button', { type: 'submit', class: 'main' }, 'Search'),
     hasFilters && h('button', { type: 'button', onClick: clear }, 'Clear'),
-    h('button', { type: 'button', class: 'plain link', 'aria-expanded': showsMore, onClick: () => setShowsMore(!showsMore) }, 'More filters'),
+    h(
+      'button',
+      { type: 'button', class: 'plain link', 'aria-expanded': showsMore, onClick: () => setShowsMore(!showsMore) },
+      'More filters',
+    ),
     h(QueryCheckbox, { label: 'Follow new events', name: 'tail' }),
     h(QueryCheckbox, { label: 'Expand values', name: 'expand' }),
     showsMore &&
       h(
         'div',
         { class: 'fields card' },
-        h('div', { class: 'full' }, field('filter', { class: 'text', placeholder: 'value.total > 100 && key.startsWith("eu-")', hint: 'A CEL expression over topic, key, headers, timestamp and value.' })),
+        h(
+          'div',
+          { class: 'full' },
+          field('filter', {
+            class: 'text',
+            placeholder: 'value.total > 100 && key.startsWith("eu-")',
+            hint: 'A CEL expression over topic, key, headers, timestamp and value.',
+          }),
+        ),
         field('header', { placeholder: 'name or name:value' }),
         field('partition', { inputMode: 'numeric' }),
         typed.partition && field('offset', { inputMode: 'numeric' }),
@@ -138,7 +163,15 @@ function Filters({ filters, last }) {
 
 /** Search results. They are fetched page by page, so that the search can report progress and be cancelled. */
 function SearchResults({ cluster, topic, filters }) {
-  const [state, setState] = useState({ events: [], cursor: undefined, scanned: 0, filterErrors: 0, remaining: null, isRunning: true, problem: null });
+  const [state, setState] = useState({
+    events: [],
+    cursor: undefined,
+    scanned: 0,
+    filterErrors: 0,
+    remaining: null,
+    isRunning: true,
+    problem: null,
+  });
   const abortController = useRef(new AbortController());
 
   const search = async (from, targetCount) => {
@@ -153,7 +186,15 @@ function SearchResults({ cluster, topic, filters }) {
         cursor = page.cursor ?? null;
         scanned += page.scanned_events;
         filterErrors += page.filter_errors ?? 0;
-        setState({ events, cursor, scanned, filterErrors, remaining: page.remaining_events, isRunning: cursor !== null && events.length < targetCount, problem: null });
+        setState({
+          events,
+          cursor,
+          scanned,
+          filterErrors,
+          remaining: page.remaining_events,
+          isRunning: cursor !== null && events.length < targetCount,
+          problem: null,
+        });
       } while (cursor !== null && events.length < targetCount && !signal.aborted);
     } catch (problem) {
       if (problem.name !== 'AbortError') {
@@ -188,7 +229,13 @@ function SearchResults({ cluster, topic, filters }) {
       h(
         'div',
         { class: 'actions' },
-        cursor !== null && cursor !== undefined && h('button', { type: 'button', onClick: () => search(state, events.length + 200) }, filters.offset ? 'Newer events' : 'Older events'),
+        cursor !== null &&
+          cursor !== undefined &&
+          h(
+            'button',
+            { type: 'button', onClick: () => search(state, events.length + 200) },
+            filters.offset ? 'Newer events' : 'Older events',
+          ),
         events.length > 0 && !filters.offset && h(Export, { cluster, topic, filters }),
       ),
   ];
@@ -200,7 +247,9 @@ function Export({ cluster, topic, filters }) {
   const save = async () => {
     setState({ count: 0, isRunning: true, problem: null, isTruncated: false });
     try {
-      const { blob, count, isTruncated } = await exportEvents({ cluster, topic, filters }, (soFar) => setState((last) => ({ ...last, count: soFar })));
+      const { blob, count, isTruncated } = await exportEvents({ cluster, topic, filters }, (soFar) =>
+        setState((last) => ({ ...last, count: soFar })),
+      );
       const link = Object.assign(document.createElement('a'), { href: URL.createObjectURL(blob), download: `${topic}.ndjson` });
       link.click();
       URL.revokeObjectURL(link.href);
@@ -210,8 +259,17 @@ function Export({ cluster, topic, filters }) {
     }
   };
   return [
-    h('button', { type: 'button', disabled: state.isRunning, onClick: save }, state.isRunning ? `Saving, ${number(state.count)} so far…` : 'Save as NDJSON'),
-    state.isTruncated && h(Notice, { tone: 'warning' }, `Only the newest ${number(state.count)} events were saved, because the export size limit was reached. Narrow the time range, or use the CLI.`),
+    h(
+      'button',
+      { type: 'button', disabled: state.isRunning, onClick: save },
+      state.isRunning ? `Saving, ${number(state.count)} so far…` : 'Save as NDJSON',
+    ),
+    state.isTruncated &&
+      h(
+        Notice,
+        { tone: 'warning' },
+        `Only the newest ${number(state.count)} events were saved, because the export size limit was reached. Narrow the time range, or use the CLI.`,
+      ),
     h(ErrorNotice, { problem: state.problem }),
   ];
 }

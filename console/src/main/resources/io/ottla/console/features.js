@@ -7,7 +7,9 @@ import { Loaded, Notice, PropertyCard, Section } from './ui.js';
 
 /** Lists the version of each node, or only one if they are all the same. */
 function versions(nodes) {
-  return nodes.every((node) => node.version === nodes[0].version) ? nodes[0].version : nodes.map((node) => `node ${node.id}: ${node.version ?? 'unreachable'}`).join(', ');
+  return nodes.every((node) => node.version === nodes[0].version)
+    ? nodes[0].version
+    : nodes.map((node) => `node ${node.id}: ${node.version ?? 'unreachable'}`).join(', ');
 }
 
 /** Shows the progress of a rolling upgrade, and the command that completes it. */
@@ -17,8 +19,19 @@ export function Features() {
     h(
       Section,
       { title: 'Version' },
-      available_level > level && h(Notice, null, `Feature level ${available_level} is available. When you no longer need to downgrade, run `, h('code', null, 'ottla feature upgrade')),
-      h(PropertyCard, { items: [['Ottla', versions(nodes)], ['Feature level', `${level}`]] }),
+      available_level > level &&
+        h(
+          Notice,
+          null,
+          `Feature level ${available_level} is available. When you no longer need to downgrade, run `,
+          h('code', null, 'ottla feature upgrade'),
+        ),
+      h(PropertyCard, {
+        items: [
+          ['Ottla', versions(nodes)],
+          ['Feature level', `${level}`],
+        ],
+      }),
     ),
   );
 }

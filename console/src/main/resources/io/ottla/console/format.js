@@ -21,7 +21,8 @@ export function age(ms) {
   if (ms === null) {
     return '–';
   }
-  const [unit, size] = ms >= 172_800_000 ? ['days', 86_400_000] : ms >= 7_200_000 ? ['h', 3_600_000] : ms >= 60_000 ? ['min', 60_000] : ['s', 1000];
+  const [unit, size] =
+    ms >= 172_800_000 ? ['days', 86_400_000] : ms >= 7_200_000 ? ['h', 3_600_000] : ms >= 60_000 ? ['min', 60_000] : ['s', 1000];
   return `${number(Math.max(0, Math.round(ms / size)))} ${unit}`;
 }
 

@@ -34,7 +34,19 @@ export function Group({ cluster, name }) {
       h(Summary, { group }),
       h(LagHistory, { cluster, group: name }),
       h(Section, { title: 'Members' }, h(Members, { group })),
-      h(Section, { title: 'Partitions' }, h(Table, { label: 'Partitions', columns: columnsOf(group), rows: group.partitions, keyOf, defaultSort: '-lag', search: group.partitions.length > SEARCH_THRESHOLD ? keyOf : undefined, empty: 'This group has not consumed any events yet.' })),
+      h(
+        Section,
+        { title: 'Partitions' },
+        h(Table, {
+          label: 'Partitions',
+          columns: columnsOf(group),
+          rows: group.partitions,
+          keyOf,
+          defaultSort: '-lag',
+          search: group.partitions.length > SEARCH_THRESHOLD ? keyOf : undefined,
+          empty: 'This group has not consumed any events yet.',
+        }),
+      ),
       canOperate() && h(DeleteGroup, { cluster, name }),
       isResetting && h(ResetDialog, { cluster, group, onClose: close }),
     ]),
@@ -59,9 +71,17 @@ function Summary({ group }) {
 
 function columnsOf({ cluster, group, members }) {
   const active = members.filter((member) => member.active);
-  const owners = new Map(active.flatMap((member) => [...member.assignment, ...member.revoking].map((each) => [keyOf(each), memberName(member)])));
+  const owners = new Map(
+    active.flatMap((member) => [...member.assignment, ...member.revoking].map((each) => [keyOf(each), memberName(member)])),
+  );
   const next = (each) => each.last_stable_offset - each.lag;
-  const toNext = (each) => link(['topic', cluster, each.topic], { partition: each.partition, offset: next(each), event: `${each.partition}-${next(each)}`, group });
+  const toNext = (each) =>
+    link(['topic', cluster, each.topic], {
+      partition: each.partition,
+      offset: next(each),
+      event: `${each.partition}-${next(each)}`,
+      group,
+    });
   return [
     { name: 'topic', value: (each) => each.topic, show: (each) => h('a', { href: link(['topic', cluster, each.topic]) }, each.topic) },
     { name: 'partition', value: (each) => each.partition },
@@ -70,7 +90,13 @@ function columnsOf({ cluster, group, members }) {
     { name: 'committed', isNumber: true, isMinor: true, value: (each) => each.committed, format: number },
     { name: 'end', isNumber: true, isMinor: true, value: (each) => each.end_offset, format: number },
     { name: 'lag', isNumber: true, value: (each) => each.lag, format: number },
-    { name: 'next', title: 'next event', isNumber: true, value: next, show: (each) => each.lag > 0 && h('a', { href: toNext(each), 'aria-label': `Open the next event of ${keyOf(each)}` }, 'Open') },
+    {
+      name: 'next',
+      title: 'next event',
+      isNumber: true,
+      value: next,
+      show: (each) => each.lag > 0 && h('a', { href: toNext(each), 'aria-label': `Open the next event of ${keyOf(each)}` }, 'Open'),
+    },
   ];
 }
 
@@ -85,9 +111,17 @@ function Members({ group }) {
   const columns = [
     { name: 'name', value: memberName },
     { name: 'address', isMinor: true, value: (member) => member.address ?? '–' },
-    { name: 'state', isMinor: true, value: (member) => h(Badge, member.active ? { tone: 'good', text: 'Active' } : { tone: 'idle', text: 'Inactive' }) },
+    {
+      name: 'state',
+      isMinor: true,
+      value: (member) => h(Badge, member.active ? { tone: 'good', text: 'Active' } : { tone: 'idle', text: 'Inactive' }),
+    },
     { name: 'partitions', isMinor: true, value: (member) => partitionsOf(member) || '–' },
-    { name: 'lag', isNumber: true, value: (member) => number(member.assignment.reduce((sum, each) => sum + (lags.get(keyOf(each)) ?? 0), 0)) },
+    {
+      name: 'lag',
+      isNumber: true,
+      value: (member) => number(member.assignment.reduce((sum, each) => sum + (lags.get(keyOf(each)) ?? 0), 0)),
+    },
     { name: 'last seen', isNumber: true, value: (member) => `${age(msSince(member.last_seen_at))} ago` },
   ];
   return [

@@ -46,21 +46,50 @@ function Trend({ group }) {
   const highest = Math.max(100, ...lags); // a minimum scale keeps a small lag from looking like a spike
   const points = lags.map((lag, index) => `${(64 * index) / (lags.length - 1)},${18 - (16 * lag) / highest}`).join(' ');
   const label = `from ${number(lags[0])} to ${number(lags[lags.length - 1])}`;
-  return lags.length > 1 && h('svg', { class: `trend ${groupStatus(group).tone}`, role: 'img', 'aria-label': label }, h('polyline', { points }));
+  return (
+    lags.length > 1 && h('svg', { class: `trend ${groupStatus(group).tone}`, role: 'img', 'aria-label': label }, h('polyline', { points }))
+  );
 }
 
 /** The columns common to all group lists. */
 export const GROUP_COLUMNS = [
-  { name: 'group', value: (group) => group.group, show: (group) => h('a', { href: link(['group', group.cluster, group.group]) }, group.group) },
+  {
+    name: 'group',
+    value: (group) => group.group,
+    show: (group) => h('a', { href: link(['group', group.cluster, group.group]) }, group.group),
+  },
   { name: 'status', value: (group) => groupStatus(group).text, show: (group) => h(Badge, groupStatus(group)) },
-  { name: 'lag', isNumber: true, value: (group) => group.lag, show: (group) => h('span', { class: group.members ? '' : 'muted' }, number(group.lag)) },
-  { name: 'trend', isMinor: true, value: (group) => group.lag - (group.recent_lags[0] ?? group.lag), show: (group) => group.members > 0 && h(Trend, { group }) },
+  {
+    name: 'lag',
+    isNumber: true,
+    value: (group) => group.lag,
+    show: (group) => h('span', { class: group.members ? '' : 'muted' }, number(group.lag)),
+  },
+  {
+    name: 'trend',
+    isMinor: true,
+    value: (group) => group.lag - (group.recent_lags[0] ?? group.lag),
+    show: (group) => group.members > 0 && h(Trend, { group }),
+  },
 ];
 
 const DETAILS = [
-  { name: 'age', title: 'behind by', isNumber: true, isMinor: true, value: (group) => group.lag_ms, show: (group) => age(group.lag_ms || null) },
+  {
+    name: 'age',
+    title: 'behind by',
+    isNumber: true,
+    isMinor: true,
+    value: (group) => group.lag_ms,
+    show: (group) => age(group.lag_ms || null),
+  },
   { name: 'members', isNumber: true, isMinor: true, value: (group) => group.members },
-  { name: 'idle', title: 'last active', isMinor: true, value: (group) => group.idle_ms, show: (group) => (group.idle_ms ? `${age(group.idle_ms)} ago` : 'now') },
+  {
+    name: 'idle',
+    title: 'last active',
+    isMinor: true,
+    value: (group) => group.idle_ms,
+    show: (group) => (group.idle_ms ? `${age(group.idle_ms)} ago` : 'now'),
+  },
   { name: 'topics', isMinor: true, value: (group) => group.topics.join(', ') },
 ];
 

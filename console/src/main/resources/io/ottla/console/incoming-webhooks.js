@@ -23,7 +23,11 @@ const VERIFICATIONS = [
   { value: 'password', label: 'Password' },
 ];
 
-const SECRET_FIELD = { name: 'secret', label: 'Secret', input: { type: 'password', required: true, autocomplete: 'new-password', hint: 'The one that the provider uses. It is not shown again.' } };
+const SECRET_FIELD = {
+  name: 'secret',
+  label: 'Secret',
+  input: { type: 'password', required: true, autocomplete: 'new-password', hint: 'The one that the provider uses. It is not shown again.' },
+};
 const TOPIC_FIELD = { name: 'topic', label: 'Topic', input: { required: true } };
 
 const verificationOf = (webhook) => labelOf(VERIFICATIONS, webhook.verification);
@@ -50,7 +54,18 @@ function useIncomingWebhooks(intervalMs) {
 /** Reports the incoming webhooks whose topic is missing, or whose latest request was rejected. */
 export function IncomingHealth() {
   const count = useIncomingWebhooks(10_000).value?.filter((webhook) => !webhook.topic_exists || isRejecting(webhook)).length;
-  return count > 0 && h(HealthStatus, { tone: 'warning' }, h('a', { href: link(['webhooks', 'incoming']) }, `${pluralize(count, 'incoming webhook')} ${count === 1 ? 'is' : 'are'} rejecting requests.`));
+  return (
+    count > 0 &&
+    h(
+      HealthStatus,
+      { tone: 'warning' },
+      h(
+        'a',
+        { href: link(['webhooks', 'incoming']) },
+        `${pluralize(count, 'incoming webhook')} ${count === 1 ? 'is' : 'are'} rejecting requests.`,
+      ),
+    )
+  );
 }
 
 /** Returns the inputs for the optional settings of `webhook`, or of a new one if it is null. */
@@ -77,7 +92,13 @@ export function createIncomingCommand(nameFields) {
   return {
     title: 'Create an incoming webhook',
     submitLabel: 'Create',
-    fields: [...nameFields, TOPIC_FIELD, { name: 'verification', label: 'Verification', input: { options: VERIFICATIONS } }, SECRET_FIELD, ...optionalFields(null)],
+    fields: [
+      ...nameFields,
+      TOPIC_FIELD,
+      { name: 'verification', label: 'Verification', input: { options: VERIFICATIONS } },
+      SECRET_FIELD,
+      ...optionalFields(null),
+    ],
     values,
     perform: async (settings) => {
       const created = await sendJson('POST', pathOf(RESOURCE), { ...values, ...settings });
@@ -115,11 +136,21 @@ function changeButtons(commands, webhook) {
 export function IncomingWebhooks() {
   const live = useIncomingWebhooks(5000);
   const columns = [
-    { name: 'webhook', value: (webhook) => webhook.name, show: (webhook) => h('a', { href: link(['incoming', webhook.cluster, webhook.name]) }, webhook.name) },
+    {
+      name: 'webhook',
+      value: (webhook) => webhook.name,
+      show: (webhook) => h('a', { href: link(['incoming', webhook.cluster, webhook.name]) }, webhook.name),
+    },
     { name: 'status', value: (webhook) => statusOf(webhook).text, show: (webhook) => h(Badge, statusOf(webhook)) },
     { name: 'verification', isMinor: true, value: verificationOf },
     { name: 'topic', isMinor: true, value: (webhook) => webhook.topic },
-    ...['accepted', 'rejected'].map((name) => ({ name, isNumber: true, isMinor: name === 'rejected', value: (webhook) => webhook[name], format: number })),
+    ...['accepted', 'rejected'].map((name) => ({
+      name,
+      isNumber: true,
+      isMinor: name === 'rejected',
+      value: (webhook) => webhook[name],
+      format: number,
+    })),
   ];
   return h(Loaded, { live }, (rows) =>
     h(Table, {
@@ -148,7 +179,11 @@ export function IncomingWebhook({ cluster, name }) {
   };
   return h(
     View,
-    { title: `Incoming webhook ${name}`, status: webhook && h(Badge, statusOf(webhook)), actions: webhook && canOperate() && changeButtons(commands, webhook) },
+    {
+      title: `Incoming webhook ${name}`,
+      status: webhook && h(Badge, statusOf(webhook)),
+      actions: webhook && canOperate() && changeButtons(commands, webhook),
+    },
     commands.output,
     h(Loaded, { live }, () => [
       h(Stats, {
@@ -171,8 +206,19 @@ function propertiesOf(webhook) {
   const url = urlOf(webhook.path);
   const codeOrNone = (text) => (text ? h('code', null, text) : 'None');
   return [
-    ['URL', [h('div', { class: 'inline' }, h('code', null, url), h(CopyButton, { text: url }, 'Copy')), h('small', null, 'If the provider reaches this server at another address, use that one.')]],
-    ['Topic', webhook.topic_exists ? h('a', { href: link(['topic', webhook.cluster, webhook.topic]) }, webhook.topic) : `${webhook.topic} (does not exist)`],
+    [
+      'URL',
+      [
+        h('div', { class: 'inline' }, h('code', null, url), h(CopyButton, { text: url }, 'Copy')),
+        h('small', null, 'If the provider reaches this server at another address, use that one.'),
+      ],
+    ],
+    [
+      'Topic',
+      webhook.topic_exists
+        ? h('a', { href: link(['topic', webhook.cluster, webhook.topic]) }, webhook.topic)
+        : `${webhook.topic} (does not exist)`,
+    ],
     ['Verification', `${verificationOf(webhook)}${webhook.tolerance_ms ? `, with a tolerance of ${duration(webhook.tolerance_ms)}` : ''}`],
     webhook.previous_secret_expires_at && ['Old secret expires', timeToSecond(webhook.previous_secret_expires_at)],
     ['Event id from', codeOrNone(webhook.id_from)],

@@ -17,7 +17,13 @@ export const JOB_STATES = [
   { name: 'in_flight', text: 'In flight', tone: 'active', counter: 'in_flight', empty: 'Nothing is being processed.' },
   { name: 'retrying', text: 'Retrying', tone: 'warning', counter: 'retrying', empty: 'Nothing is waiting for a retry.' },
   { name: 'blocked', text: 'Blocked', tone: 'warning', counter: 'blocked', empty: 'Nothing is waiting for an earlier event of its key.' },
-  { name: 'unscanned', text: 'Unscanned', tone: 'active', counter: 'unscanned', empty: 'The key and filter of every event have been examined.' },
+  {
+    name: 'unscanned',
+    text: 'Unscanned',
+    tone: 'active',
+    counter: 'unscanned',
+    empty: 'The key and filter of every event have been examined.',
+  },
   { name: 'dead', text: 'Dead', tone: 'error', counter: 'dead', empty: 'No dead letters.' },
   { name: 'cancelled', text: 'Cancelled', tone: 'idle' },
   { name: 'finished', text: 'Finished', tone: 'idle' },
@@ -54,7 +60,10 @@ export function jobButtons(commands, queue, job) {
 function deadLetterButtons(commands, queue, job) {
   const { topic, partition, offset } = job;
   const settle = async (method, resource, verb) => {
-    const { count } = await sendJson(method, pathOf('queue', queue.name, resource), { cluster: queue.cluster, events: [{ topic, partition, offset }] });
+    const { count } = await sendJson(method, pathOf('queue', queue.name, resource), {
+      cluster: queue.cluster,
+      events: [{ topic, partition, offset }],
+    });
     if (count === 0) {
       throw new Error(`Event ${jobName(job)} is no longer a dead letter.`);
     }
@@ -74,7 +83,8 @@ function deadLetterButtons(commands, queue, job) {
 
 function waitingJobButtons(commands, queue, job) {
   const { topic, partition, offset } = job;
-  const post = (resource, fields) => sendJson('POST', pathOf('queue', queue.name, resource), { cluster: queue.cluster, topic, partition, offset, ...fields });
+  const post = (resource, fields) =>
+    sendJson('POST', pathOf('queue', queue.name, resource), { cluster: queue.cluster, topic, partition, offset, ...fields });
   const isDelayed = job.state === 'scheduled' || job.state === 'retrying';
   return [
     isDelayed &&
@@ -87,7 +97,14 @@ function waitingJobButtons(commands, queue, job) {
     commands.button('Reschedule', {
       title: `Reschedule ${jobName(job)}`,
       submitLabel: 'Save',
-      fields: [{ name: 'due_at_ms', label: 'Due time', parse: parseTime, input: { type: 'datetime-local', required: true, hint: `${timeZoneHint()} At most 30 days from now.` } }],
+      fields: [
+        {
+          name: 'due_at_ms',
+          label: 'Due time',
+          parse: parseTime,
+          input: { type: 'datetime-local', required: true, hint: `${timeZoneHint()} At most 30 days from now.` },
+        },
+      ],
       perform: async (fields) => `${jobName(job)} is due at ${timeToSecond((await post('reschedule', fields)).due_at)}.`,
     }),
     commands.button(queue.webhook ? 'Cancel delivery' : 'Cancel job', {
@@ -119,7 +136,11 @@ export function JobDialog({ queue, reference, id, onChange }) {
   const details = (jobs) => (reference ? h(JobDetails, { queue, job: jobs[0], commands }) : h(JobChoice, { jobs }));
   return h(
     Dialog,
-    { title: `${queue.webhook ? 'Event' : 'Job'} ${jobName(live.value?.[0] ?? { id, topic, partition, offset })}`, isWide: true, onClose: () => updateQuery({ job: '', id: '' }) },
+    {
+      title: `${queue.webhook ? 'Event' : 'Job'} ${jobName(live.value?.[0] ?? { id, topic, partition, offset })}`,
+      isWide: true,
+      onClose: () => updateQuery({ job: '', id: '' }),
+    },
     commands.output,
     h(Loaded, { live }, details),
   );
@@ -140,11 +161,23 @@ function JobDetails({ queue, job, commands }) {
     ['Key', h(Key, { event: job })],
     job.delivery > 0 && ['Attempts', `${number(job.delivery)} of ${number(queue.max_deliveries)}`],
     job.lease_expires_at && ['Lease expires', timeToSecond(job.lease_expires_at)],
-    ['Event', h('a', { href: link(['topic', queue.cluster, job.topic], { event: eventRef(job) }) }, `${job.topic} ${job.partition} / ${job.offset}`)],
+    [
+      'Event',
+      h(
+        'a',
+        { href: link(['topic', queue.cluster, job.topic], { event: eventRef(job) }) },
+        `${job.topic} ${job.partition} / ${job.offset}`,
+      ),
+    ],
     job.last_error && !job.history.some(({ reason }) => reason === job.last_error) && ['Last error', job.last_error],
   ];
   return [
-    h('div', { class: 'cards' }, h('div', null, h(PropertyList, { items }), !isTombstone(job) && h(Value, { event: job })), h(History, { job })),
+    h(
+      'div',
+      { class: 'cards' },
+      h('div', null, h(PropertyList, { items }), !isTombstone(job) && h(Value, { event: job })),
+      h(History, { job }),
+    ),
     h('div', { class: 'actions' }, jobButtons(commands, queue, job)),
   ];
 }
@@ -169,7 +202,14 @@ function History({ job }) {
   const entries = [{ type: 'published', at: job.timestamp }, ...job.history, ...(job.due_at ? [{ type: 'due', at: job.due_at }] : [])];
   const itemOf = (entry) => {
     const { tone, text } = describeEntry(entry);
-    return h('li', { class: tone }, h('strong', null, text), ' ', h('small', null, timeToSecond(entry.at)), entry.reason && h('code', null, entry.reason));
+    return h(
+      'li',
+      { class: tone },
+      h('strong', null, text),
+      ' ',
+      h('small', null, timeToSecond(entry.at)),
+      entry.reason && h('code', null, entry.reason),
+    );
   };
   return h('div', null, h('h3', null, 'History'), h('ol', { class: 'timeline', 'aria-label': 'History' }, entries.map(itemOf)));
 }

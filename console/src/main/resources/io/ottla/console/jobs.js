@@ -31,10 +31,18 @@ function columnsOf(queue, state, commands) {
   return [
     { name: queue.webhook ? 'event' : 'job', show: (job) => h(JobLink, { job }) },
     { name: 'key', show: (job) => keyText(job) !== null && h('code', { dir: 'auto' }, keyText(job)) },
-    hasFailed ? { name: 'last error', isFlexible: true, value: (job) => job.last_error } : { name: 'value', isFlexible: true, show: (job) => h('code', { dir: 'auto' }, preview(job)) },
-    (hasFailed || state === 'in_flight') && { name: 'attempts', isNumber: true, value: (job) => `${job.delivery} of ${queue.max_deliveries}` },
+    hasFailed
+      ? { name: 'last error', isFlexible: true, value: (job) => job.last_error }
+      : { name: 'value', isFlexible: true, show: (job) => h('code', { dir: 'auto' }, preview(job)) },
+    (hasFailed || state === 'in_flight') && {
+      name: 'attempts',
+      isNumber: true,
+      value: (job) => `${job.delivery} of ${queue.max_deliveries}`,
+    },
     isDelayed ? timeColumn('due', (job) => job.due_at ?? Date.now()) : timeColumn('published', (job) => job.timestamp),
-    state === 'in_flight' ? timeColumn('lease expires', (job) => job.lease_expires_at) : { name: 'actions', isActions: true, show: (job) => jobButtons(commands, queue, job) },
+    state === 'in_flight'
+      ? timeColumn('lease expires', (job) => job.lease_expires_at)
+      : { name: 'actions', isActions: true, show: (job) => jobButtons(commands, queue, job) },
   ].filter(Boolean);
 }
 
@@ -69,7 +77,11 @@ export function Jobs({ queue, state, onChange }) {
   });
   const offersAll = state.name === 'dead' && queue.dead > 0 && canManageQueue(queue);
   return [
-    h(SearchForm, { label: queue.webhook ? 'Event id' : 'Job id', onSearch: (id) => updateQuery({ id }) }, offersAll && allDeadLettersButtons(commands, queue)),
+    h(
+      SearchForm,
+      { label: queue.webhook ? 'Event id' : 'Job id', onSearch: (id) => updateQuery({ id }) },
+      offersAll && allDeadLettersButtons(commands, queue),
+    ),
     commands.output,
     h(PagedTable, {
       label: `${state.text} jobs`,

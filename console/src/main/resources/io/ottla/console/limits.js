@@ -14,7 +14,12 @@ const COLUMNS = [
   { name: 'kind', value: (row) => row.kind },
   { name: 'used', isNumber: true, value: (row) => amount(row, row.usage.used) },
   { name: 'limit', isNumber: true, value: (row) => amount(row, row.usage.limit) },
-  { name: 'holders', title: 'Largest holders', isMinor: true, value: (row) => row.largest_holders.map(({ name, used }) => `${name} (${amount(row, used)})`).join(', ') },
+  {
+    name: 'holders',
+    title: 'Largest holders',
+    isMinor: true,
+    value: (row) => row.largest_holders.map(({ name, used }) => `${name} (${amount(row, used)})`).join(', '),
+  },
 ];
 
 function amount(row, value) {

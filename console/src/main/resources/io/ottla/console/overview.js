@@ -33,10 +33,14 @@ export function Overview() {
   const live = useLive((signal) => get('/cluster', {}, signal), []);
   const deployment = useLive((signal) => get('/node', {}, signal), []);
   const hasSeveralNodes = deployment.value?.nodes.length > 1;
-  const topics = useLive(async (signal) => (await get('/topic', { view: 'summary' }, signal)).topics.filter((topic) => !topic.internal), []);
+  const topics = useLive(
+    async (signal) => (await get('/topic', { view: 'summary' }, signal)).topics.filter((topic) => !topic.internal),
+    [],
+  );
   const groups = useLive(async (signal) => byUrgency((await get('/group', { view: 'summary' }, signal)).groups), []);
   const queueHealth = useQueueHealth();
-  const create = (resource, kind) => canOperate() && h('button', { type: 'button', class: kind, onClick: () => setDialog(resource) }, `Create a ${resource}`);
+  const create = (resource, kind) =>
+    canOperate() && h('button', { type: 'button', class: kind, onClick: () => setDialog(resource) }, `Create a ${resource}`);
   return h(
     View,
     { title: 'Overview', actions: create('topic', 'main') },
@@ -50,14 +54,27 @@ export function Overview() {
     ),
     hasSeveralNodes && h(QuorumStatus, { nodes: deployment.value.nodes, onRecovered: deployment.reload }),
     h(Loaded, { live }, ({ clusters, offline = [] }) => [
-      offline.map((cluster) => h(Notice, { tone: 'error', key: cluster.log_directory }, `The cluster ${cluster.name ?? `in ${cluster.log_directory}`} is offline (${cluster.state}). ${cluster.reason ?? ''}`)),
+      offline.map((cluster) =>
+        h(
+          Notice,
+          { tone: 'error', key: cluster.log_directory },
+          `The cluster ${cluster.name ?? `in ${cluster.log_directory}`} is offline (${cluster.state}). ${cluster.reason ?? ''}`,
+        ),
+      ),
       clusters.map((cluster) => h(Durability, { key: cluster.name, cluster })),
-      clusters.length > 0 && h(Loaded, { live: topics }, (all) => h(Activity, { clusters, topics: withQueueLag(all, queueHealth.value), groups, ...queueHealth.value })),
+      clusters.length > 0 &&
+        h(Loaded, { live: topics }, (all) =>
+          h(Activity, { clusters, topics: withQueueLag(all, queueHealth.value), groups, ...queueHealth.value }),
+        ),
       h(
         Section,
         { title: 'Clusters', actions: create('cluster', 'plain link') },
         clusters.length === 0 && h('p', { class: 'empty' }, 'No clusters yet. Creating the first topic also creates the cluster “main”.'),
-        h('div', { class: 'cards' }, clusters.map((cluster) => h(ClusterCard, { key: cluster.cluster_id, cluster }))),
+        h(
+          'div',
+          { class: 'cards' },
+          clusters.map((cluster) => h(ClusterCard, { key: cluster.cluster_id, cluster })),
+        ),
       ),
     ]),
     !live.problem && h(ErrorNotice, { problem: deployment.problem, retry: deployment.reload }),
@@ -72,8 +89,18 @@ function GroupHealth({ groups }) {
   const behind = groups.filter((group) => groupStatus(group).tone === 'warning');
   const stopped = groups.filter((group) => group.members === 0 && group.lag > 0 && group.idle_ms < ABANDONED_MS);
   return [
-    behind.length > 0 && h(HealthStatus, { tone: 'warning' }, behind.length === 1 ? `Consumer group "${behind[0].group}" is lagging.` : `${number(behind.length)} consumer groups are lagging.`),
-    stopped.length > 0 && h(HealthStatus, { tone: 'idle' }, `${pluralize(stopped.length, 'consumer group')} ${stopped.length === 1 ? 'has' : 'have'} lag and no consumers.`),
+    behind.length > 0 &&
+      h(
+        HealthStatus,
+        { tone: 'warning' },
+        behind.length === 1 ? `Consumer group "${behind[0].group}" is lagging.` : `${number(behind.length)} consumer groups are lagging.`,
+      ),
+    stopped.length > 0 &&
+      h(
+        HealthStatus,
+        { tone: 'idle' },
+        `${pluralize(stopped.length, 'consumer group')} ${stopped.length === 1 ? 'has' : 'have'} lag and no consumers.`,
+      ),
   ];
 }
 
@@ -84,13 +111,23 @@ function Activity({ clusters, topics, groups, queues = [], webhooks = { total: 0
   const sum = (rows, field) => rows?.reduce((total, row) => total + row[field], 0);
   const busiest = [...topics].sort((one, other) => other.published_per_second - one.published_per_second || other.events - one.events);
   const backlog = queues.reduce((total, queue) => total + backlogOf(queue), webhooks.backlog);
-  const top = (label, columns, rows) => h(Rows, { label, columns, rows: rows.slice(0, MAX_ROWS), keyOf: (row) => `${row.cluster}/${row.group ?? row.name}` });
+  const top = (label, columns, rows) =>
+    h(Rows, { label, columns, rows: rows.slice(0, MAX_ROWS), keyOf: (row) => `${row.cluster}/${row.group ?? row.name}` });
   return [
     h(Stats, {
       stats: [
         ['Published', rate(sum(topics, 'published_per_second')), 'events/s'],
         ['Read', rate(sum(topics, 'read_per_second')), 'events/s'],
-        ['Lag of active groups', number(sum(groups.value?.filter((group) => group.members > 0), 'lag')), 'events'],
+        [
+          'Lag of active groups',
+          number(
+            sum(
+              groups.value?.filter((group) => group.members > 0),
+              'lag',
+            ),
+          ),
+          'events',
+        ],
         ...(queues.length + webhooks.total > 0 ? [['Delivery backlog', number(backlog), 'events']] : []),
         ['Stored', bytes(sum(topics, 'size_bytes'))],
       ],
@@ -102,15 +139,27 @@ function Activity({ clusters, topics, groups, queues = [], webhooks = { total: 0
       h(
         Section,
         { title: 'Consumer groups', actions: h('a', { href: link(['groups']) }, 'All groups') },
-        h(Loaded, { live: groups }, (all) => (all.length > 0 ? top('Slowest groups', GROUP_COLUMNS, all) : h('p', { class: 'empty' }, 'No consumer groups yet.'))),
+        h(Loaded, { live: groups }, (all) =>
+          all.length > 0 ? top('Slowest groups', GROUP_COLUMNS, all) : h('p', { class: 'empty' }, 'No consumer groups yet.'),
+        ),
       ),
-      h(Section, { title: 'Busiest topics', actions: h('a', { href: link(['topics']) }, 'All topics') }, top('Busiest topics', TOPIC_COLUMNS, busiest)),
+      h(
+        Section,
+        { title: 'Busiest topics', actions: h('a', { href: link(['topics']) }, 'All topics') },
+        top('Busiest topics', TOPIC_COLUMNS, busiest),
+      ),
     ),
     h(
       'div',
       { class: 'columns' },
-      queues.length > 0 && h(Section, { title: 'Queues', actions: h('a', { href: link(['queues']) }, 'All queues') }, top('Queues by status', QUEUE_COLUMNS, queues)),
-      webhooks.total > 0 && h(Section, { title: 'Webhooks', actions: h('a', { href: link(['webhooks']) }, 'All webhooks') }, h(WebhookConditions, webhooks)),
+      queues.length > 0 &&
+        h(
+          Section,
+          { title: 'Queues', actions: h('a', { href: link(['queues']) }, 'All queues') },
+          top('Queues by status', QUEUE_COLUMNS, queues),
+        ),
+      webhooks.total > 0 &&
+        h(Section, { title: 'Webhooks', actions: h('a', { href: link(['webhooks']) }, 'All webhooks') }, h(WebhookConditions, webhooks)),
     ),
   ];
 }
@@ -123,7 +172,12 @@ function ClusterCard({ cluster }) {
     h('header', { class: 'title' }, h('h3', null, h('a', { href: link(['cluster', cluster.name]) }, cluster.name))),
     h(PropertyList, {
       items: [
-        ['Brokers', down.length === 0 ? `${cluster.num_brokers}, all running` : h(Badge, { tone: 'warning', text: `${down.length} of ${cluster.num_brokers} not running` })],
+        [
+          'Brokers',
+          down.length === 0
+            ? `${cluster.num_brokers}, all running`
+            : h(Badge, { tone: 'warning', text: `${down.length} of ${cluster.num_brokers} not running` }),
+        ],
         ['Default retention', duration(cluster.retention_ms)],
       ],
     }),
@@ -134,7 +188,14 @@ function ClusterCard({ cluster }) {
 function nodeSummary({ brokers, draining, voter, voter_in_sync, zone }) {
   const size = bytes(brokers.reduce((sum, broker) => sum + broker.size_bytes, 0));
   const drain = brokers.length > 0 || voter ? 'draining' : 'drained, may be removed';
-  return [`${pluralize(brokers.length, 'broker')}, ${size}`, zone && `zone ${zone}`, voter && !voter_in_sync && 'voter not in sync', draining && drain].filter(Boolean).join(' · ');
+  return [
+    `${pluralize(brokers.length, 'broker')}, ${size}`,
+    zone && `zone ${zone}`,
+    voter && !voter_in_sync && 'voter not in sync',
+    draining && drain,
+  ]
+    .filter(Boolean)
+    .join(' · ');
 }
 
 function Nodes({ nodes, moves, waiting }) {
@@ -145,18 +206,51 @@ function Nodes({ nodes, moves, waiting }) {
       'ul',
       { class: 'plain' },
       nodes.map((node) =>
-        h('li', { key: node.id }, h(Badge, { tone: node.state === 'up' ? 'good' : 'error', text: `Node ${node.id}` }), ` ${node.url} `, node.state === 'up' ? 'is up' : 'is unreachable', node.controller ? ' and is the controller' : '', node.self ? ' (serving this page)' : '', ' · ', nodeSummary(node)),
+        h(
+          'li',
+          { key: node.id },
+          h(Badge, { tone: node.state === 'up' ? 'good' : 'error', text: `Node ${node.id}` }),
+          ` ${node.url} `,
+          node.state === 'up' ? 'is up' : 'is unreachable',
+          node.controller ? ' and is the controller' : '',
+          node.self ? ' (serving this page)' : '',
+          ' · ',
+          nodeSummary(node),
+        ),
       ),
       moves.map(({ cluster, broker, from, to, percent }) =>
         cluster === null
           ? h('li', { key: 'voter' }, `The voter is being moved from node ${from} to node ${to}`)
-          : h('li', { key: `${cluster}/${broker}` }, h('label', null, `Broker ${broker} of ${cluster} is being reassigned from node ${from} to node ${to} `, h('progress', { max: 100, value: percent }), ` ${percent} %`)),
+          : h(
+              'li',
+              { key: `${cluster}/${broker}` },
+              h(
+                'label',
+                null,
+                `Broker ${broker} of ${cluster} is being reassigned from node ${from} to node ${to} `,
+                h('progress', { max: 100, value: percent }),
+                ` ${percent} %`,
+              ),
+            ),
       ),
     ),
     waiting.map(({ node, cluster, broker, reason, detail }) =>
-      h(Notice, { tone: reason === 'queued' ? 'info' : 'warning', key: `${node}/${cluster}/${broker}` }, `${cluster === null ? 'The voter' : `Broker ${broker} of ${cluster}`} is waiting to leave node ${node}: ${detail}.`),
+      h(
+        Notice,
+        { tone: reason === 'queued' ? 'info' : 'warning', key: `${node}/${cluster}/${broker}` },
+        `${cluster === null ? 'The voter' : `Broker ${broker} of ${cluster}`} is waiting to leave node ${node}: ${detail}.`,
+      ),
     ),
-    nodes.map(({ id, unused }) => unused && h(Notice, { tone: 'info', key: id }, `Node ${id} is unused: ${unused.detail}.`, unused.command && [' To use it, run ', h('code', null, unused.command)])),
+    nodes.map(
+      ({ id, unused }) =>
+        unused &&
+        h(
+          Notice,
+          { tone: 'info', key: id },
+          `Node ${id} is unused: ${unused.detail}.`,
+          unused.command && [' To use it, run ', h('code', null, unused.command)],
+        ),
+    ),
   );
 }
 
@@ -164,7 +258,10 @@ function Nodes({ nodes, moves, waiting }) {
 function Disks({ clusters }) {
   const live = useLive(
     async (signal) => {
-      const [disks, ...summaries] = await Promise.all([fetchDisks(signal), ...clusters.map((name) => get(pathOf('cluster', name), { view: 'summary' }, signal))]);
+      const [disks, ...summaries] = await Promise.all([
+        fetchDisks(signal),
+        ...clusters.map((name) => get(pathOf('cluster', name), { view: 'summary' }, signal)),
+      ]);
       return { disks, quarantined: summaries.flatMap((cluster) => cluster.quarantined) };
     },
     [clusters.join('\n')],
@@ -175,7 +272,12 @@ function Disks({ clusters }) {
       h(
         Section,
         { title: 'Disks' },
-        h(PropertyCard, { items: disks.map(({ directory, freeBytes, reserveBytes }) => [h('code', null, directory), `${bytes(freeBytes)} free. Ottla rejects new events when less than ${bytes(reserveBytes)} is free.`]) }),
+        h(PropertyCard, {
+          items: disks.map(({ directory, freeBytes, reserveBytes }) => [
+            h('code', null, directory),
+            `${bytes(freeBytes)} free. Ottla rejects new events when less than ${bytes(reserveBytes)} is free.`,
+          ]),
+        }),
       ),
     h(QuarantinedDirectories, { directories: quarantined }),
   ]);
@@ -185,7 +287,10 @@ function CreateCluster({ onClose }) {
   const { fields, bind } = useFields({ name: '', num_brokers: '3', partitions: '3', retention_hours: '168' });
   const [create, state] = useAction(async () => {
     const { name, ...numbers } = fields;
-    await sendJson('POST', '/cluster', { name, ...Object.fromEntries(Object.entries(numbers).map(([key, value]) => [key, Number(value)])) });
+    await sendJson('POST', '/cluster', {
+      name,
+      ...Object.fromEntries(Object.entries(numbers).map(([key, value]) => [key, Number(value)])),
+    });
     onClose();
     navigate(['cluster', name]);
   });
@@ -196,8 +301,24 @@ function CreateCluster({ onClose }) {
       Form,
       { submitLabel: 'Create', run: create, state },
       h(Field, { label: 'Name', required: true, ...bind('name') }),
-      h(Field, { label: 'Brokers', type: 'number', min: 1, max: 9, required: true, hint: 'Brokers on one disk do not protect from the loss of that disk.', ...bind('num_brokers') }),
-      h(Field, { label: 'Default partitions per topic', type: 'number', min: 1, max: 1000, required: true, hint: 'Each topic can override this.', ...bind('partitions') }),
+      h(Field, {
+        label: 'Brokers',
+        type: 'number',
+        min: 1,
+        max: 9,
+        required: true,
+        hint: 'Brokers on one disk do not protect from the loss of that disk.',
+        ...bind('num_brokers'),
+      }),
+      h(Field, {
+        label: 'Default partitions per topic',
+        type: 'number',
+        min: 1,
+        max: 1000,
+        required: true,
+        hint: 'Each topic can override this.',
+        ...bind('partitions'),
+      }),
       h(LimitField, { label: 'Retention in hours', unlimited: 'No time limit', step: 'any', required: true, ...bind('retention_hours') }),
     ),
   );

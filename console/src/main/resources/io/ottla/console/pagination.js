@@ -26,7 +26,15 @@ export function PagedTable({ label, columns, keyOf, empty, revision, intervalMs,
   }, [revision]);
   const next = live.value?.next;
   const isFirst = cursors.length === 1;
-  const table = (rows) => h(Rows, { label, columns: [...columns, ...clusterColumn(rows)], rows, keyOf, isShort: true, empty: isFirst ? empty : 'No more entries.' });
+  const table = (rows) =>
+    h(Rows, {
+      label,
+      columns: [...columns, ...clusterColumn(rows)],
+      rows,
+      keyOf,
+      isShort: true,
+      empty: isFirst ? empty : 'No more entries.',
+    });
   return [
     h(Loaded, { live }, ({ rows }) => table(rows)),
     (next || !isFirst) &&
@@ -35,7 +43,11 @@ export function PagedTable({ label, columns, keyOf, empty, revision, intervalMs,
         { class: 'actions pager', 'aria-label': `Pages of ${label}` },
         h('button', { type: 'button', 'aria-disabled': isFirst, onClick: () => isFirst || setCursors(cursors.slice(0, -1)) }, 'Previous'),
         h('span', { class: 'muted', role: 'status' }, `Page ${cursors.length}`),
-        h('button', { type: 'button', 'aria-disabled': !next, onClick: () => next && next !== cursor && setCursors([...cursors, next]) }, 'Next'),
+        h(
+          'button',
+          { type: 'button', 'aria-disabled': !next, onClick: () => next && next !== cursor && setCursors([...cursors, next]) },
+          'Next',
+        ),
       ),
   ];
 }

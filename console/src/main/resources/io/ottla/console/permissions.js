@@ -74,7 +74,13 @@ export function canAdminister() {
 
 /** Returns whether the user may publish to a topic. */
 export function canProduce(cluster, topic) {
-  return canOperate() || (!isReadOnly() && permissions.some((grant) => grant.startsWith('produce:') && matchesTopic(grant.slice('produce:'.length).split('@')[0], cluster, topic)));
+  return (
+    canOperate() ||
+    (!isReadOnly() &&
+      permissions.some(
+        (grant) => grant.startsWith('produce:') && matchesTopic(grant.slice('produce:'.length).split('@')[0], cluster, topic),
+      ))
+  );
 }
 
 /** Returns whether a grant pattern such as `orders-*` or `c1/orders` matches the topic. */

@@ -115,15 +115,39 @@ export function Produce({ cluster, topic }) {
     { submitLabel: 'Publish', run: publish, state, isDisabled: jsonError !== null },
     fields.keyBase64
       ? h(Field, { label: 'Key, as Base64', ...bind('keyBase64') })
-      : h(Field, { label: 'Key', hint: 'Events with the same key stay in order.', value: fields.key, onInput: (key) => setFields({ ...fields, key, hasKey: key !== '' }) }),
+      : h(Field, {
+          label: 'Key',
+          hint: 'Events with the same key stay in order.',
+          value: fields.key,
+          onInput: (key) => setFields({ ...fields, key, hasKey: key !== '' }),
+        }),
     h(Field, { label: 'Value format', options: KINDS, ...bind('kind') }),
-    fields.kind !== 'none' && h(Field, { label: 'Value', rows: 8, ...bind('value'), error: jsonError && `This is not valid JSON: ${jsonError}` }),
-    h(Field, { label: 'Headers', rows: 2, hint: 'One per line: “name: value”, “name:: bytes as Base64”, or only a name', ...bind('headers') }),
+    fields.kind !== 'none' &&
+      h(Field, { label: 'Value', rows: 8, ...bind('value'), error: jsonError && `This is not valid JSON: ${jsonError}` }),
+    h(Field, {
+      label: 'Headers',
+      rows: 2,
+      hint: 'One per line: “name: value”, “name:: bytes as Base64”, or only a name',
+      ...bind('headers'),
+    }),
     h(
       'div',
       { class: 'fields' },
-      h(Field, { label: 'Partition', hint: 'Leave empty to partition by key.', inputMode: 'numeric', pattern: '[0-9]*', ...bind('partition') }),
-      fields.kind === 'json' && h(Field, { label: 'Schema id', hint: 'Optional. The server encodes the JSON with this schema.', inputMode: 'numeric', pattern: '[0-9]*', ...bind('schemaId') }),
+      h(Field, {
+        label: 'Partition',
+        hint: 'Leave empty to partition by key.',
+        inputMode: 'numeric',
+        pattern: '[0-9]*',
+        ...bind('partition'),
+      }),
+      fields.kind === 'json' &&
+        h(Field, {
+          label: 'Schema id',
+          hint: 'Optional. The server encodes the JSON with this schema.',
+          inputMode: 'numeric',
+          pattern: '[0-9]*',
+          ...bind('schemaId'),
+        }),
       h(Field, { label: 'Number of copies', type: 'number', min: 1, max: 10000, required: true, ...bind('count') }),
     ),
     result && h(PublishResult, { result, cluster, topic }),
@@ -138,7 +162,13 @@ function PublishResult({ result, cluster, topic }) {
     { tone: result.committed ? 'info' : 'error' },
     result.committed ? `Committed: ${pluralize(result.count, 'event')}, ` : 'Not all events were committed: ',
     partitions.map(([partition, { first, last, error }]) =>
-      error ? `partition ${partition}: ${error.code}. ` : h('a', { key: partition, href: link(['topic', cluster, topic], { partition, event: first === last ? `${partition}-${first}` : '' }) }, `partition ${partition}, ${first === last ? `offset ${first}` : `offsets ${first} to ${last}`} `),
+      error
+        ? `partition ${partition}: ${error.code}. `
+        : h(
+            'a',
+            { key: partition, href: link(['topic', cluster, topic], { partition, event: first === last ? `${partition}-${first}` : '' }) },
+            `partition ${partition}, ${first === last ? `offset ${first}` : `offsets ${first} to ${last}`} `,
+          ),
     ),
   );
 }

@@ -25,7 +25,14 @@ export function QuarantinedDirectories({ directories = [] }) {
       { title: 'Quarantined directories' },
       h('p', null, 'No broker uses these directories. Keep them until you are sure that no data is missing.'),
       directories.map(({ node, path, size_bytes: size, since, reason }) =>
-        h(Notice, { tone: 'warning', key: `${node}:${path}` }, h('code', null, path), ` on node ${node}`, h('br'), `${bytes(size)} since ${time(since)}: ${REASONS[reason] ?? reason}`),
+        h(
+          Notice,
+          { tone: 'warning', key: `${node}:${path}` },
+          h('code', null, path),
+          ` on node ${node}`,
+          h('br'),
+          `${bytes(size)} since ${time(since)}: ${REASONS[reason] ?? reason}`,
+        ),
       ),
     )
   );

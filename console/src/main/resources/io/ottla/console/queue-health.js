@@ -18,7 +18,8 @@ export const CONDITIONS = [
     text: 'Losing events',
     singular: 'is losing events',
     plural: 'are losing events',
-    explanation: 'Unfinished events expired or were dropped in the last hour. Check the retention of the topics, and the limits of the cluster.',
+    explanation:
+      'Unfinished events expired or were dropped in the last hour. Check the retention of the topics, and the limits of the cluster.',
   },
   {
     name: 'down',
@@ -34,15 +35,51 @@ export const CONDITIONS = [
     text: 'Stalled',
     singular: 'is stalled',
     plural: 'are stalled',
-    explanation: 'Waiting events fill the available memory, so later events are not delivered. Clear a blocked key, or cancel waiting events.',
+    explanation:
+      'Waiting events fill the available memory, so later events are not delivered. Clear a blocked key, or cancel waiting events.',
   },
-  { name: 'failing', tone: 'error', text: 'Failing', singular: 'is failing', plural: 'are failing', explanation: 'Events are being retried, and none has succeeded in the last five minutes.' },
-  { name: 'no_workers', tone: 'warning', text: 'No workers', singular: 'has no workers', plural: 'have no workers', explanation: 'Jobs are ready, but no worker has asked for one in the last minute.' },
-  { name: 'blocked', tone: 'warning', text: 'Blocked', singular: 'is blocked', plural: 'are blocked', explanation: 'A failed or scheduled event holds up the later events of its partition.' },
-  { name: 'throttled', tone: 'warning', text: 'Throttled', singular: 'is throttled', plural: 'are throttled', explanation: 'The endpoint asked for a delay with a Retry-After header.' },
+  {
+    name: 'failing',
+    tone: 'error',
+    text: 'Failing',
+    singular: 'is failing',
+    plural: 'are failing',
+    explanation: 'Events are being retried, and none has succeeded in the last five minutes.',
+  },
+  {
+    name: 'no_workers',
+    tone: 'warning',
+    text: 'No workers',
+    singular: 'has no workers',
+    plural: 'have no workers',
+    explanation: 'Jobs are ready, but no worker has asked for one in the last minute.',
+  },
+  {
+    name: 'blocked',
+    tone: 'warning',
+    text: 'Blocked',
+    singular: 'is blocked',
+    plural: 'are blocked',
+    explanation: 'A failed or scheduled event holds up the later events of its partition.',
+  },
+  {
+    name: 'throttled',
+    tone: 'warning',
+    text: 'Throttled',
+    singular: 'is throttled',
+    plural: 'are throttled',
+    explanation: 'The endpoint asked for a delay with a Retry-After header.',
+  },
   { name: 'dead_letters', tone: 'warning', text: 'Dead letters', singular: 'has dead letters', plural: 'have dead letters' },
   { name: 'retrying', tone: 'warning', text: 'Retrying' },
-  { name: 'paused', tone: 'idle', text: 'Paused', singular: 'is paused', plural: 'are paused', explanation: 'Delivery is paused. Events wait for as long as their topic retains them.' },
+  {
+    name: 'paused',
+    tone: 'idle',
+    text: 'Paused',
+    singular: 'is paused',
+    plural: 'are paused',
+    explanation: 'Delivery is paused. Events wait for as long as their topic retains them.',
+  },
   { name: 'ok', tone: 'good', text: 'Healthy' },
 ];
 
@@ -109,7 +146,8 @@ export function QueueHealth({ live }) {
     return [
       queues.length === 1 && message(link(['queue', queues[0].cluster, queues[0].name]), `Queue "${queues[0].name}" ${singular}.`),
       queues.length > 1 && message(link(['queues'], { find: text }), `${pluralize(queues.length, 'queue')} ${plural}.`),
-      webhooks > 0 && message(link(['webhooks'], { condition: name }), `${pluralize(webhooks, 'webhook')} ${webhooks === 1 ? singular : plural}.`),
+      webhooks > 0 &&
+        message(link(['webhooks'], { condition: name }), `${pluralize(webhooks, 'webhook')} ${webhooks === 1 ? singular : plural}.`),
     ];
   });
 }

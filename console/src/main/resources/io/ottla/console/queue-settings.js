@@ -44,26 +44,51 @@ function parseHeaders(text) {
 }
 
 function formatHeaders(headers) {
-  return Object.entries(headers).map(([name, value]) => `${name}: ${value}`).join('\n');
+  return Object.entries(headers)
+    .map(([name, value]) => `${name}: ${value}`)
+    .join('\n');
 }
 
 /** The input for the signing secret of an outgoing webhook. */
-export const SECRET_FIELD = { name: 'secret', label: 'Signing secret', input: { placeholder: 'whsec_…', hint: 'Leave it empty to generate one.' } };
+export const SECRET_FIELD = {
+  name: 'secret',
+  label: 'Signing secret',
+  input: { placeholder: 'whsec_…', hint: 'Leave it empty to generate one.' },
+};
 
 function endpointFields(isNew) {
   return [
     isNew && SECRET_FIELD,
-    { name: 'headers', label: 'Custom headers', format: formatHeaders, parse: parseHeaders, input: { rows: 2, placeholder: 'Authorization: Bearer …', hint: 'One per line.' } },
+    {
+      name: 'headers',
+      label: 'Custom headers',
+      format: formatHeaders,
+      parse: parseHeaders,
+      input: { rows: 2, placeholder: 'Authorization: Bearer …', hint: 'One per line.' },
+    },
     { name: 'forward_headers', label: 'Event headers to forward', ...AS_LIST, input: { hint: 'Names, separated by commas.' } },
-    { name: 'ca_certificate', label: 'CA certificate', input: { rows: 2, hint: 'In PEM format, for an endpoint with a private certificate authority.' } },
+    {
+      name: 'ca_certificate',
+      label: 'CA certificate',
+      input: { rows: 2, hint: 'In PEM format, for an endpoint with a private certificate authority.' },
+    },
     canOperate() && { name: 'restricted', label: 'Allowed addresses', parse: (text) => text === 'true', input: { options: ADDRESS_RULES } },
   ].filter(Boolean);
 }
 
 function advancedFields(resource, isNew) {
   const numeric = { type: 'number', min: 0, required: !isNew, placeholder: isNew ? 'Default' : undefined };
-  const seconds = (name, label, hint) => ({ name, label: `${label} in seconds`, isHalfWidth: true, ...AS_SECONDS, input: { ...numeric, step: 'any', hint } });
-  const workerFields = [seconds('lease_ms', 'Lease', 'A job is retried if its lease is not renewed.'), seconds('time_limit_ms', 'Time limit', 'For each attempt. 0 means no limit.')];
+  const seconds = (name, label, hint) => ({
+    name,
+    label: `${label} in seconds`,
+    isHalfWidth: true,
+    ...AS_SECONDS,
+    input: { ...numeric, step: 'any', hint },
+  });
+  const workerFields = [
+    seconds('lease_ms', 'Lease', 'A job is retried if its lease is not renewed.'),
+    seconds('time_limit_ms', 'Time limit', 'For each attempt. 0 means no limit.'),
+  ];
   return [
     ...(resource === 'webhook' ? endpointFields(isNew) : workerFields),
     seconds('retry_backoff_ms', 'First retry delay', 'It doubles after each failure.'),
@@ -78,9 +103,21 @@ function settingFields(resource, queue) {
   const orderings = ORDERINGS.filter(({ value }) => !queue || (value === 'key') === (queue.ordered === 'key'));
   const topicsHint = queue ? 'Separated by commas. Removing a topic discards its unfinished events here.' : 'Separated by commas.';
   return [
-    resource === 'webhook' && { name: 'url', label: 'Endpoint URL', input: { type: 'url', required: true, placeholder: 'https://example.com/webhooks' } },
+    resource === 'webhook' && {
+      name: 'url',
+      label: 'Endpoint URL',
+      input: { type: 'url', required: true, placeholder: 'https://example.com/webhooks' },
+    },
     { name: 'topics', label: 'Topics', ...AS_LIST, input: { required: true, hint: topicsHint } },
-    { name: 'filter', label: 'Filter', input: { rows: 2, placeholder: 'key == "customer-17" && value.total > 100', hint: 'Optional. A CEL expression over topic, key, headers, timestamp and value.' } },
+    {
+      name: 'filter',
+      label: 'Filter',
+      input: {
+        rows: 2,
+        placeholder: 'key == "customer-17" && value.total > 100',
+        hint: 'Optional. A CEL expression over topic, key, headers, timestamp and value.',
+      },
+    },
     {
       name: 'ordered',
       label: 'Order',
@@ -97,7 +134,10 @@ function settingFields(resource, queue) {
 export function useNameFields() {
   const clusters = useLive((signal) => get('/cluster', {}, signal), [], NO_POLLING).value?.clusters ?? [];
   const options = [{ value: '', label: 'The one that has the topic' }, ...clusters.map((cluster) => cluster.name)];
-  return [{ name: 'name', label: 'Name', input: { required: true } }, ...(clusters.length > 1 ? [{ name: 'cluster', label: 'Cluster', input: { options } }] : [])];
+  return [
+    { name: 'name', label: 'Name', input: { required: true } },
+    ...(clusters.length > 1 ? [{ name: 'cluster', label: 'Cluster', input: { options } }] : []),
+  ];
 }
 
 /** Returns the command that creates a queue or webhook, and opens its page. */
@@ -148,7 +188,10 @@ export function sourceProperties(queue) {
 function deliveryProperties(queue) {
   const retries = [
     ['Maximum attempts', number(queue.max_deliveries)],
-    ['Retry delay', queue.retry_backoff_ms === 0 ? 'None' : `${duration(queue.retry_backoff_ms)}, doubling up to ${duration(queue.retry_backoff_max_ms)}`],
+    [
+      'Retry delay',
+      queue.retry_backoff_ms === 0 ? 'None' : `${duration(queue.retry_backoff_ms)}, doubling up to ${duration(queue.retry_backoff_max_ms)}`,
+    ],
   ];
   if (!queue.webhook) {
     return [...retries, ['Lease', duration(queue.lease_ms)], ['Time limit', queue.time_limit_ms ? duration(queue.time_limit_ms) : 'None']];
@@ -166,7 +209,13 @@ function deliveryProperties(queue) {
 export function QueueSettings({ queue }) {
   const { cluster, name } = queue;
   const noun = resourceOf(queue);
-  const totals = [['Succeeded', queue.accepted], ['Cancelled', queue.cancelled], ['Filtered out', queue.filtered], ['Expired', queue.expired], ['Dropped', queue.dropped]];
+  const totals = [
+    ['Succeeded', queue.accepted],
+    ['Cancelled', queue.cancelled],
+    ['Filtered out', queue.filtered],
+    ['Expired', queue.expired],
+    ['Dropped', queue.dropped],
+  ];
   const card = (title, items) => h(Section, { title }, h(PropertyCard, { items }));
   const loss = `${pluralize(backlogOf(queue) + queue.scheduled, 'unfinished event')} and ${pluralize(queue.dead, 'dead letter')} will not be delivered. They remain in their topics.`;
   return [
@@ -174,8 +223,12 @@ export function QueueSettings({ queue }) {
       'div',
       { class: 'columns' },
       card('Delivery', [...deliveryProperties(queue), ['Owner', queue.owner]]),
-      card('Events since creation', totals.map(([label, count]) => [label, number(count)])),
+      card(
+        'Events since creation',
+        totals.map(([label, count]) => [label, number(count)]),
+      ),
     ),
-    canManageQueue(queue) && h(DeleteSection, { noun, name, path: pathOf(noun, name), cluster, summary: loss, onDeleted: () => navigate([`${noun}s`]) }),
+    canManageQueue(queue) &&
+      h(DeleteSection, { noun, name, path: pathOf(noun, name), cluster, summary: loss, onDeleted: () => navigate([`${noun}s`]) }),
   ];
 }

@@ -34,7 +34,11 @@ export function Queue({ cluster, name, tab = 'ready' }) {
       actions: queue && canManageQueue(queue) && [pauseButton(commands, queue), commands.button('Edit', editCommand(queue))],
     },
     commands.output,
-    h(Loaded, { live }, () => !queue.webhook && [h(QueueSummary, { queue, ...summaryOf(queue) }), h(QueueTabs, { queue, tab, onChange: live.reload })]),
+    h(
+      Loaded,
+      { live },
+      () => !queue.webhook && [h(QueueSummary, { queue, ...summaryOf(queue) }), h(QueueTabs, { queue, tab, onChange: live.reload })],
+    ),
   );
 }
 
@@ -46,18 +50,30 @@ function summaryOf(queue) {
       ['Succeeded', number(queue.accepted)],
       ['Dead letters', number(queue.dead)],
     ],
-    properties: [...sourceProperties(queue), ['Worker last seen', h(RelativeTime, { at: queue.last_worker_at })], ['Cluster', queue.cluster]],
+    properties: [
+      ...sourceProperties(queue),
+      ['Worker last seen', h(RelativeTime, { at: queue.last_worker_at })],
+      ['Cluster', queue.cluster],
+    ],
   };
 }
 
 /** Explains the condition of a queue, and shows its statistics, any lost events, its main properties and its throughput. */
 export function QueueSummary({ queue, stats, properties }) {
   const { tone, explanation } = conditionOf(queue);
-  const losses = [['Expired', queue.expired], ['Dropped', queue.dropped]].filter(([, count]) => count > 0);
+  const losses = [
+    ['Expired', queue.expired],
+    ['Dropped', queue.dropped],
+  ].filter(([, count]) => count > 0);
   return [
     explanation && h(Notice, { tone }, explanation),
     h(Stats, { stats: [...stats, ...losses.map(([name, count]) => [name, number(count)])] }),
-    h('div', { class: 'cards summary' }, h(PropertyCard, { items: properties }), h(QueueThroughput, { cluster: queue.cluster, name: queue.name })),
+    h(
+      'div',
+      { class: 'cards summary' },
+      h(PropertyCard, { items: properties }),
+      h(QueueThroughput, { cluster: queue.cluster, name: queue.name }),
+    ),
   ];
 }
 
@@ -68,7 +84,11 @@ export function QueueTabs({ queue, tab, firstTabs = [], onChange, children }) {
   const isPossible = { blocked: isByKey, unscanned: isByKey || Boolean(queue.filter) };
   const states = JOB_STATES.filter(({ name, counter }) => counter && ((isPossible[name] ?? true) || queue[counter] > 0 || name === tab));
   const state = states.find(({ name }) => name === tab);
-  const titleOf = ({ text, counter, tone }) => [text, ' ', h(Badge, { tone: queue[counter] > 0 ? tone : 'idle', text: number(queue[counter]) })];
+  const titleOf = ({ text, counter, tone }) => [
+    text,
+    ' ',
+    h(Badge, { tone: queue[counter] > 0 ? tone : 'idle', text: number(queue[counter]) }),
+  ];
   const tabs = [...firstTabs, ...states.map((each) => [each.name, titleOf(each)]), ['settings', 'Settings']];
   return [
     queue.blocked_by.length > 0 && h(BlockingEvents, { queue }),
@@ -110,7 +130,12 @@ function clearKeyCommand(queue, blocked) {
     submitLabel: 'Move to dead letters',
     kind: 'danger',
     perform: async () => {
-      const { dead, complete } = await sendJson('POST', pathOf('queue', queue.name, 'clear-key'), { cluster: queue.cluster, topic, key, key_base64 });
+      const { dead, complete } = await sendJson('POST', pathOf('queue', queue.name, 'clear-key'), {
+        cluster: queue.cluster,
+        topic,
+        key,
+        key_base64,
+      });
       const message = `Moved ${pluralize(dead, 'event')} to the dead letters.`;
       if (!complete) {
         throw new Error(`${message} The key has more events, so try again.`);
@@ -131,12 +156,25 @@ function BlockedKeys({ queue, onChange }) {
   ];
   return [
     commands.output,
-    queue.blocked_keys.length > 0 && h(Section, { title: 'Keys with the most blocked events' }, h(Rows, { label: 'Blocked keys', columns, rows: queue.blocked_keys, keyOf: jobRef, isShort: true })),
+    queue.blocked_keys.length > 0 &&
+      h(
+        Section,
+        { title: 'Keys with the most blocked events' },
+        h(Rows, { label: 'Blocked keys', columns, rows: queue.blocked_keys, keyOf: jobRef, isShort: true }),
+      ),
   ];
 }
 
 function RecentFailures({ queue }) {
   const reasonOf = (failure) => failure.reason || 'No reason given';
-  const columns = [{ name: 'error', isFlexible: true, value: reasonOf }, jobColumn('latest event'), { name: 'time', show: (failure) => h(RelativeTime, { at: failure.at }) }];
-  return h(Section, { title: 'Recent failures' }, h(Rows, { label: 'Recent failures', columns, rows: queue.recent_failures, keyOf: reasonOf, isShort: true }));
+  const columns = [
+    { name: 'error', isFlexible: true, value: reasonOf },
+    jobColumn('latest event'),
+    { name: 'time', show: (failure) => h(RelativeTime, { at: failure.at }) },
+  ];
+  return h(
+    Section,
+    { title: 'Recent failures' },
+    h(Rows, { label: 'Recent failures', columns, rows: queue.recent_failures, keyOf: reasonOf, isShort: true }),
+  );
 }

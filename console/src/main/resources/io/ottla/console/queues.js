@@ -14,13 +14,20 @@ import { Badge, Loaded, View } from './ui.js';
 
 /** Returns a column with the number of jobs in a state, which links to these jobs. */
 function countColumn(state) {
-  const show = (queue) => (queue[state] > 0 ? h('a', { href: link(['queue', queue.cluster, queue.name, state]) }, number(queue[state])) : h('span', { class: 'muted' }, '0'));
+  const show = (queue) =>
+    queue[state] > 0
+      ? h('a', { href: link(['queue', queue.cluster, queue.name, state]) }, number(queue[state]))
+      : h('span', { class: 'muted' }, '0');
   return { name: state, title: state.replace('_', ' '), isNumber: true, isMinor: true, value: (queue) => queue[state], show };
 }
 
 /** The columns common to all queue lists. */
 export const QUEUE_COLUMNS = [
-  { name: 'queue', value: (queue) => queue.name, show: (queue) => h('a', { href: link(['queue', queue.cluster, queue.name]) }, queue.name) },
+  {
+    name: 'queue',
+    value: (queue) => queue.name,
+    show: (queue) => h('a', { href: link(['queue', queue.cluster, queue.name]) }, queue.name),
+  },
   { name: 'status', value: severityOf, show: (queue) => h(Badge, conditionOf(queue)) },
   { name: 'backlog', isNumber: true, value: backlogOf, format: number },
 ];

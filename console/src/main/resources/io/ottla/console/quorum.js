@@ -42,14 +42,25 @@ function RecoverQuorum({ onRecovered, onClose }) {
   return h(
     Dialog,
     { title: 'Recover the controller quorum', onClose },
-    result ? [h(Notice, null, 'The quorum was recovered. Check the tokens and clusters, and then replace or remove each lost node.'), h(RecoveryReport, { report: result })] : h(Loaded, { live }, confirmation),
+    result
+      ? [
+          h(Notice, null, 'The quorum was recovered. Check the tokens and clusters, and then replace or remove each lost node.'),
+          h(RecoveryReport, { report: result }),
+        ]
+      : h(Loaded, { live }, confirmation),
   );
 }
 
 function RecoveryReport({ report }) {
   const ids = (nodes) => nodes.join(', ') || 'none';
   return [
-    h(PropertyList, { items: [['Surviving nodes', ids(report.survivors)], ['Lost nodes', ids(report.lost)], ['New voters', ids(report.voters)]] }),
+    h(PropertyList, {
+      items: [
+        ['Surviving nodes', ids(report.survivors)],
+        ['Lost nodes', ids(report.lost)],
+        ['New voters', ids(report.voters)],
+      ],
+    }),
     report.warnings.map((warning) => h(Notice, { tone: 'warning', key: warning }, `Warning: ${warning}`)),
   ];
 }

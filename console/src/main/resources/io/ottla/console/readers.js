@@ -17,7 +17,10 @@ const MAX_NAMES = 5;
 /** Polls the queues of a topic, with their counts in that topic, and the number of its webhooks. */
 function useQueueReaders(cluster, topic) {
   return useLive(async (signal) => {
-    const [{ queues }, { total }] = await Promise.all([get('/queue', { cluster, topic, webhooks: false }, signal), get('/webhook', { cluster, topic, limit: 0 }, signal)]);
+    const [{ queues }, { total }] = await Promise.all([
+      get('/queue', { cluster, topic, webhooks: false }, signal),
+      get('/webhook', { cluster, topic, limit: 0 }, signal),
+    ]);
     return { queues: bySeverity(queues).map((queue) => ({ ...queue, ...queue.by_topic[topic] })), webhookCount: total };
   }, []);
 }
@@ -27,8 +30,19 @@ export function Readers({ cluster, topic }) {
   const live = useQueueReaders(cluster, topic);
   const { queues = [], webhookCount = 0 } = live.value ?? {};
   return [
-    h(Loaded, { live }, () => h('p', { class: 'hint' }, `${pluralize(queues.length, 'queue')} and ${pluralize(webhookCount, 'webhook')} read this topic, in addition to any consumer groups.`)),
-    queues.length > 0 && h(Section, { title: 'Queues' }, h(Rows, { label: 'Queues', columns: [...QUEUE_COLUMNS, ...QUEUE_COUNT_COLUMNS], rows: queues, keyOf: (queue) => queue.name })),
+    h(Loaded, { live }, () =>
+      h(
+        'p',
+        { class: 'hint' },
+        `${pluralize(queues.length, 'queue')} and ${pluralize(webhookCount, 'webhook')} read this topic, in addition to any consumer groups.`,
+      ),
+    ),
+    queues.length > 0 &&
+      h(
+        Section,
+        { title: 'Queues' },
+        h(Rows, { label: 'Queues', columns: [...QUEUE_COLUMNS, ...QUEUE_COUNT_COLUMNS], rows: queues, keyOf: (queue) => queue.name }),
+      ),
     h(Section, { title: 'Consumer groups' }, h(GroupList, { cluster, topic })),
     webhookCount > 0 && h(Section, { title: 'Webhooks' }, h(WebhookList, { cluster, topic })),
   ];
@@ -38,12 +52,21 @@ export function Readers({ cluster, topic }) {
 export function ReaderLosses({ cluster, topic }) {
   const live = useQueueReaders(cluster, topic);
   return h(Loaded, { live }, ({ queues, webhookCount }) => {
-    const total = (countOf, noun) => pluralize(queues.reduce((sum, queue) => sum + countOf(queue), 0), noun);
-    const names = queues.slice(0, MAX_NAMES).map((queue) => queue.name).join(', ') + (queues.length > MAX_NAMES ? ', …' : '');
+    const total = (countOf, noun) =>
+      pluralize(
+        queues.reduce((sum, queue) => sum + countOf(queue), 0),
+        noun,
+      );
+    const names =
+      queues
+        .slice(0, MAX_NAMES)
+        .map((queue) => queue.name)
+        .join(', ') + (queues.length > MAX_NAMES ? ', …' : '');
     const losses = `${total(backlogOf, 'pending job')}, ${total((queue) => queue.scheduled, 'scheduled job')} and ${total((queue) => queue.dead, 'dead letter')}`;
     return [
       queues.length > 0 && h(Notice, { tone: 'warning' }, `${pluralize(queues.length, 'queue')} (${names}) will lose ${losses}.`),
-      webhookCount > 0 && h(Notice, { tone: 'warning' }, `${pluralize(webhookCount, 'webhook')} will lose all undelivered events of this topic.`),
+      webhookCount > 0 &&
+        h(Notice, { tone: 'warning' }, `${pluralize(webhookCount, 'webhook')} will lose all undelivered events of this topic.`),
     ];
   });
 }

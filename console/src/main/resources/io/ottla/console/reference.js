@@ -23,7 +23,15 @@ function resolveRefs(node, root) {
     return node.map((item) => resolveRefs(item, root));
   }
   const { '$ref': target, ...own } = node;
-  const inherited = target && resolveRefs(target.split('/').slice(1).reduce((parent, name) => parent[name], root), root);
+  const inherited =
+    target &&
+    resolveRefs(
+      target
+        .split('/')
+        .slice(1)
+        .reduce((parent, name) => parent[name], root),
+      root,
+    );
   return { ...inherited, ...Object.fromEntries(Object.entries(own).map(([name, value]) => [name, resolveRefs(value, root)])) };
 }
 
@@ -52,11 +60,21 @@ export function Reference({ id }) {
 
 function Index({ api, operations }) {
   const entry = ({ operationId, method, path, summary }) =>
-    h('a', { class: 'operation', href: link(['api', operationId]) }, h(Badge, { tone: TONES[method], text: method.toUpperCase() }), h('code', null, path), h('span', { class: 'muted' }, summary));
+    h(
+      'a',
+      { class: 'operation', href: link(['api', operationId]) },
+      h(Badge, { tone: TONES[method], text: method.toUpperCase() }),
+      h('code', null, path),
+      h('span', { class: 'muted' }, summary),
+    );
   return [
     h('details', { class: 'card' }, h('summary', null, 'Getting started and API conventions'), h(Prose, { text: api.info.description })),
     api.tags.map(({ name, description }) =>
-      h(Section, { title: name, actions: h('small', null, description) }, h('div', { class: 'rows' }, operations.filter((each) => each.tags.includes(name)).map(entry))),
+      h(
+        Section,
+        { title: name, actions: h('small', null, description) },
+        h('div', { class: 'rows' }, operations.filter((each) => each.tags.includes(name)).map(entry)),
+      ),
     ),
   ];
 }
@@ -64,7 +82,11 @@ function Index({ api, operations }) {
 /** Renders the Markdown subset used in descriptions: paragraphs, lists, code and bold text. */
 function Prose({ text = '' }) {
   const inline = (line) =>
-    line.split(/(\*\*.+?\*\*|`[^`]+`)/).map((part, index) => (index % 2 === 0 ? part : part[0] === '`' ? h('code', null, part.slice(1, -1)) : h('strong', null, inline(part.slice(2, -2)))));
+    line
+      .split(/(\*\*.+?\*\*|`[^`]+`)/)
+      .map((part, index) =>
+        index % 2 === 0 ? part : part[0] === '`' ? h('code', null, part.slice(1, -1)) : h('strong', null, inline(part.slice(2, -2))),
+      );
   return text && h('p', { class: 'prose' }, inline(text.trim().replace(/(\S)\n(?!\n|- |\d\. |\|) */g, '$1 ')));
 }
 
@@ -80,9 +102,24 @@ function Operation({ operation }) {
       h(
         'div',
         null,
-        part('Parameters', parameters.map((each) => h(Entry, { name: each.name, parameterLocation: `in the ${each.in}`, isRequired: each.required, schema: { ...each.schema, description: each.description ?? each.schema?.description } }))),
+        part(
+          'Parameters',
+          parameters.map((each) =>
+            h(Entry, {
+              name: each.name,
+              parameterLocation: `in the ${each.in}`,
+              isRequired: each.required,
+              schema: { ...each.schema, description: each.description ?? each.schema?.description },
+            }),
+          ),
+        ),
         part('Request body', bodies(requestBody?.content, true)),
-        part('Responses', Object.entries(responses).map(([status, each]) => h('div', { class: 'entry' }, h('strong', null, status), h(Prose, { text: each.description }), bodies(each.content, false)))),
+        part(
+          'Responses',
+          Object.entries(responses).map(([status, each]) =>
+            h('div', { class: 'entry' }, h('strong', null, status), h(Prose, { text: each.description }), bodies(each.content, false)),
+          ),
+        ),
       ),
       h(Section, { title: 'Try it' }, h('div', { class: 'card' }, h(RequestForm, { operation }))),
     ),
@@ -91,15 +128,31 @@ function Operation({ operation }) {
 
 /** A parameter or a field, with its type and its bounds. */
 function Entry({ name, parameterLocation, isRequired, schema }) {
-  const bounds = ['minimum', 'maximum', 'maxLength', 'maxItems', 'pattern', 'default'].filter((key) => key in schema).map((key) => `${key} ${schema[key]}`);
-  const notes = [[schema.enum ?? schema.type ?? []].flat().join(' | '), parameterLocation, isRequired && 'required', ...bounds].filter(Boolean);
-  return h('div', { class: 'entry' }, h('strong', null, name), ' ', h('small', null, notes.join(' · ')), h(Prose, { text: schema.description }), entriesOf(schema).length > 0 && h(Members, { label: 'Details', schema }));
+  const bounds = ['minimum', 'maximum', 'maxLength', 'maxItems', 'pattern', 'default']
+    .filter((key) => key in schema)
+    .map((key) => `${key} ${schema[key]}`);
+  const notes = [[schema.enum ?? schema.type ?? []].flat().join(' | '), parameterLocation, isRequired && 'required', ...bounds].filter(
+    Boolean,
+  );
+  return h(
+    'div',
+    { class: 'entry' },
+    h('strong', null, name),
+    ' ',
+    h('small', null, notes.join(' · ')),
+    h(Prose, { text: schema.description }),
+    entriesOf(schema).length > 0 && h(Members, { label: 'Details', schema }),
+  );
 }
 
 /** Returns the properties of an object or of an array's items, and the variants of a union. */
 function entriesOf(schema) {
   return [
-    ...Object.entries(schema.properties ?? {}).map(([name, field]) => ({ name, schema: { ...field }, isRequired: schema.required?.includes(name) })),
+    ...Object.entries(schema.properties ?? {}).map(([name, field]) => ({
+      name,
+      schema: { ...field },
+      isRequired: schema.required?.includes(name),
+    })),
     ...(schema.oneOf ?? schema.anyOf ?? []).map((variant, index) => ({ name: variant.title ?? `Variant ${index + 1}`, schema: variant })),
     ...[schema.items, schema.additionalProperties, ...(schema.allOf ?? [])].filter(Boolean).flatMap(entriesOf),
   ];
@@ -107,7 +160,12 @@ function entriesOf(schema) {
 
 function Members({ label, schema = {}, isOpen = false }) {
   const entries = entriesOf(schema).map((entry) => h(Entry, entry));
-  return h('details', { open: isOpen }, h('summary', null, label), entries.length > 0 ? entries : h(Prose, { text: schema.description ?? schema.type }));
+  return h(
+    'details',
+    { open: isOpen },
+    h('summary', null, label),
+    entries.length > 0 ? entries : h(Prose, { text: schema.description ?? schema.type }),
+  );
 }
 
 function exampleOf(described) {
@@ -138,7 +196,14 @@ function RequestForm({ operation }) {
     const typed = [...fields.headers.matchAll(/^([^:\n]+):(.*)$/gm)].map(([, name, value]) => [name.trim(), value.trim()]);
     const headers = { Accept: '*/*', ...(fields.type && { 'Content-Type': fields.type }), ...Object.fromEntries(typed) };
     try {
-      await displayResponse(await send(operation.method.toUpperCase(), fields.target, { headers, body: fields.type && fields.body, signal: abortController.current.signal }), setResponse);
+      await displayResponse(
+        await send(operation.method.toUpperCase(), fields.target, {
+          headers,
+          body: fields.type && fields.body,
+          signal: abortController.current.signal,
+        }),
+        setResponse,
+      );
     } catch (problem) {
       if (!(problem instanceof Problem) || problem.status === 0) {
         throw problem;
@@ -149,13 +214,34 @@ function RequestForm({ operation }) {
   return [
     h(
       Form,
-      { submitLabel: 'Send', kind: operation.method === 'delete' ? 'danger' : '', run, state, isDisabled: isReadOnly() && operation.method !== 'get' },
-      h(Field, { label: 'Path and query', required: true, pattern: '/.*', hint: 'This sends a real request to this server.', ...bind('target') }),
+      {
+        submitLabel: 'Send',
+        kind: operation.method === 'delete' ? 'danger' : '',
+        run,
+        state,
+        isDisabled: isReadOnly() && operation.method !== 'get',
+      },
+      h(Field, {
+        label: 'Path and query',
+        required: true,
+        pattern: '/.*',
+        hint: 'This sends a real request to this server.',
+        ...bind('target'),
+      }),
       h(Field, { label: 'Headers', rows: 1, placeholder: 'Name: value', ...bind('headers') }),
-      types.length > 1 && h(Field, { label: 'Content type', options: types, value: fields.type, onInput: (type) => setFields({ ...fields, ...exampleBody(content, type) }) }),
+      types.length > 1 &&
+        h(Field, {
+          label: 'Content type',
+          options: types,
+          value: fields.type,
+          onInput: (type) => setFields({ ...fields, ...exampleBody(content, type) }),
+        }),
       fields.type && h(Field, { label: 'Body', rows: 8, ...bind('body') }),
     ),
-    response && [h('p', { role: 'status' }, h(Badge, { tone: response.status < 400 ? 'good' : 'error', text: `Status ${response.status}` })), response.text && h('pre', { tabIndex: 0 }, response.text)],
+    response && [
+      h('p', { role: 'status' }, h(Badge, { tone: response.status < 400 ? 'good' : 'error', text: `Status ${response.status}` })),
+      response.text && h('pre', { tabIndex: 0 }, response.text),
+    ],
   ];
 }
 

@@ -68,13 +68,27 @@ async function apply(cluster, group, topic, resets) {
   if (resets.some(({ partition, from, to, start, end }) => commits.get(partition) !== from || to === '' || to < start || to > end)) {
     throw new Error('The preview no longer matches the offsets of the group. Nothing was changed.');
   }
-  await sendJson('POST', '/offset', { cluster, group, topic, offsets: resets.map(({ partition, to }) => ({ partition, offset: Number(to) })) });
+  await sendJson('POST', '/offset', {
+    cluster,
+    group,
+    topic,
+    offsets: resets.map(({ partition, to }) => ({ partition, offset: Number(to) })),
+  });
 }
 
 /** Lists the active members, because the server rejects an offset reset while there are any. */
 export function ActiveMembersWarning({ members }) {
-  const names = members.filter((member) => member.active).map((member) => memberName(member) + (member.address ? ` at ${member.address}` : ''));
-  return names.length > 0 && h(Notice, { tone: 'warning' }, `Stop ${pluralize(names.length, 'active member')} first: ${names.slice(0, 5).join(', ')}${names.length > 5 ? '…' : '.'}`);
+  const names = members
+    .filter((member) => member.active)
+    .map((member) => memberName(member) + (member.address ? ` at ${member.address}` : ''));
+  return (
+    names.length > 0 &&
+    h(
+      Notice,
+      { tone: 'warning' },
+      `Stop ${pluralize(names.length, 'active member')} first: ${names.slice(0, 5).join(', ')}${names.length > 5 ? '…' : '.'}`,
+    )
+  );
 }
 
 /** Prompts for the reset target, previews its effect, and applies it. */
@@ -92,7 +106,9 @@ export function ResetDialog({ cluster, group, onClose }) {
   const partitions = [
     ...(isNumber ? [{ value: '', label: 'Choose a partition' }] : []),
     { value: 'all', label: 'All partitions' },
-    ...group.partitions.filter((each) => each.topic === fields.topic).map((each) => ({ value: String(each.partition), label: `${each.partition} (lag ${number(each.lag)})` })),
+    ...group.partitions
+      .filter((each) => each.topic === fields.topic)
+      .map((each) => ({ value: String(each.partition), label: `${each.partition} (lag ${number(each.lag)})` })),
   ];
   const [run, state] = useAction(async () => {
     if (resets === null) {
@@ -108,7 +124,12 @@ export function ResetDialog({ cluster, group, onClose }) {
     h(ActiveMembersWarning, { members: group.members }),
     h(
       Form,
-      { submitLabel: resets === null ? 'Preview' : 'Apply reset', run, state, isDisabled: group.members.some((member) => member.active) || !fields.topic || !partition },
+      {
+        submitLabel: resets === null ? 'Preview' : 'Apply reset',
+        run,
+        state,
+        isDisabled: group.members.some((member) => member.active) || !fields.topic || !partition,
+      },
       topics.length > 1 && h(Field, { label: 'Topic', options: topics, value: fields.topic, onInput: set('topic') }),
       h(Field, { label: 'Reset to', options: TARGETS, value: fields.target, onInput: set('target') }),
       h(Field, { label: 'Partition', options: partitions, value: partition, onInput: set('partition') }),
@@ -136,11 +157,28 @@ function Preview({ resets, onChange }) {
   const columns = [
     { name: 'partition', value: (reset) => reset.partition },
     { name: 'committed', isNumber: true, isMinor: true, value: (reset) => number(reset.from) },
-    { name: 'new offset', isNumber: true, value: (reset) => h('input', { type: 'number', required: true, min: reset.start, max: reset.end, value: reset.to, onInput: edit(reset), 'aria-label': `New offset of partition ${reset.partition}` }) },
+    {
+      name: 'new offset',
+      isNumber: true,
+      value: (reset) =>
+        h('input', {
+          type: 'number',
+          required: true,
+          min: reset.start,
+          max: reset.end,
+          value: reset.to,
+          onInput: edit(reset),
+          'aria-label': `New offset of partition ${reset.partition}`,
+        }),
+    },
     { name: 'effect', isNumber: true, value: (reset) => effect(distance(reset)) },
   ];
   return [
     h(Rows, { label: 'Preview', columns, rows: resets, keyOf: (reset) => reset.partition }),
-    h(Notice, { tone: skipped > 0 ? 'warning' : 'info' }, `${pluralize(replayed, 'event')} will be read again, and ${number(skipped)} will be skipped.`),
+    h(
+      Notice,
+      { tone: skipped > 0 ? 'warning' : 'info' },
+      `${pluralize(replayed, 'event')} will be read again, and ${number(skipped)} will be skipped.`,
+    ),
   ];
 }

@@ -72,7 +72,8 @@ function registerCommand(title, nameFields, defaults) {
 /** An unavailable cluster does not hide the subjects of the others. */
 async function loadSubjects(signal) {
   const clusters = (await get('/cluster', {}, signal)).clusters.map((cluster) => cluster.name);
-  const latestOf = async (cluster) => (await get(pathOf('registry', cluster, 'schemas'), { latestOnly: true }, signal)).map((version) => ({ ...version, cluster }));
+  const latestOf = async (cluster) =>
+    (await get(pathOf('registry', cluster, 'schemas'), { latestOnly: true }, signal)).map((version) => ({ ...version, cluster }));
   let problem = null;
   const skip = (error) => {
     problem = error;
@@ -93,7 +94,11 @@ export function Schemas() {
   ];
   const register = registerCommand('Register a schema', nameFields, { cluster: clusters[0] ?? 'main' });
   const columns = [
-    { name: 'subject', value: (row) => row.subject, show: (row) => h('a', { href: link(['schema', row.cluster, row.subject]) }, row.subject) },
+    {
+      name: 'subject',
+      value: (row) => row.subject,
+      show: (row) => h('a', { href: link(['schema', row.cluster, row.subject]) }, row.subject),
+    },
     { name: 'format', value: (row) => labelOf(FORMATS, typeOf(row)) },
     { name: 'version', isNumber: true, value: (row) => row.version },
     { name: 'id', isNumber: true, isMinor: true, value: (row) => row.id },
@@ -128,13 +133,22 @@ async function loadVersions(cluster, subject, query, signal) {
 
 function changeButtons(commands, cluster, { selected, level }) {
   const { subject, references } = selected;
-  const add = registerCommand('Add a version', [], { cluster, subject, references, schemaType: typeOf(selected), schema: textOf(selected) });
+  const add = registerCommand('Add a version', [], {
+    cluster,
+    subject,
+    references,
+    schemaType: typeOf(selected),
+    schema: textOf(selected),
+  });
   const setLevel = {
     title: 'Change compatibility',
     submitLabel: 'Save',
     fields: [{ name: 'compatibility', label: 'Level', input: { options: LEVELS, hint: 'It applies to future versions.' } }],
     values: { compatibility: level },
-    perform: (changes) => sendJson('PUT', pathOf('registry', cluster, 'config', subject), { compatibility: level, ...changes }).then(() => 'The level was saved.'),
+    perform: (changes) =>
+      sendJson('PUT', pathOf('registry', cluster, 'config', subject), { compatibility: level, ...changes }).then(
+        () => 'The level was saved.',
+      ),
   };
   const remove = {
     title: 'Delete this subject',
@@ -143,7 +157,9 @@ function changeButtons(commands, cluster, { selected, level }) {
     kind: 'danger',
     perform: () => sendJson('DELETE', subjectPath(cluster, subject)).then(() => navigate(['schemas'])),
   };
-  return [...(canOperate() ? [remove, setLevel] : []), ...(canRegisterSchemas() ? [add] : [])].map((command) => commands.button(command.title, command, command === add ? { class: 'main' } : {}));
+  return [...(canOperate() ? [remove, setLevel] : []), ...(canRegisterSchemas() ? [add] : [])].map((command) =>
+    commands.button(command.title, command, command === add ? { class: 'main' } : {}),
+  );
 }
 
 /** One subject, with the differences between two of its versions. */
@@ -160,7 +176,8 @@ export function Subject({ cluster, name }) {
 }
 
 function Versions({ cluster, numbers, selected, base, level }) {
-  const referenceLink = ({ subject, version }) => h('a', { href: link(['schema', cluster, subject], { version }) }, `${subject}, version ${version}`);
+  const referenceLink = ({ subject, version }) =>
+    h('a', { href: link(['schema', cluster, subject], { version }) }, `${subject}, version ${version}`);
   const items = [
     ['Format', labelOf(FORMATS, typeOf(selected))],
     ['Schema id', h('code', null, selected.id)],
@@ -172,12 +189,20 @@ function Versions({ cluster, numbers, selected, base, level }) {
       'div',
       { class: 'fields' },
       h(Field, { label: 'Version', options: numbers, value: selected.version, onInput: (version) => updateQuery({ version, base: '' }) }),
-      h(Field, { label: 'Compare with', options: ['none', ...numbers], value: base?.version ?? 'none', onInput: (version) => updateQuery({ base: version }) }),
+      h(Field, {
+        label: 'Compare with',
+        options: ['none', ...numbers],
+        value: base?.version ?? 'none',
+        onInput: (version) => updateQuery({ base: version }),
+      }),
     ),
     h(PropertyCard, { items }),
     h(
       Section,
-      { title: base ? `Changes from version ${base.version}` : 'Schema', actions: h(CopyButton, { text: selected.schema }, 'Copy the schema') },
+      {
+        title: base ? `Changes from version ${base.version}` : 'Schema',
+        actions: h(CopyButton, { text: selected.schema }, 'Copy the schema'),
+      },
       h(Diff, { before: textOf(base ?? selected), after: textOf(selected) }),
     ),
   ];
@@ -214,7 +239,11 @@ export function TopicSchema({ cluster, name }) {
     ];
     return [
       commands.output,
-      h(Section, { title: 'Schema', actions: canOperate() && !topic.internal && commands.button(command.title, command) }, h(PropertyCard, { items })),
+      h(
+        Section,
+        { title: 'Schema', actions: canOperate() && !topic.internal && commands.button(command.title, command) },
+        h(PropertyCard, { items }),
+      ),
       h(Section, { title: 'Recent rejections' }, h(Rejections, { rejections: rejected.rejections })),
     ];
   });

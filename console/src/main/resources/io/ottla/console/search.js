@@ -23,7 +23,12 @@ async function pageFrom({ cluster, topic, filters: { partition, offset, filter }
   const query = { cluster, topic, partition, offset: from, filter, max_events: limit };
   const found = await getEvents('/events', query, signal);
   const remaining = Math.max(0, found.last_stable_offset - found.next_offset);
-  return { ...found, cursor: remaining > 0 ? String(found.next_offset) : undefined, scanned_events: found.next_offset - from, remaining_events: remaining };
+  return {
+    ...found,
+    cursor: remaining > 0 ? String(found.next_offset) : undefined,
+    scanned_events: found.next_offset - from,
+    remaining_events: remaining,
+  };
 }
 
 async function page({ cluster, topic, filters, cursor, limit }, signal = undefined) {

@@ -33,7 +33,12 @@ export function Skip({ cluster, topic, event }) {
   const [group, setGroup] = useState(useRoute().query.group ?? '');
   const live = useLive((signal) => get('/group', { cluster, topic }, signal), [cluster, topic], NO_POLLING);
   return h(Loaded, { live }, ({ groups }) => [
-    h(Field, { label: 'Group', options: [{ value: '', label: groups.length ? 'Choose a group' : 'No group reads this topic' }, ...groups.map((each) => each.group)], value: group, onInput: setGroup }),
+    h(Field, {
+      label: 'Group',
+      options: [{ value: '', label: groups.length ? 'Choose a group' : 'No group reads this topic' }, ...groups.map((each) => each.group)],
+      value: group,
+      onInput: setGroup,
+    }),
     group && h(SkipFor, { key: group, cluster, topic, group, event }),
   ]);
 }
@@ -60,7 +65,14 @@ function SkipFor(skip) {
       { submitLabel: 'Skip this event', run, state, isDisabled: blockedReason !== null || members.some((member) => member.active) },
       blockedReason
         ? h(Notice, { tone: 'warning' }, `${blockedReason} `, toGroup)
-        : [h('p', null, `${group} will continue at offset ${event.offset + 1} of partition ${event.partition}. No other event is skipped.`), h(ActiveMembersWarning, { members })],
+        : [
+            h(
+              'p',
+              null,
+              `${group} will continue at offset ${event.offset + 1} of partition ${event.partition}. No other event is skipped.`,
+            ),
+            h(ActiveMembersWarning, { members }),
+          ],
     ),
   );
 }

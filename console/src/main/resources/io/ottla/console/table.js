@@ -89,7 +89,9 @@ function cellOf({ show, value, format }, row) {
 }
 
 function classOf(column) {
-  return [column.isNumber && 'number', column.isMinor && 'minor', column.isFlexible && 'flexible', column.isActions && 'buttons'].filter(Boolean).join(' ');
+  return [column.isNumber && 'number', column.isMinor && 'minor', column.isFlexible && 'flexible', column.isActions && 'buttons']
+    .filter(Boolean)
+    .join(' ');
 }
 
 /**
@@ -109,26 +111,39 @@ function VisibleRows({ label, columns, rows, keyOf, sort, isShort }) {
   const to = isShort ? rows.length : Math.min(rows.length, Math.ceil((top + height) / ROW_PIXELS) + OVERSCAN_ROWS);
   return h(
     'div',
-    { class: isShort ? 'rows short' : 'rows', ref: container, tabIndex: 0, role: 'group', 'aria-label': label, onScroll: (event) => setTop(event.currentTarget.scrollTop) },
+    {
+      class: isShort ? 'rows short' : 'rows',
+      ref: container,
+      tabIndex: 0,
+      role: 'group',
+      'aria-label': label,
+      onScroll: (event) => setTop(event.currentTarget.scrollTop),
+    },
     h(
       'table',
       { 'aria-rowcount': rows.length + 1, 'aria-label': label },
-      h('thead', null, h('tr', { 'aria-rowindex': 1 }, columns.map((column) => h(Heading, { key: column.name, column, sort })))),
+      h(
+        'thead',
+        null,
+        h(
+          'tr',
+          { 'aria-rowindex': 1 },
+          columns.map((column) => h(Heading, { key: column.name, column, sort })),
+        ),
+      ),
       h(
         'tbody',
         null,
         h(Spacer, { rows: from }),
-        rows
-          .slice(from, to)
-          .map((row, index) =>
-            h(
-              'tr',
-              { key: keyOf(row), 'aria-rowindex': from + index + 2 },
-              columns.map((column) =>
-                h('td', { key: column.name, class: classOf(column), 'data-label': column.title ?? column.name }, cellOf(column, row)),
-              ),
+        rows.slice(from, to).map((row, index) =>
+          h(
+            'tr',
+            { key: keyOf(row), 'aria-rowindex': from + index + 2 },
+            columns.map((column) =>
+              h('td', { key: column.name, class: classOf(column), 'data-label': column.title ?? column.name }, cellOf(column, row)),
             ),
           ),
+        ),
         h(Spacer, { rows: rows.length - to }),
       ),
     ),
@@ -153,6 +168,11 @@ function Heading({ column, sort }) {
   return h(
     'th',
     { scope: 'col', class: classOf(column), 'aria-sort': isSorted ? (isDescending ? 'descending' : 'ascending') : undefined },
-    h('button', { type: 'button', class: 'plain', onClick: () => updateQuery({ sort: next }) }, column.title ?? column.name, isSorted && (isDescending ? ' ▾' : ' ▴')),
+    h(
+      'button',
+      { type: 'button', class: 'plain', onClick: () => updateQuery({ sort: next }) },
+      column.title ?? column.name,
+      isSorted && (isDescending ? ' ▾' : ' ▴'),
+    ),
   );
 }

@@ -94,12 +94,18 @@ export function Tail({ cluster, topic, partition, filter }) {
       { class: 'progress', role: 'status' },
       h('span', { class: isConnected ? 'dot live' : 'dot', 'aria-hidden': true }),
       isPaused ? 'Paused. ' : isConnected ? 'Live. ' : 'Connecting… ',
-      filter ? `${number(count)} matching events received.` : `${number(count)} events received, ${missing === 0 ? 'none missing' : `${number(missing)} offsets without an event`}.`,
+      filter
+        ? `${number(count)} matching events received.`
+        : `${number(count)} events received, ${missing === 0 ? 'none missing' : `${number(missing)} offsets without an event`}.`,
       h('button', { type: 'button', onClick: pause }, isPaused ? 'Resume' : 'Pause'),
     ),
     h(ErrorNotice, { problem }),
     skipped.map((range) =>
-      h(Notice, { tone: 'warning', key: `${range.partition}-${range.from}` }, `Partition ${range.partition}: the offsets ${range.from} to ${range.to} were deleted before they were read.`),
+      h(
+        Notice,
+        { tone: 'warning', key: `${range.partition}-${range.from}` },
+        `Partition ${range.partition}: the offsets ${range.from} to ${range.to} were deleted before they were read.`,
+      ),
     ),
     h(FilterErrors, { count: filterErrors }),
     h(EventList, { events, label: 'New events' }),

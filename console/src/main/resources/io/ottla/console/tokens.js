@@ -28,7 +28,12 @@ export function Tokens() {
     { name: 'name', value: (token) => token.name },
     { name: 'permissions', value: (token) => [token.role, ...token.grants].filter(Boolean).join(', ') },
     { name: 'expires', value: (token) => token.expires_at, show: (token) => (token.expires_at ? time(token.expires_at) : 'never') },
-    { name: 'actions', isActions: true, show: (token) => canAdminister() && h('button', { type: 'button', onClick: () => setNameToRevoke(token.name) }, `Revoke ${token.name}`) },
+    {
+      name: 'actions',
+      isActions: true,
+      show: (token) =>
+        canAdminister() && h('button', { type: 'button', onClick: () => setNameToRevoke(token.name) }, `Revoke ${token.name}`),
+    },
   ];
   return [
     h(
@@ -40,7 +45,13 @@ export function Tokens() {
     nameToRevoke &&
       h(
         DeleteDialog,
-        { noun: 'token', name: nameToRevoke, path: pathOf('token', nameToRevoke), onDeleted: live.reload, onClose: () => setNameToRevoke(null) },
+        {
+          noun: 'token',
+          name: nameToRevoke,
+          path: pathOf('token', nameToRevoke),
+          onDeleted: live.reload,
+          onClose: () => setNameToRevoke(null),
+        },
         h('p', null, 'Connections that use this token, including streams, are closed within one second.'),
       ),
   ];
@@ -51,19 +62,34 @@ function CreateToken({ onClose }) {
   const [created, setCreated] = useState(null);
   const [create, state] = useAction(async () => {
     const grants = fields.grants.split(/\s+/).filter(Boolean);
-    setCreated(await sendJson('POST', '/token', { name: fields.name, ...(fields.role && { role: fields.role }), ...(grants.length > 0 && { grants }) }));
+    setCreated(
+      await sendJson('POST', '/token', {
+        name: fields.name,
+        ...(fields.role && { role: fields.role }),
+        ...(grants.length > 0 && { grants }),
+      }),
+    );
   });
   return h(
     Dialog,
     { title: 'Create a token', onClose },
     created
-      ? [h(Notice, { tone: 'warning' }, 'Copy the token now. The server does not store it, so it cannot be shown again.'), h('pre', { tabIndex: 0 }, created.token), h('div', { class: 'actions' }, h(CopyButton, { text: created.token }, 'Copy the token'))]
+      ? [
+          h(Notice, { tone: 'warning' }, 'Copy the token now. The server does not store it, so it cannot be shown again.'),
+          h('pre', { tabIndex: 0 }, created.token),
+          h('div', { class: 'actions' }, h(CopyButton, { text: created.token }, 'Copy the token')),
+        ]
       : h(
           Form,
           { submitLabel: 'Create', run: create, state },
           h(Field, { label: 'Name', required: true, ...bind('name') }),
           h(Field, { label: 'Role', options: ROLES, ...bind('role') }),
-          h(Field, { label: 'Grants', rows: 3, hint: 'One per line, such as produce:orders, consume:orders-*, read:orders?mine or webhook:orders@customer-*', ...bind('grants') }),
+          h(Field, {
+            label: 'Grants',
+            rows: 3,
+            hint: 'One per line, such as produce:orders, consume:orders-*, read:orders?mine or webhook:orders@customer-*',
+            ...bind('grants'),
+          }),
         ),
   );
 }

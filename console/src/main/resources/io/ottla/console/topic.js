@@ -29,13 +29,24 @@ const TABS = [
 export function Topic({ cluster, name, tab = '' }) {
   return h(
     View,
-    { title: name, actions: [tab === '' && h(StorageSummary, { cluster, name }), h('a', { href: link(['cluster', cluster]) }, `Cluster ${cluster}`)] },
+    {
+      title: name,
+      actions: [tab === '' && h(StorageSummary, { cluster, name }), h('a', { href: link(['cluster', cluster]) }, `Cluster ${cluster}`)],
+    },
     h(OpenTransactions, { cluster, topic: name }),
-    h(Tabs, { label: `Topic ${name}`, base: ['topic', cluster, name], tabs: TABS.filter(([path]) => path !== 'produce' || canProduce(cluster, name)), current: tab }),
+    h(Tabs, {
+      label: `Topic ${name}`,
+      base: ['topic', cluster, name],
+      tabs: TABS.filter(([path]) => path !== 'produce' || canProduce(cluster, name)),
+      current: tab,
+    }),
     tab === '' && h(Events, { cluster, topic: name }),
     tab === 'readers' && h(Readers, { cluster, topic: name }),
     tab === 'produce' && canProduce(cluster, name) && h(Produce, { cluster, topic: name }),
-    tab === 'partitions' && [h(Partitions, { key: 'partitions', cluster, name }), h(Traffic, { key: 'traffic', query: { cluster, topic: name } })],
+    tab === 'partitions' && [
+      h(Partitions, { key: 'partitions', cluster, name }),
+      h(Traffic, { key: 'traffic', query: { cluster, topic: name } }),
+    ],
     tab === 'schema' && h(TopicSchema, { cluster, name }),
     tab === 'settings' && h(Settings, { cluster, name }),
   );
@@ -47,7 +58,10 @@ function StorageSummary({ cluster, name }) {
   const size = topic?.partitions.reduce((sum, partition) => sum + sizeOf(partition), 0);
   const offloaded = topic?.partitions.reduce((sum, partition) => sum + remoteSizeOf(partition), 0);
   const stored = topic && bytes(size) + (offloaded ? ` (${bytes(offloaded)} offloaded)` : '');
-  return topic && h('span', { class: 'muted minor' }, `${stored} in ${pluralize(topic.num_partitions, 'partition')} · Retention: ${retentionOf(topic)} ·`);
+  return (
+    topic &&
+    h('span', { class: 'muted minor' }, `${stored} in ${pluralize(topic.num_partitions, 'partition')} · Retention: ${retentionOf(topic)} ·`)
+  );
 }
 
 /** Returns a replica's lag behind the partition leader, in events; null if the replica is offline. */
@@ -58,8 +72,17 @@ function replicaLag(partition, id) {
 
 function columnsOf(cluster, topic) {
   return [
-    { name: 'partition', value: (partition) => partition.partition, show: (partition) => h('a', { href: link(['topic', cluster, topic], { partition: partition.partition }) }, partition.partition) },
-    { name: 'leader', isMinor: true, value: (partition) => partition.leader ?? -1, show: (partition) => partition.leader ?? h('strong', { class: 'failed' }, 'none') },
+    {
+      name: 'partition',
+      value: (partition) => partition.partition,
+      show: (partition) => h('a', { href: link(['topic', cluster, topic], { partition: partition.partition }) }, partition.partition),
+    },
+    {
+      name: 'leader',
+      isMinor: true,
+      value: (partition) => partition.leader ?? -1,
+      show: (partition) => partition.leader ?? h('strong', { class: 'failed' }, 'none'),
+    },
     {
       name: 'replicas',
       value: (partition) => Math.max(...partition.replicas.map((id) => replicaLag(partition, id) ?? Infinity)),
@@ -67,7 +90,8 @@ function columnsOf(cluster, topic) {
         partition.replicas.map((id) => {
           const lag = replicaLag(partition, id);
           const state = id === partition.leader ? 'leads' : lag === null ? 'failed' : 'follows';
-          const text = id === partition.leader ? 'leader' : lag === null ? 'offline' : lag === 0 ? 'in sync' : `${number(lag)} events behind`;
+          const text =
+            id === partition.leader ? 'leader' : lag === null ? 'offline' : lag === 0 ? 'in sync' : `${number(lag)} events behind`;
           return h('span', { key: id, class: `broker ${state}`, title: `broker ${id}: ${text}` }, lag ? `${id} −${number(lag)}` : id);
         }),
     },
@@ -87,7 +111,15 @@ function sizeOf(partition) {
 
 function Partitions({ cluster, name }) {
   const live = useLive((signal) => get(pathOf('topic', name), { cluster }, signal), [cluster, name], 2000);
-  return h(Loaded, { live }, ({ partitions }) => h(Table, { label: 'Partitions', columns: columnsOf(cluster, name), rows: partitions, keyOf: (partition) => partition.partition, defaultSort: 'partition' }));
+  return h(Loaded, { live }, ({ partitions }) =>
+    h(Table, {
+      label: 'Partitions',
+      columns: columnsOf(cluster, name),
+      rows: partitions,
+      keyOf: (partition) => partition.partition,
+      defaultSort: 'partition',
+    }),
+  );
 }
 
 function Settings({ cluster, name }) {
@@ -96,7 +128,9 @@ function Settings({ cluster, name }) {
     h(
       'div',
       { class: 'columns' },
-      !topic.internal && canOperate() && h(Section, { title: 'Storage' }, h('div', { class: 'card' }, h(SettingsForm, { cluster, topic, reload: live.reload }))),
+      !topic.internal &&
+        canOperate() &&
+        h(Section, { title: 'Storage' }, h('div', { class: 'card' }, h(SettingsForm, { cluster, topic, reload: live.reload }))),
       h(Section, { title: 'Details' }, h(PropertyCard, { items: propertiesOf(topic) })),
     ),
     !topic.internal && canOperate() && h(DeleteTopic, { cluster, topic }),
@@ -107,7 +141,9 @@ function retentionOf(topic) {
   if (topic.cleanup_policy === 'none') {
     return 'unlimited';
   }
-  return topic.cleanup_policy === 'compact' ? 'latest event of each key' : `${duration(topic.retention_ms)}${topic.cleanup_policy === 'delete' ? '' : ', compacted'}`;
+  return topic.cleanup_policy === 'compact'
+    ? 'latest event of each key'
+    : `${duration(topic.retention_ms)}${topic.cleanup_policy === 'delete' ? '' : ', compacted'}`;
 }
 
 function propertiesOf(topic) {
@@ -139,7 +175,13 @@ function configChanges(stored, text) {
 function SettingsForm({ cluster, topic, reload }) {
   const configs = topic.configs ?? {};
   const configLines = Object.entries(configs).map(([name, value]) => `${name}=${value}`);
-  const before = { retention_hours: String(topic.retention_hours), retention_bytes: String(topic.retention_bytes), compression: topic.compression, partitions: String(topic.num_partitions), configs: configLines.join('\n') };
+  const before = {
+    retention_hours: String(topic.retention_hours),
+    retention_bytes: String(topic.retention_bytes),
+    compression: topic.compression,
+    partitions: String(topic.num_partitions),
+    configs: configLines.join('\n'),
+  };
   // Only edits are state, because saving one field can change another: retention.ms and the retention in hours are one setting.
   const [edits, setEdits] = useState({});
   const fields = { ...before, ...edits };
@@ -155,11 +197,45 @@ function SettingsForm({ cluster, topic, reload }) {
   return h(
     Form,
     { submitLabel: 'Save', run: save, state, isDisabled: changed.length === 0 },
-    h(LimitField, { label: 'Retention in hours', unlimited: 'No time limit', step: 'any', required: true, value: fields.retention_hours, onInput: set('retention_hours') }),
-    h(LimitField, { label: 'Retention in bytes per partition', unlimited: 'No size limit', required: true, value: fields.retention_bytes, onInput: set('retention_bytes') }),
-    h(Field, { label: 'Compression on disk', options: ['none', 'gzip', 'snappy', 'lz4', 'zstd'], value: fields.compression, onInput: set('compression') }),
-    h(Field, { label: 'Partitions', type: 'number', min: topic.num_partitions, max: 1000, required: true, hint: 'The count can only be increased. This changes the mapping of keys to partitions.', value: fields.partitions, onInput: set('partitions') }),
-    h(Field, { label: 'Kafka settings', rows: 4, placeholder: 'segment.ms=3600000', hint: 'One name=value per line. Removing a line restores the default.', value: fields.configs, onInput: set('configs') }),
+    h(LimitField, {
+      label: 'Retention in hours',
+      unlimited: 'No time limit',
+      step: 'any',
+      required: true,
+      value: fields.retention_hours,
+      onInput: set('retention_hours'),
+    }),
+    h(LimitField, {
+      label: 'Retention in bytes per partition',
+      unlimited: 'No size limit',
+      required: true,
+      value: fields.retention_bytes,
+      onInput: set('retention_bytes'),
+    }),
+    h(Field, {
+      label: 'Compression on disk',
+      options: ['none', 'gzip', 'snappy', 'lz4', 'zstd'],
+      value: fields.compression,
+      onInput: set('compression'),
+    }),
+    h(Field, {
+      label: 'Partitions',
+      type: 'number',
+      min: topic.num_partitions,
+      max: 1000,
+      required: true,
+      hint: 'The count can only be increased. This changes the mapping of keys to partitions.',
+      value: fields.partitions,
+      onInput: set('partitions'),
+    }),
+    h(Field, {
+      label: 'Kafka settings',
+      rows: 4,
+      placeholder: 'segment.ms=3600000',
+      hint: 'One name=value per line. Removing a line restores the default.',
+      value: fields.configs,
+      onInput: set('configs'),
+    }),
   );
 }
 
@@ -169,7 +245,11 @@ function DeleteTopic({ cluster, topic: { name, partitions } }) {
   return h(
     DeleteSection,
     { noun: 'topic', name, path: pathOf('topic', name), cluster, summary, onDeleted: () => navigate(['topics'], { cluster }) },
-    h('p', null, `${number(count)} events in ${partitions.length} partitions will be deleted, along with the committed offsets for this topic.`),
+    h(
+      'p',
+      null,
+      `${number(count)} events in ${partitions.length} partitions will be deleted, along with the committed offsets for this topic.`,
+    ),
     h(ReaderLosses, { cluster, topic: name }),
   );
 }

@@ -29,7 +29,14 @@ const DETAILS = [
   { name: 'events', isMinor: true, isNumber: true, value: (topic) => topic.events, format: number },
   { name: 'size', isMinor: true, isNumber: true, value: (topic) => topic.size_bytes, format: bytes },
   { name: 'partitions', isMinor: true, isNumber: true, value: (topic) => topic.num_partitions },
-  { name: 'retention', isMinor: true, isNumber: true, value: (topic) => topic.retention_ms, show: (topic) => (topic.cleanup_policy === 'compact' ? 'compacted' : duration(topic.cleanup_policy === 'none' ? -1 : topic.retention_ms)) },
+  {
+    name: 'retention',
+    isMinor: true,
+    isNumber: true,
+    value: (topic) => topic.retention_ms,
+    show: (topic) =>
+      topic.cleanup_policy === 'compact' ? 'compacted' : duration(topic.cleanup_policy === 'none' ? -1 : topic.retention_ms),
+  },
 ];
 
 /** The list of topics. */
@@ -41,12 +48,23 @@ export function Topics() {
   const queueHealth = useQueueHealth(cluster);
   return h(
     View,
-    { title: cluster ? `Topics of ${cluster}` : 'Topics', actions: canOperate() && h('button', { type: 'button', class: 'main', onClick: () => setCreating(true) }, 'Create a topic') },
+    {
+      title: cluster ? `Topics of ${cluster}` : 'Topics',
+      actions: canOperate() && h('button', { type: 'button', class: 'main', onClick: () => setCreating(true) }, 'Create a topic'),
+    },
     h(Loaded, { live }, ({ topics }) => {
       const shown = withQueueLag(topics, queueHealth.value).filter((topic) => !topic.internal || query.internal === 'true');
       return h(
         Table,
-        { label: 'Topics', columns: [...TOPIC_COLUMNS, ...DETAILS, ...clusterColumn(shown)], rows: shown, keyOf: (topic) => topic.topic_id, defaultSort: 'name', search: (topic) => topic.name, empty: 'No topics yet.' },
+        {
+          label: 'Topics',
+          columns: [...TOPIC_COLUMNS, ...DETAILS, ...clusterColumn(shown)],
+          rows: shown,
+          keyOf: (topic) => topic.topic_id,
+          defaultSort: 'name',
+          search: (topic) => topic.name,
+          empty: 'No topics yet.',
+        },
         h(QueryCheckbox, { label: 'Internal topics', name: 'internal' }),
       );
     }),
@@ -77,10 +95,23 @@ export function CreateTopic({ cluster, onClose }) {
       Form,
       { submitLabel: 'Create', run: create, state },
       h(Field, { label: 'Name', required: true, ...bind('name') }),
-      clusters.length > 1 && h(Field, { label: 'Cluster', options: clusters.map((each) => each.name), ...bind('cluster'), value: fields.cluster || clusters[0].name }),
+      clusters.length > 1 &&
+        h(Field, {
+          label: 'Cluster',
+          options: clusters.map((each) => each.name),
+          ...bind('cluster'),
+          value: fields.cluster || clusters[0].name,
+        }),
       h(Field, { label: 'Partitions', type: 'number', min: 1, max: 1000, placeholder: 'Default', ...bind('partitions') }),
       h(Field, { label: 'Cleanup policy', options: CLEANUPS, ...bind('cleanup_policy') }),
-      fields.cleanup_policy !== 'compact' && h(LimitField, { label: 'Retention in hours', unlimited: 'No time limit', step: 'any', placeholder: 'Default', ...bind('retention_hours') }),
+      fields.cleanup_policy !== 'compact' &&
+        h(LimitField, {
+          label: 'Retention in hours',
+          unlimited: 'No time limit',
+          step: 'any',
+          placeholder: 'Default',
+          ...bind('retention_hours'),
+        }),
       h(Field, { label: 'Compression on disk', options: COMPRESSIONS, ...bind('compression') }),
     ),
   );

@@ -67,9 +67,13 @@ export function Traffic({ query }) {
 /** A chart of the combined event rate of `clusters`, which must not be empty. */
 export function TotalTraffic({ clusters }) {
   const live = useLive((signal) => Promise.all(clusters.map((cluster) => get('/history', { cluster }, signal))), [clusters.join()], 10_000);
-  const sum = (lists) => lists.reduce((sums, counts) => sums.map((soFar, index) => (soFar === null ? counts[index] : soFar + counts[index])));
+  const sum = (lists) =>
+    lists.reduce((sums, counts) => sums.map((soFar, index) => (soFar === null ? counts[index] : soFar + counts[index])));
   return h(Loaded, { live }, (all) =>
-    h(Chart, { format: rate, ...ratesOf('Events per second', all[0], sum(all.map((each) => each.published_events)), sum(all.map((each) => each.read_events))) }),
+    h(Chart, {
+      format: rate,
+      ...ratesOf('Events per second', all[0], sum(all.map((each) => each.published_events)), sum(all.map((each) => each.read_events))),
+    }),
   );
 }
 

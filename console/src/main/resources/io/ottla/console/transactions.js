@@ -24,7 +24,9 @@ export function OpenTransactions({ cluster, topic }) {
       await send('DELETE', pathOf('transaction', id), { query: { cluster } });
     },
   });
-  const open = (live.value?.transactions ?? []).filter(({ since, partitions }) => msSince(since) > SHOWN_AFTER_MS && partitions.some((one) => one.topic === topic));
+  const open = (live.value?.transactions ?? []).filter(
+    ({ since, partitions }) => msSince(since) > SHOWN_AFTER_MS && partitions.some((one) => one.topic === topic),
+  );
   return [
     open.map(({ transactional_id: id, since }) =>
       h(

@@ -23,7 +23,13 @@ export function View({ title, status, actions, children }) {
   return h(
     'main',
     { id: 'view', tabIndex: -1 },
-    h('header', { class: 'title' }, h('h1', { ref: heading, tabIndex: -1 }, title), status, actions && h('div', { class: 'actions' }, actions)),
+    h(
+      'header',
+      { class: 'title' },
+      h('h1', { ref: heading, tabIndex: -1 }, title),
+      status,
+      actions && h('div', { class: 'actions' }, actions),
+    ),
     children,
   );
 }
@@ -38,7 +44,9 @@ export function Tabs({ label, base, tabs, current }) {
   return h(
     'nav',
     { class: 'tabs', 'aria-label': label },
-    tabs.map(([path, title]) => h('a', { key: path, href: link([...base, ...(path ? [path] : [])]), 'aria-current': path === current ? 'page' : undefined }, title)),
+    tabs.map(([path, title]) =>
+      h('a', { key: path, href: link([...base, ...(path ? [path] : [])]), 'aria-current': path === current ? 'page' : undefined }, title),
+    ),
   );
 }
 
@@ -86,7 +94,13 @@ export function HealthStatus({ tone, children }) {
 
 /** The key statistics of a view, each with a name, a value and an optional unit. */
 export function Stats({ stats }) {
-  return h('dl', { class: 'stats' }, stats.map(([name, value, unit]) => h('div', { key: name }, h('dt', null, name), h('dd', null, value, unit && [' ', h('small', null, unit)]))));
+  return h(
+    'dl',
+    { class: 'stats' },
+    stats.map(([name, value, unit]) =>
+      h('div', { key: name }, h('dt', null, name), h('dd', null, value, unit && [' ', h('small', null, unit)])),
+    ),
+  );
 }
 
 /** A message. `tone` is `error`, `warning`, `idle` or `info`. */
@@ -155,14 +169,27 @@ export function Dialog({ title, onClose, isWide, children }) {
 /** A labelled input. `options` makes it a select, and `rows` a textarea. `isCompact` shows the label as a placeholder. */
 export function Field({ label, hint, error, isCompact, options, rows, value, onInput, ...rest }) {
   const id = useId();
-  const common = { id, value, onInput: (event) => onInput(event.target.value), 'aria-describedby': hint ? `${id}-hint` : undefined, 'aria-invalid': Boolean(error), ...rest };
+  const common = {
+    id,
+    value,
+    onInput: (event) => onInput(event.target.value),
+    'aria-describedby': hint ? `${id}-hint` : undefined,
+    'aria-invalid': Boolean(error),
+    ...rest,
+  };
   const input = options
     ? h(
         'select',
         common,
         options.map((option) => h('option', { value: option.value ?? option, key: option.value ?? option }, option.label ?? option)),
       )
-    : h(rows ? 'textarea' : 'input', { spellcheck: false, autocomplete: 'off', placeholder: isCompact ? label : undefined, ...common, ...(rows ? { rows } : {}) });
+    : h(rows ? 'textarea' : 'input', {
+        spellcheck: false,
+        autocomplete: 'off',
+        placeholder: isCompact ? label : undefined,
+        ...common,
+        ...(rows ? { rows } : {}),
+      });
   return h(
     'div',
     { class: 'field' },
@@ -229,7 +256,15 @@ export function Form({ submitLabel, run, state, isDisabled, kind = '', children 
     { onSubmit: submit },
     children,
     h(ErrorNotice, { problem: state.problem }),
-    h('div', { class: 'actions' }, h('button', { type: 'submit', class: `main ${kind}`, disabled: isDisabled || state.isRunning }, state.isRunning ? 'Working…' : submitLabel)),
+    h(
+      'div',
+      { class: 'actions' },
+      h(
+        'button',
+        { type: 'submit', class: `main ${kind}`, disabled: isDisabled || state.isRunning },
+        state.isRunning ? 'Working…' : submitLabel,
+      ),
+    ),
   );
 }
 

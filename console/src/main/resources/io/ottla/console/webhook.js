@@ -17,15 +17,29 @@ export function Webhook({ cluster, name, tab = '' }) {
   const live = useLive((signal) => get(pathOf('webhook', name), { cluster }, signal), [], 2000);
   const commands = useCommands(live.reload);
   const webhook = live.value;
-  const buttons = () => [pauseButton(commands, webhook), commands.button('Edit', editCommand(webhook)), commands.button('Send a test', { perform: () => sendTest(webhook) }, { class: 'main' })];
+  const buttons = () => [
+    pauseButton(commands, webhook),
+    commands.button('Edit', editCommand(webhook)),
+    commands.button('Send a test', { perform: () => sendTest(webhook) }, { class: 'main' }),
+  ];
   return h(
     View,
-    { title: `Webhook ${name}`, status: webhook && h(Badge, conditionOf(webhook)), actions: webhook && canManageQueue(webhook) && buttons() },
+    {
+      title: `Webhook ${name}`,
+      status: webhook && h(Badge, conditionOf(webhook)),
+      actions: webhook && canManageQueue(webhook) && buttons(),
+    },
     commands.output,
     h(Loaded, { live }, () => [
-      conditionOf(webhook).name === 'ok' && webhook.last_attempt?.succeeded === false && h(Notice, { tone: 'warning' }, 'No events are being retried, but the latest attempt failed.'),
+      conditionOf(webhook).name === 'ok' &&
+        webhook.last_attempt?.succeeded === false &&
+        h(Notice, { tone: 'warning' }, 'No events are being retried, but the latest attempt failed.'),
       h(QueueSummary, { queue: webhook, ...summaryOf(webhook, commands) }),
-      h(QueueTabs, { queue: webhook, tab, firstTabs: [['', 'Attempts']], onChange: live.reload }, tab === '' && h(Attempts, { webhook, onChange: live.reload })),
+      h(
+        QueueTabs,
+        { queue: webhook, tab, firstTabs: [['', 'Attempts']], onChange: live.reload },
+        tab === '' && h(Attempts, { webhook, onChange: live.reload }),
+      ),
     ]),
   );
 }
@@ -40,7 +54,10 @@ function summaryOf(webhook, commands) {
     ],
     properties: [
       ['URL', webhook.url ? h('code', null, webhook.url) : h('i', null, 'visible only to those who manage this webhook')],
-      webhook.secret && ['Signing secret', h(Secret, { secret: webhook.secret }, canManageQueue(webhook) && commands.button('Rotate', rotateCommand(webhook)))],
+      webhook.secret && [
+        'Signing secret',
+        h(Secret, { secret: webhook.secret }, canManageQueue(webhook) && commands.button('Rotate', rotateCommand(webhook))),
+      ],
       ...sourceProperties(webhook),
     ],
   };

@@ -37,7 +37,9 @@ export function Webhooks({ tab = '' }) {
   const commands = useCommands();
   const nameFields = useNameFields();
   const isIncoming = tab === 'incoming';
-  const create = isIncoming ? canOperate() && createIncomingCommand(nameFields) : canCreateWebhook() && createCommand('webhook', nameFields);
+  const create = isIncoming
+    ? canOperate() && createIncomingCommand(nameFields)
+    : canCreateWebhook() && createCommand('webhook', nameFields);
   return h(
     View,
     { title: 'Webhooks', actions: create && commands.button(create.title, create, { class: 'main' }) },
@@ -50,20 +52,31 @@ export function Webhooks({ tab = '' }) {
 /** Lists all outgoing webhooks, or those that read a topic. The URL parameters `search` and `condition` select among them. */
 export function WebhookList({ cluster, topic }) {
   const { search = '', condition = '' } = useRoute().query;
-  const counts = useLive((signal) => get('/webhook', { cluster, topic, search, limit: 0, with_summary: true }, signal), [search], POLL_INTERVAL_MS);
+  const counts = useLive(
+    (signal) => get('/webhook', { cluster, topic, search, limit: 0, with_summary: true }, signal),
+    [search],
+    POLL_INTERVAL_MS,
+  );
   const load = async (after, signal) => {
     const { webhooks, next } = await get('/webhook', { cluster, topic, search, condition, after, limit: PAGE_SIZE }, signal);
     return { rows: webhooks, next };
   };
   return [
-    h(SearchForm, { label: 'Name or URL', value: search, onSearch: (text) => updateQuery({ search: text }) }, counts.value && h(ConditionButtons, { ...counts.value, selected: condition })),
+    h(
+      SearchForm,
+      { label: 'Name or URL', value: search, onSearch: (text) => updateQuery({ search: text }) },
+      counts.value && h(ConditionButtons, { ...counts.value, selected: condition }),
+    ),
     h(ErrorNotice, { problem: counts.problem }),
     h(PagedTable, {
       key: `${condition} ${search}`,
       label: 'Webhooks',
       columns: COLUMNS,
       keyOf: (webhook) => `${webhook.cluster}/${webhook.name}`,
-      empty: search || condition ? 'No webhook matches.' : 'No webhooks yet. A webhook posts the events of a topic to a URL, signs them, and retries those that fail.',
+      empty:
+        search || condition
+          ? 'No webhook matches.'
+          : 'No webhooks yet. A webhook posts the events of a topic to a URL, signs them, and retries those that fail.',
       intervalMs: POLL_INTERVAL_MS,
       load,
     }),
@@ -72,12 +85,20 @@ export function WebhookList({ cluster, topic }) {
 
 function ConditionButtons({ total, summary: { conditions }, selected }) {
   const button = ({ name, text, tone }, count) =>
-    h('button', { key: name, type: 'button', 'aria-pressed': name === selected, onClick: () => updateQuery({ condition: name }) }, text, ' ', h(Badge, { tone, text: number(count) }));
+    h(
+      'button',
+      { key: name, type: 'button', 'aria-pressed': name === selected, onClick: () => updateQuery({ condition: name }) },
+      text,
+      ' ',
+      h(Badge, { tone, text: number(count) }),
+    );
   return h(
     'div',
     { class: 'choices', role: 'group', 'aria-label': 'Status' },
     button({ name: '', text: 'All', tone: 'idle' }, total),
-    CONDITIONS.filter(({ name }) => conditions[name] > 0 || name === selected).map((condition) => button(condition, conditions[condition.name] ?? 0)),
+    CONDITIONS.filter(({ name }) => conditions[name] > 0 || name === selected).map((condition) =>
+      button(condition, conditions[condition.name] ?? 0),
+    ),
   );
 }
 
@@ -88,5 +109,10 @@ export function WebhookConditions({ total, conditions }) {
     { name: 'webhooks', isNumber: true, show: ({ name }) => number(conditions[name]) },
     { name: 'share', isNumber: true, show: ({ name }) => percent(conditions[name] / total) },
   ];
-  return h(Rows, { label: 'Webhooks by status', columns, rows: CONDITIONS.filter(({ name }) => conditions[name] > 0), keyOf: ({ name }) => name });
+  return h(Rows, {
+    label: 'Webhooks by status',
+    columns,
+    rows: CONDITIONS.filter(({ name }) => conditions[name] > 0),
+    keyOf: ({ name }) => name,
+  });
 }
