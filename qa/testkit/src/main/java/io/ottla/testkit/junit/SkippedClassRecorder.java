@@ -15,10 +15,16 @@ import org.junit.platform.launcher.TestIdentifier;
  * build's summary reads it. Thread-safe.
  */
 public final class SkippedClassRecorder implements TestExecutionListener {
-  private static final Path DIRECTORY = Path.of("target", "skipped-classes");
+  private final Path directory;
 
   /** Called by JUnit. */
-  public SkippedClassRecorder() {}
+  public SkippedClassRecorder() {
+    this(Path.of("target", "skipped-classes"));
+  }
+
+  SkippedClassRecorder(Path directory) {
+    this.directory = directory;
+  }
 
   @Override
   public void executionFinished(TestIdentifier test, TestExecutionResult result) {
@@ -26,7 +32,7 @@ public final class SkippedClassRecorder implements TestExecutionListener {
         && test.getSource().orElse(null) instanceof ClassSource source) {
       try {
         Files.writeString(
-            Files.createDirectories(DIRECTORY).resolve(source.getJavaClass().getSimpleName()),
+            Files.createDirectories(directory).resolve(source.getJavaClass().getSimpleName()),
             result.getThrowable().map(Throwable::toString).orElse(""));
       } catch (IOException e) {
         throw new UncheckedIOException(e);
