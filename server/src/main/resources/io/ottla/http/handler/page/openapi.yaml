@@ -4276,7 +4276,7 @@ paths:
               required: [level]
               properties:
                 level: {description: The new feature level, type: integer, minimum: 0, maximum: 2147483647}
-            example: {level: 2}
+            example: {level: 1}
       responses:
         '200':
           description: The feature level, and what each node supports
