@@ -157,14 +157,7 @@ public final class QueueModel implements Runnable {
 
   private List<DeliveryRange> take(long lease, boolean isRetry) {
     int remaining = random.nextInt(1, 6);
-    boolean mustRepeat =
-        isRetry
-            && liveEvents()
-                .anyMatch(
-                    event ->
-                        event.lease == lease
-                            && event.deliveries < rules.retry().maxDeliveries()
-                            && isStillLeased(events.indexOf(event)));
+    boolean mustRepeat = isRetry && hasRepeatableEvent(lease);
     boolean wasDue = inspect(state -> state.estimateDueEvents(1)) > 0;
     List<DeliveryRange> delivered =
         apply(
@@ -280,6 +273,23 @@ public final class QueueModel implements Runnable {
         apply(ackCommand(new Ack(ackType, lease, range.first(), range.end(), delayMs, "why")))
             .settledEvents();
     check(settled == expected, "ownership: an ack did not settle exactly the events of its lease");
+  }
+
+  /**
+   * Returns whether a retried take can deliver an event of its lease again. An event on its last
+   * delivery stays with the earlier take, and in an ordered queue so do the events after it.
+   */
+  private boolean hasRepeatableEvent(long lease) {
+    for (EventState event : liveEvents().filter(live -> live.lease == lease).toList()) {
+      if (event.deliveries < rules.retry().maxDeliveries()) {
+        if (isStillLeased(events.indexOf(event))) {
+          return true;
+        }
+      } else if (rules.ordered() && event.dueMs > nowMs) {
+        return false;
+      }
+    }
+    return false;
   }
 
   /**
