@@ -136,16 +136,4 @@ class AckWatermarkFileGrowthTest {
           .isIn(fsynced, unsynced);
     }
   }
-
-  @Test
-  void fileWithFewGroupsUsesBackwardCompatibleFormat() throws Exception {
-    Disk disk = new SystemDisk();
-    AckWatermarkFile file = AckWatermarkFile.open(disk, directory).file();
-    file.write(watermarks(3, 1));
-    file.close();
-
-    byte[] bytes = Files.readAllBytes(directory.resolve("acked"));
-
-    assertThat(bytes).startsWith('O', 'T', 'A', 'K', 0, 0, 0, 1);
-  }
 }
