@@ -161,8 +161,7 @@ final class SecuritySetup implements AutoCloseable {
    */
   void replicateTokens(Nodes nodes, Duration maxViewAge) {
     if (tokenRegistry.isPresent()) {
-      QuorumTokenStore store =
-          new QuorumTokenStore(nodes, security.tokens().orElseThrow().file(), maxViewAge);
+      QuorumTokenStore store = new QuorumTokenStore(nodes, maxViewAge);
       // Closed first, because it calls the registry.
       resources.addFirst(store.attach(security.tokens().orElseThrow(), tokenRegistry.get()));
     }

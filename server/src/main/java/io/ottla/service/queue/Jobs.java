@@ -33,7 +33,7 @@ import java.util.Optional;
 
 /**
  * Lists, finds, cancels and reschedules the jobs of a queue on which the caller has been
- * authorized. All methods block, and require {@link ServedQueue#requireJobs}. Thread-safe.
+ * authorized. All methods block. Thread-safe.
  */
 public final class Jobs {
   /** The maximum number of jobs that one id may select. */

@@ -46,7 +46,7 @@ final class BrokerStarts {
   private final IdentityFiles files;
   private final Quarantine quarantine;
 
-  /** Whether a broker may start. See {@link BrokerDirectories#prepare(int)} for rejoining. */
+  /** Whether a broker may start. See {@link BrokerDirectories#prepare} for rejoining. */
   sealed interface StartDecision {
     record Start(boolean isRejoining) implements StartDecision {}
 

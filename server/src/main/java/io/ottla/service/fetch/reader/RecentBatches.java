@@ -15,6 +15,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -82,7 +83,9 @@ public final class RecentBatches {
         }
       }
     }
-    return DecompressionBusyException.retry(() -> readAndCache(reader, key, offset, isScattered));
+    return DecompressionBusyException.retry(
+            () -> Optional.ofNullable(readAndCache(reader, key, offset, isScattered)))
+        .orElse(null);
   }
 
   private @Nullable DecodedBatch readAndCache(
