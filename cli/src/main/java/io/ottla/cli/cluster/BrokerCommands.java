@@ -88,10 +88,10 @@ public final class BrokerCommands {
               .filter(partition -> hasMajority(partition, runningBefore))
               .filter(partition -> !hasMajority(partition, runningAfter))
               .count();
-      String prompt =
-          "without broker %s, %s partitions of cluster %s lose their majority and cannot accept"
-              + " writes. Stop it?";
-      return affected == 0 ? null : prompt.formatted(id, affected, cluster);
+      return affected == 0
+          ? null
+          : "without broker %s, %s partitions of cluster %s lose their majority and cannot accept writes. Stop it?"
+              .formatted(id, affected, cluster);
     }
 
     private static boolean hasMajority(PartitionDescription partition, Set<Integer> running) {
