@@ -90,7 +90,7 @@ class ForeignObjectsTest {
       GET /limits
       POST /manifest {'yaml':'queues: [{name: victim-queue, paused: true}]'}
       GET /manifest
-      POST /feature/upgrade {'level':2}
+      POST /feature/upgrade {'level':1}
       GET /events?topic=victim-topic&partition=0&offset=0
       GET /events?topic=victim-topic&partition=all&filter=true
       GET /events?topic=victim-topic
