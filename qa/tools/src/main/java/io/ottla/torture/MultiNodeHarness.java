@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import tools.jackson.databind.JsonNode;
 
@@ -85,9 +86,9 @@ final class MultiNodeHarness implements AutoCloseable {
       node.launch();
     }
     for (NodeUnderTest node : nodes) {
-      String error = node.pollUntilReady(START_TIMEOUT);
-      if (!error.isEmpty()) {
-        throw new IOException("node " + node.id() + " failed to start: " + error);
+      Optional<String> error = node.pollUntilReady(START_TIMEOUT);
+      if (error.isPresent()) {
+        throw new IOException("node " + node.id() + " failed to start: " + error.get());
       }
     }
     List<URI> urls = nodes.stream().map(NodeUnderTest::url).toList();
@@ -127,11 +128,13 @@ final class MultiNodeHarness implements AutoCloseable {
    */
   void awaitReady() throws IOException, InterruptedException {
     for (NodeUnderTest node : nodes) {
-      String error = node.pollUntilReady(READY_TIMEOUT);
-      if (!error.isEmpty()) {
+      Optional<String> error = node.pollUntilReady(READY_TIMEOUT);
+      if (error.isPresent()) {
         run.findings()
-            .add(Anomaly.NOT_RECOVERED, "node " + node.id() + " was not ready in time: " + error);
-        if (!node.pollUntilReady(START_TIMEOUT).isEmpty()) {
+            .add(
+                Anomaly.NOT_RECOVERED,
+                "node " + node.id() + " was not ready in time: " + error.get());
+        if (node.pollUntilReady(START_TIMEOUT).isPresent()) {
           throw new IOException("aborting: node " + node.id() + " is still not ready");
         }
       }

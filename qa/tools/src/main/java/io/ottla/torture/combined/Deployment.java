@@ -17,6 +17,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import tools.jackson.databind.JsonNode;
 
@@ -202,9 +203,9 @@ final class Deployment implements AutoCloseable {
 
   private void awaitReady() throws IOException, InterruptedException {
     for (NodeUnderTest node : nodes) {
-      String error = node.pollUntilReady(READY_TIMEOUT);
-      if (!error.isEmpty()) {
-        throw new IOException("node " + node.id() + " is not ready: " + error);
+      Optional<String> error = node.pollUntilReady(READY_TIMEOUT);
+      if (error.isPresent()) {
+        throw new IOException("node " + node.id() + " is not ready: " + error.get());
       }
     }
   }

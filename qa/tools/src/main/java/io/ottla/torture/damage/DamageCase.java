@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * A test case that starts the server once on damaged files and verifies the outcome. Immutable once
@@ -71,9 +72,9 @@ record DamageCase(int number, Mode mode, Variant base, List<InjectedFault> fault
   DamageResult verify(Workspace workspace) throws IOException, InterruptedException {
     Path directory = directory(workspace);
     try (DamagedServer server = DamagedServer.launch(directory, directory.resolve("data"))) {
-      String livenessError = server.await(server::checkLive, RECOVERY_TIMEOUT);
-      if (!livenessError.isEmpty()) {
-        return verifyStartupFailure(server, livenessError);
+      Optional<String> livenessError = server.await(server::checkLive, RECOVERY_TIMEOUT);
+      if (livenessError.isPresent()) {
+        return verifyStartupFailure(server, livenessError.get());
       }
       return mode == Mode.TWO_BROKERS ? verifyNoWrongData(server) : verifyRecovery(server);
     } catch (WrongDataException e) {
@@ -112,41 +113,41 @@ record DamageCase(int number, Mode mode, Variant base, List<InjectedFault> fault
 
   private DamageResult verifyRecovery(DamagedServer server)
       throws IOException, InterruptedException {
-    String error = server.await(server::checkReady, RECOVERY_TIMEOUT);
-    if (!error.isEmpty()) {
-      return new DamageResult.Failed("not ready: " + error);
+    Optional<String> error = server.await(server::checkReady, RECOVERY_TIMEOUT);
+    if (error.isPresent()) {
+      return new DamageResult.Failed("not ready: " + error.get());
     }
     error = server.await(() -> checkContents(server.api()), RECOVERY_TIMEOUT);
-    if (!error.isEmpty()) {
-      return new DamageResult.Failed(error);
+    if (error.isPresent()) {
+      return new DamageResult.Failed(error.get());
     }
     error = server.await(server::checkInSync, RECOVERY_TIMEOUT);
-    if (!error.isEmpty()) {
-      return new DamageResult.Failed("not recovered: " + error);
+    if (error.isPresent()) {
+      return new DamageResult.Failed("not recovered: " + error.get());
     }
     Duration recoveryTime = server.uptime();
-    String finalError = checkAfterRecovery(server.api());
+    Optional<String> finalError = checkAfterRecovery(server.api());
     return finalError.isEmpty()
         ? new DamageResult.Recovered(recoveryTime)
-        : new DamageResult.Failed(finalError);
+        : new DamageResult.Failed(finalError.get());
   }
 
   /**
    * Compares all data with the expected state.
    *
-   * @return the first rejection, which may be transient, or an empty string if everything matches
+   * @return the first rejection, which may be transient, or empty if everything matches
    * @throws WrongDataException if the server returns wrong data
    */
-  private String checkContents(Api api) throws IOException, InterruptedException {
+  private Optional<String> checkContents(Api api) throws IOException, InterruptedException {
     for (ExpectedState.Comparison comparison : compareAll(api)) {
       if (comparison instanceof ExpectedState.Comparison.Mismatch mismatch) {
         throw new WrongDataException(mismatch.reason());
       }
       if (comparison instanceof ExpectedState.Comparison.Rejected rejection) {
-        return "rejected: " + rejection.reason();
+        return Optional.of("rejected: " + rejection.reason());
       }
     }
-    return "";
+    return Optional.empty();
   }
 
   private List<ExpectedState.Comparison> compareAll(Api api)
@@ -164,10 +165,10 @@ record DamageCase(int number, Mode mode, Variant base, List<InjectedFault> fault
 
   /**
    * Verifies that the data is still correct after recovery and that every partition is writable.
-   * Returns the error, or an empty string on success.
+   * Returns the first error.
    */
-  private String checkAfterRecovery(Api api) throws IOException, InterruptedException {
-    String error = checkContents(api);
+  private Optional<String> checkAfterRecovery(Api api) throws IOException, InterruptedException {
+    Optional<String> error = checkContents(api);
     for (var topic : BaseDeployment.TOPICS.entrySet()) {
       for (int partition = 0; error.isEmpty() && partition < topic.getValue(); partition++) {
         var event =
@@ -178,9 +179,9 @@ record DamageCase(int number, Mode mode, Variant base, List<InjectedFault> fault
         Api.Reply reply = RetryingRequests.post(api, "/events", event);
         long expected = base.expected().events().get(topic.getKey()).get(partition).size();
         if (reply.status() != 201) {
-          error = topic.getKey() + "-" + partition + " is not writable: " + reply;
+          error = Optional.of(topic.getKey() + "-" + partition + " is not writable: " + reply);
         } else if (reply.body().path("offset").asLong() < expected) {
-          error = topic.getKey() + "-" + partition + " reused an offset: " + reply;
+          error = Optional.of(topic.getKey() + "-" + partition + " reused an offset: " + reply);
         }
       }
     }
@@ -189,21 +190,22 @@ record DamageCase(int number, Mode mode, Variant base, List<InjectedFault> fault
 
   private DamageResult verifyNoWrongData(DamagedServer server)
       throws IOException, InterruptedException {
-    String readinessError = server.await(server::checkReady, DEGRADED_READY_TIMEOUT);
-    String rejection = readinessError.isEmpty() ? "" : "not ready: " + readinessError;
+    Optional<String> readinessError = server.await(server::checkReady, DEGRADED_READY_TIMEOUT);
+    Optional<String> rejection = readinessError.map(error -> "not ready: " + error);
     for (ExpectedState.Comparison comparison : compareAll(server.api())) {
       switch (comparison) {
         case ExpectedState.Comparison.Mismatch mismatch -> {
           return new DamageResult.Failed(
               (readinessError.isEmpty() ? "ready, but " : "") + mismatch.reason());
         }
-        case ExpectedState.Comparison.Rejected rejected -> rejection = rejected.reason();
+        case ExpectedState.Comparison.Rejected rejected ->
+            rejection = Optional.of(rejected.reason());
         case ExpectedState.Comparison.Match _ -> {}
       }
     }
     return rejection.isEmpty()
         ? new DamageResult.Recovered(server.uptime())
-        : new DamageResult.Rejected(rejection);
+        : new DamageResult.Rejected(rejection.get());
   }
 
   /** Thrown when the server returns wrong data, which fails the case without further retries. */

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import tools.jackson.databind.JsonNode;
@@ -72,28 +73,28 @@ final class DamagedServer implements AutoCloseable {
   /** A condition to wait for. */
   @FunctionalInterface
   interface Condition {
-    /** Returns why the condition is not met, or an empty string if it is. */
-    String check() throws IOException, InterruptedException;
+    /** Returns why the condition is not met, if it is not. */
+    Optional<String> check() throws IOException, InterruptedException;
   }
 
   /**
    * Polls until the condition is met, the server exits, or its uptime exceeds {@code maxUptime}.
    *
-   * @return an empty string if the condition was met, otherwise the reason for the failure
+   * @return the reason, if the condition was not met
    */
-  String await(Condition condition, Duration maxUptime) throws InterruptedException {
+  Optional<String> await(Condition condition, Duration maxUptime) throws InterruptedException {
     while (true) {
-      String error;
+      Optional<String> error;
       try {
         error = condition.check();
       } catch (IOException | UncheckedIOException e) {
-        error = e.toString();
+        error = Optional.of(e.toString());
       }
       if (error.isEmpty()) {
         return error;
       }
       if (hasExited()) {
-        return "the server exited with code " + exitCode();
+        return Optional.of("the server exited with code " + exitCode());
       }
       if (uptime().compareTo(maxUptime) > 0) {
         return error;
@@ -102,20 +103,20 @@ final class DamagedServer implements AutoCloseable {
     }
   }
 
-  String checkReady() throws IOException, InterruptedException {
+  Optional<String> checkReady() throws IOException, InterruptedException {
     Api.Reply reply = api.get("/health/ready");
-    return reply.status() == 200 ? "" : reply.body().toString();
+    return reply.status() == 200 ? Optional.empty() : Optional.of(reply.body().toString());
   }
 
-  String checkLive() throws IOException, InterruptedException {
-    return api.get("/health/live").status() == 200 ? "" : "not live";
+  Optional<String> checkLive() throws IOException, InterruptedException {
+    return api.get("/health/live").status() == 200 ? Optional.empty() : Optional.of("not live");
   }
 
   /**
    * Checks that all brokers are running, and that all replicas are caught up and have identical
-   * files. Returns the errors, or an empty string if there are none.
+   * files. Returns the errors, if there are any.
    */
-  String checkInSync() throws IOException, InterruptedException {
+  Optional<String> checkInSync() throws IOException, InterruptedException {
     List<String> errors = new ArrayList<>();
     Api.Reply cluster = api.get("/cluster/" + BaseDeployment.CLUSTER);
     if (cluster.status() != 200) {
@@ -162,7 +163,7 @@ final class DamagedServer implements AutoCloseable {
           new ReplicaFiles(data.resolve(BaseDeployment.CLUSTER), 3, BaseDeployment.TOPICS)
               .differences());
     }
-    return String.join("; ", errors);
+    return errors.isEmpty() ? Optional.empty() : Optional.of(String.join("; ", errors));
   }
 
   /** Kills the server. */

@@ -2,6 +2,7 @@ package io.ottla.torture.history;
 
 import io.ottla.testkit.Api;
 import java.nio.charset.StandardCharsets;
+import java.util.Optional;
 import java.util.zip.CRC32C;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
@@ -40,26 +41,27 @@ final class EventContent {
     return event;
   }
 
-  /**
-   * Describes how an event differs from its expected content, or returns an empty string if it
-   * matches.
-   */
-  String describeMismatch(long id, JsonNode actual) {
+  /** Describes how an event differs from its expected content, if it does. */
+  Optional<String> describeMismatch(long id, JsonNode actual) {
     long hash = hash(id);
     if (!value(id, hash).equals(actual.path("value"))) {
-      return "value " + actual.path("value");
+      return Optional.of("value " + actual.path("value"));
     }
     String key = actual.path("key").isString() ? actual.path("key").asString() : null;
     if (hasKey(hash) ? !key(hash).equals(key) : key != null) {
-      return "key " + actual.path("key") + " instead of " + (hasKey(hash) ? key(hash) : "none");
+      return Optional.of(
+          "key " + actual.path("key") + " instead of " + (hasKey(hash) ? key(hash) : "none"));
     }
     if (hasTimestamp(hash) && actual.path("timestamp").asLong(-1) != timestamp(hash)) {
-      return "timestamp " + actual.path("timestamp") + " instead of " + timestamp(hash);
+      return Optional.of(
+          "timestamp " + actual.path("timestamp") + " instead of " + timestamp(hash));
     }
     JsonNode headers = actual.path("headers");
     ObjectNode expected = headers(hash);
     boolean matches = expected.isEmpty() ? headers.isEmpty() : expected.equals(headers);
-    return matches ? "" : "headers " + headers + " instead of " + expected;
+    return matches
+        ? Optional.empty()
+        : Optional.of("headers " + headers + " instead of " + expected);
   }
 
   private static boolean hasKey(long hash) {

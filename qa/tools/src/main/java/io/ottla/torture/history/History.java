@@ -2,6 +2,7 @@ package io.ottla.torture.history;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -108,11 +109,11 @@ public final class History {
       return offset;
     }
     long id = parsed.getAsLong();
-    String mismatch = content.describeMismatch(id, event);
-    if (!mismatch.isEmpty()) {
+    Optional<String> mismatch = content.describeMismatch(id, event);
+    if (mismatch.isPresent()) {
       findings.add(
           Anomaly.CORRUPT,
-          "%s at %s:%d has %s".formatted(EventId.format(id), partition, offset, mismatch));
+          "%s at %s:%d has %s".formatted(EventId.format(id), partition, offset, mismatch.get()));
     }
     PartitionOrder order = order(partition);
     recordOffset(order, offset, id);

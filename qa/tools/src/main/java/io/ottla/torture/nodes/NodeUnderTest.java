@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
@@ -129,11 +130,8 @@ public final class NodeUnderTest {
     process = launched;
   }
 
-  /**
-   * Waits until the node is ready. Returns an empty string on success, or the last error on
-   * timeout.
-   */
-  public String pollUntilReady(Duration timeout) throws InterruptedException {
+  /** Waits until the node is ready. Returns the last error if it was not ready in time. */
+  public Optional<String> pollUntilReady(Duration timeout) throws InterruptedException {
     long deadline = System.nanoTime() + timeout.toNanos();
     String lastError = "nothing";
     try (Api api = new Api(url(), Duration.ofSeconds(5))) {
@@ -141,7 +139,7 @@ public final class NodeUnderTest {
         try {
           Api.Reply reply = api.get("/health/ready?scope=node");
           if (reply.status() == 200) {
-            return "";
+            return Optional.empty();
           }
           lastError = reply.body().toString();
         } catch (IOException e) {
@@ -150,7 +148,7 @@ public final class NodeUnderTest {
         LockSupport.parkNanos(POLL_NANOS);
       }
     }
-    return lastError;
+    return Optional.of(lastError);
   }
 
   /** Returns whether the node reports that all its replicas are in sync. */
