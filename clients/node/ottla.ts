@@ -104,7 +104,7 @@ export class Ottla {
    * limit, the attempt fails, `job.leaseLost` aborts, and the worker continues without waiting for the handler.
    *
    * @throws OttlaError on a non-retriable error, such as `queue_not_found`
-   * @throws TypeError if the handler is a generator
+   * @throws TypeError if the handler is a generator, or a signal is passed instead of the options
    */
   work<T>(queue: string, handle: Handler<Job<T>>, options: WorkOptions = {}): Promise<void> {
     return work(this.#transport, queue, handle, options);

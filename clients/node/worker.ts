@@ -26,6 +26,7 @@ const MAX_CONCURRENCY = 1000;
 
 /** See `Ottla.work`. An error of one loop stops the others, and is thrown when their handlers have ended. */
 export async function work<T>(transport: Transport, queue: string, handle: Handler<Job<T>>, options: WorkOptions) {
+  if (options instanceof AbortSignal) throw new TypeError('Pass the signal in the options, as { signal }.');
   const { concurrency = 1, raw, signal } = options;
   if (!Number.isInteger(concurrency) || concurrency < 1 || concurrency > MAX_CONCURRENCY) {
     throw new RangeError(`The concurrency must be an integer from 1 to ${MAX_CONCURRENCY}, not ${concurrency}.`);

@@ -108,6 +108,7 @@ test('the Node client in a backend', async (suite) => {
     assert.deepEqual(seen, { a: range(10), b: range(10) });
     assert.deepEqual(await ottla.jobs.clearKey(name, Buffer.from('bad')), { dead: 10, complete: true });
     await assert.rejects(ottla.work(name, () => {}, { concurrency: 0 }), RangeError);
+    await assert.rejects(ottla.work(name, () => {}, stop.signal), TypeError);
   });
 
   await it('tests a webhook, lists its attempts and resends events', async ({ t, ottla, name }) => {
