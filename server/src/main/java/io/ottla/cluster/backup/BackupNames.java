@@ -2,6 +2,7 @@ package io.ottla.cluster.backup;
 
 import io.ottla.cluster.archive.BackupManifest;
 import io.ottla.cluster.archive.ClusterArchive;
+import io.ottla.cluster.archive.UnsupportedArchiveException;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.storage.bucket.Bucket;
@@ -60,7 +61,10 @@ public final class BackupNames {
       obstacle = "bucket %s has a backup: run 'ottla restore'".formatted(bucket.location());
     } catch (CompletionException e) {
       LOG.debug("the bucket is unavailable", e);
-      obstacle = "its bucket cannot be read, and may have a backup: run 'ottla backup status'";
+      obstacle =
+          e.getCause() instanceof UnsupportedArchiveException unsupported
+              ? String.valueOf(unsupported.getMessage())
+              : "its bucket cannot be read, and may have a backup: run 'ottla backup status'";
     }
     String detail =
         "this server has no cluster, but "

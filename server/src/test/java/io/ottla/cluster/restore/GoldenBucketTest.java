@@ -21,12 +21,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
-import java.util.zip.ZipEntry;
-import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -81,7 +78,7 @@ class GoldenBucketTest {
 
   @Test
   void backupOfADevelopmentBuildIsRejectedAndStaysUnchanged() throws IOException {
-    MemoryStore store = read("/bucket-without-version.zip");
+    MemoryStore store = SavedBuckets.read("/bucket-without-version.zip");
     Map<String, ByteBuffer> before = contentsOf(store);
 
     ServiceError error =
@@ -121,18 +118,6 @@ class GoldenBucketTest {
   }
 
   private static MemoryStore read(int level) throws IOException {
-    return read("/bucket-of-level-" + level + ".zip");
-  }
-
-  private static MemoryStore read(String name) throws IOException {
-    MemoryStore store = new MemoryStore();
-    try (var zip =
-        new ZipInputStream(
-            Objects.requireNonNull(GoldenBucketTest.class.getResourceAsStream(name), name))) {
-      for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
-        store.overwrite(entry.getName(), zip.readAllBytes());
-      }
-    }
-    return store;
+    return SavedBuckets.read("/bucket-of-level-" + level + ".zip");
   }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.membership.Build;
+import io.ottla.cluster.restore.SavedBuckets;
 import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.storage.bucket.BucketSettings;
@@ -98,6 +99,23 @@ class BackupAdministrationTest {
       assertThat(objects.list("")).isEmpty();
       api.post("/restore", "{}").problem(404, "backup_not_found");
       assertThat(api.get("/restore").ok(200).get("state").asString()).isEqualTo("failed");
+    }
+  }
+
+  @Test
+  void backupOfAnOlderBuildIsListedAndDeletedOnlyByForce() throws IOException {
+    MemoryStore old = SavedBuckets.read("/bucket-without-version.zip");
+    int objectCount = old.list("").size();
+    try (var server = EmbeddedDeployment.openWithBucket(directory, old)) {
+      Api api = server.api();
+
+      assertThat(backup(api).toString()).contains("\"main\"", "unsupported", "an older build");
+      assertThat(api.post("/topic", "{\"name\":\"t\"}").text()).contains("an older build");
+      api.delete("/backup/main").problem(409, "backup_in_use");
+      assertThat(old.list("")).hasSize(objectCount);
+
+      assertThat(api.delete("/backup/main?force=true").status()).isEqualTo(204);
+      assertThat(old.list("")).isEmpty();
     }
   }
 

@@ -4,6 +4,7 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.ottla.cluster.archive.BackupManifest;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.DamagedArchiveException;
+import io.ottla.cluster.archive.UnsupportedArchiveException;
 import io.ottla.cluster.backup.BackupStatus;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.platform.concurrent.ParallelIo;
@@ -51,7 +52,9 @@ public record BackupListing(String bucket, List<Entry> clusters, Optional<String
     /** There are objects, but no restore point. */
     INCOMPLETE,
     /** The newest manifest cannot be read. */
-    DAMAGED
+    DAMAGED,
+    /** An older or newer build wrote it, in a format that this one does not read. */
+    UNSUPPORTED
   }
 
   /**
@@ -153,6 +156,8 @@ public record BackupListing(String bucket, List<Entry> clusters, Optional<String
           Optional.empty());
     } catch (DamagedArchiveException e) {
       return unusableEntry(archive, State.DAMAGED, Optional.ofNullable(e.getMessage()));
+    } catch (UnsupportedArchiveException e) {
+      return unusableEntry(archive, State.UNSUPPORTED, Optional.ofNullable(e.getMessage()));
     }
   }
 

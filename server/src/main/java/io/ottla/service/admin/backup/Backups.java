@@ -2,6 +2,7 @@ package io.ottla.service.admin.backup;
 
 import io.ottla.cluster.archive.BackupManifest;
 import io.ottla.cluster.archive.ClusterArchive;
+import io.ottla.cluster.archive.UnsupportedArchiveException;
 import io.ottla.cluster.backup.BackupStatus;
 import io.ottla.cluster.backup.ClusterArchiver;
 import io.ottla.cluster.restore.BackupCopier;
@@ -274,7 +275,11 @@ public final class Backups {
 
   private static boolean mayBeInUseElsewhere(ClusterArchive archive) throws IOException {
     long newest = archive.newestNumber();
-    return newest == 0 || archive.intactManifest(newest).map(BackupManifest::isLive).orElse(true);
+    try {
+      return newest == 0 || archive.intactManifest(newest).map(BackupManifest::isLive).orElse(true);
+    } catch (UnsupportedArchiveException e) {
+      return true; // Another build may still write it.
+    }
   }
 
   private static ServiceResult<ClusterArchive> find(Bucket bucket, String name) {

@@ -273,8 +273,9 @@ paths:
                           description: |
                             The first five states apply to the clusters of this deployment. A `detached` cluster runs elsewhere or was lost,
                             a `standalone` backup is a one-off backup or a copy, and an `incomplete` one has no restore point.
+                            An `unsupported` one has the format of an older or newer build.
                           type: string
-                          enum: [starting, active, failing, fenced, drill, detached, deleted, standalone, incomplete, damaged]
+                          enum: [starting, active, failing, fenced, drill, detached, deleted, standalone, incomplete, damaged, unsupported]
                         oldest_restore_point: {type: [string, 'null'], format: date-time}
                         newest_restore_point: {type: [string, 'null'], format: date-time}
                         lag_ms: {type: [integer, 'null'], format: int64, description: The age of the oldest change that no restore point has}
