@@ -52,7 +52,9 @@ final class TopicSettingOptions {
   @Option(
       names = "--max-record-bytes",
       paramLabel = "BYTES",
-      description = "Maximum size of new events, up to 3 MiB. Default for a new topic: 1 MiB.")
+      description =
+          "Maximum size of new events, and of a Kafka client's batches, up to 3 MiB. Default for a"
+              + " new topic: 1 MiB.")
   private @Nullable Integer maxRecordBytes;
 
   @Option(

@@ -73,7 +73,8 @@ final class TopicFields {
 
   /**
    * Returns the change that a request makes to a topic's configuration. A setting may be given both
-   * as a field and in {@code configs}, as in a topic's description, but the values must then agree.
+   * as a field and in {@code configs}, as in a topic's description, but the values must then agree,
+   * unless the entry of {@code configs} only repeats what is stored.
    */
   static ConfigChange configChange(Fields fields) throws InvalidJsonException {
     UnaryOperator<TopicConfig> typedFields = typedFields(fields);
@@ -81,7 +82,7 @@ final class TopicFields {
     return current ->
         applyConfigs(configs, current)
             .map(typedFields)
-            .then(config -> requireOverrides(configs, config));
+            .then(config -> requireOverrides(configs, current, config));
   }
 
   private static UnaryOperator<TopicConfig> typedFields(Fields fields) throws InvalidJsonException {
@@ -124,13 +125,16 @@ final class TopicFields {
     return result;
   }
 
-  /** Fails if a typed field has replaced an override from the same request. */
+  /** Fails if a typed field has replaced an override that the same request has changed. */
   private static ServiceResult<TopicConfig> requireOverrides(
-      Map<String, Optional<String>> configs, TopicConfig config) {
+      Map<String, Optional<String>> configs, TopicConfig before, TopicConfig config) {
+    Map<String, String> previous = before.overridesByName();
     Map<String, String> stored = config.overridesByName();
     for (Map.Entry<String, Optional<String>> entry : configs.entrySet()) {
-      if (entry.getValue().isPresent()
-          && !entry.getValue().get().strip().equals(stored.get(entry.getKey()))) {
+      String given = entry.getValue().map(String::strip).orElse(null);
+      if (given != null
+          && !given.equals(stored.get(entry.getKey()))
+          && !given.equals(previous.get(entry.getKey()))) {
         return TopicSettings.invalid(
             entry.getKey(), "contradicts the field for the same setting: remove one of them");
       }

@@ -45,6 +45,20 @@ class TopicSettingsTest {
     assertThat(reset.required("retention_hours").asInt()).isEqualTo(168);
   }
 
+  @Test
+  void fieldCanChangeWhileTheDescribedConfigsAreSentBack() {
+    String configs =
+        send("POST", "/topic", "{'name':'r','segment_bytes':2048}", 201)
+            .required("configs")
+            .toString();
+
+    JsonNode altered =
+        send("PATCH", "/topic/r", "{'segment_bytes':4096,'configs':" + configs + "}", 200);
+
+    assertThat(configs).contains("segment.bytes");
+    assertThat(altered.required("segment_bytes").asInt()).isEqualTo(4096);
+  }
+
   private static String alter(String body) {
     return send("PATCH", "/topic/t", body, 200).required("configs").toString().replace('"', '\'');
   }
