@@ -1,6 +1,5 @@
 package io.ottla.service.transaction;
 
-
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.transaction.TransactionCommand.CommitTransaction;

@@ -1,6 +1,5 @@
 package io.ottla.service.transaction;
 
-
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.append.AccumulatorLimits;
 import io.ottla.platform.result.ErrorCode;
