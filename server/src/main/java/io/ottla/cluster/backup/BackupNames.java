@@ -36,7 +36,7 @@ public final class BackupNames {
 
   /** Returns an error if the bucket is known to have a live backup of a cluster with this name. */
   public static Optional<ServiceError> checkUnused(ObjectStore bucket, String name) {
-    if (!isTrueInTime(() -> hasLiveBackup(bucket, name::equals))) {
+    if (!isTrueInTime(() -> hasBackup(bucket, name::equals, BackupManifest::isLive))) {
       return Optional.empty();
     }
     String detail =
@@ -48,14 +48,14 @@ public final class BackupNames {
   }
 
   /**
-   * Returns an error unless the bucket is known to have no live backup. Clients of a lost cluster
-   * may still run, and a default cluster that was created for them would accept their writes and
-   * prevent the restore.
+   * Returns an error unless the bucket is known to have no backup of a lost or deleted cluster. Its
+   * clients may still run, and a default cluster that was created for them would accept their
+   * writes and prevent the restore.
    */
   public static Optional<ServiceError> checkNothingToRestore(Bucket bucket) {
     String obstacle;
     try {
-      if (!start(() -> hasAnyLiveBackup(bucket), DEFAULT_CLUSTER_TIMEOUT).join()) {
+      if (!start(() -> hasClusterToRestore(bucket), DEFAULT_CLUSTER_TIMEOUT).join()) {
         return Optional.empty();
       }
       obstacle = "bucket %s has a backup: run 'ottla restore'".formatted(bucket.location());
@@ -73,25 +73,28 @@ public final class BackupNames {
     return Optional.of(ServiceError.of(ErrorCode.NOT_READY, detail));
   }
 
-  private static boolean hasAnyLiveBackup(Bucket bucket) throws IOException, InterruptedException {
+  private static boolean hasClusterToRestore(Bucket bucket)
+      throws IOException, InterruptedException {
     if (!bucket.listings().tryAcquire(DEFAULT_CLUSTER_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
       throw new BucketException("earlier listings of the bucket have not ended");
     }
+    Predicate<BackupManifest> wasContinuous =
+        newest -> newest.kind() != BackupManifest.Kind.STANDALONE;
     try {
-      return hasLiveBackup(bucket, _ -> true);
+      return hasBackup(bucket, _ -> true, wasContinuous);
     } catch (BucketException e) {
       bucket.probe(); // A directory does not exist before its first write.
-      return hasLiveBackup(bucket, _ -> true);
+      return hasBackup(bucket, _ -> true, wasContinuous);
     } finally {
       bucket.listings().release();
     }
   }
 
-  private static boolean hasLiveBackup(ObjectStore bucket, Predicate<String> matchesName)
+  private static boolean hasBackup(
+      ObjectStore bucket, Predicate<String> matchesName, Predicate<BackupManifest> matchesNewest)
       throws IOException {
     for (ClusterArchive archive : ClusterArchive.list(bucket)) {
-      if (matchesName.test(archive.name())
-          && archive.newest().filter(BackupManifest::isLive).isPresent()) {
+      if (matchesName.test(archive.name()) && archive.newest().filter(matchesNewest).isPresent()) {
         return true;
       }
     }

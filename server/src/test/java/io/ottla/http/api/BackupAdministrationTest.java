@@ -103,6 +103,21 @@ class BackupAdministrationTest {
   }
 
   @Test
+  void clientsCreateNoClusterWhileADeletedOneCanBeRestored() throws IOException {
+    try (var server = EmbeddedDeployment.openWithBucket(directory, store)) {
+      Api api = server.api();
+      api.post("/cluster", CLUSTER).ok(201);
+      api.post("/cluster/c1/backup", "{}").ok(200);
+      assertThat(api.delete("/cluster/c1").status()).isEqualTo(204);
+      await().until(() -> backup(api).get("state").asString().equals("deleted"));
+
+      api.post("/topic", "{\"name\":\"t\"}").problem(503, "not_ready");
+
+      api.post("/cluster", CLUSTER).ok(201);
+    }
+  }
+
+  @Test
   void backupOfAnOlderBuildIsListedAndDeletedOnlyByForce() throws IOException {
     MemoryStore old = SavedBuckets.read("/bucket-without-version.zip");
     int objectCount = old.list("").size();
