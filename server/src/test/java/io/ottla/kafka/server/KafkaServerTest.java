@@ -121,8 +121,9 @@ class KafkaServerTest {
         Socket client = connect(fixture.listen())) {
       client.getOutputStream().write(messages.request(ApiKeys.FETCH, (short) 12, 1));
 
+      // In this order, because the count is also 0 until the connection has been accepted.
+      Awaitility.await().until(() -> written.getCount() == 0);
       Awaitility.await().until(() -> fixture.metrics.connections() == 0);
-      assertThat(written.getCount()).isZero();
     }
   }
 
