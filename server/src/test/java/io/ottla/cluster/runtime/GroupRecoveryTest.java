@@ -87,6 +87,7 @@ class GroupRecoveryTest {
       for (int broker = 1; broker <= brokers; broker++) {
         AckedEvents.awaitInSync(deployment, "c1", broker);
       }
+      awaitAcksRecorded(deployment, data);
       var clusters = new Clusters(deployment.deployment());
       // Crash broker 1 last, so that it has the entries of the elections caused by the first crash.
       for (int broker = brokers; broker >= 1; broker--) {
@@ -97,6 +98,20 @@ class GroupRecoveryTest {
       }
     }
     return data;
+  }
+
+  /** Recovery counts only the lost entries that a watermark covers, and that is written later. */
+  private void awaitAcksRecorded(TestDeployment deployment, Path data) throws IOException {
+    UUID id = UUID.fromString(raftDirectory(data, 1).getFileName().toString());
+    Cluster cluster = deployment.deployment().onlineClusters().getFirst();
+    long commitIndex =
+        cluster.brokers().getFirst().raft().orElseThrow().status(GROUP).commitIndex();
+    await()
+        .until(
+            () ->
+                AckWatermarks.read(disk, brokerDirectory(data, 1), id)
+                    .filter(watermark -> watermark.lastDurable().getIndex() >= commitIndex)
+                    .isPresent());
   }
 
   private static Optional<Integer> leader(TestDeployment deployment) {
