@@ -2,6 +2,7 @@ package io.ottla.replication;
 
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.concurrent.IoScheduler;
+import io.ottla.platform.disk.ResourceExhaustion;
 import io.ottla.replication.api.FailureListener;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.LeaderJournal;
@@ -68,6 +69,7 @@ public final class RaftBroker implements AutoCloseable {
   private final AckWatermarks watermarks;
   private final AckWatermarkWriter watermarkWriter;
   private final AtomicBoolean terminated = new AtomicBoolean();
+  private volatile @Nullable Throwable failureCause;
   private volatile boolean stopping;
   private final CountDownLatch closed = new CountDownLatch(1);
   private volatile @Nullable ReplicaServer server;
@@ -130,9 +132,19 @@ public final class RaftBroker implements AutoCloseable {
       }
       broker.watermarkWriter.start(e -> broker.fail("failed to persist ack watermarks", e));
       broker.startMaintenance();
+      if (broker.failureCause != null) {
+        throw new IOException("the broker has been closed");
+      }
       return broker;
     } catch (Throwable e) {
       broker.crash();
+      Throwable earlier = broker.failureCause;
+      if (earlier != null && !ResourceExhaustion.isFsyncFailure(e)) {
+        // That failure closed the broker. Its cause decides whether a restart is safe.
+        var failure = new IOException("a replica failed while the broker was starting", earlier);
+        failure.addSuppressed(e);
+        throw failure;
+      }
       throw e;
     }
   }
@@ -402,6 +414,7 @@ public final class RaftBroker implements AutoCloseable {
 
   void fail(String reason, @Nullable Throwable cause) {
     if (terminated.compareAndSet(false, true)) {
+      failureCause = cause;
       LOG.error("broker failed: {} reason={}", config.logField(), reason, cause);
       try {
         leaveNetwork();

@@ -25,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -157,6 +158,44 @@ class ApplyErrorTest {
     assertThatThrownBy(() -> start(false, (id, reason, cause) -> {}))
         .hasMessageContaining("no file descriptor");
     assertThat(stateMachine.closed).isTrue();
+  }
+
+  /** The cause decides whether the broker is restarted, so its consequences must not hide it. */
+  @Test
+  void startReportsTheFailureOfAReplicaThatHasAlreadyStarted() {
+    var twoGroups =
+        new ClusterNetwork(
+            UUID.randomUUID(),
+            List.of(
+                new GroupSpec(1, UUID.randomUUID(), List.of(1), 1),
+                new GroupSpec(2, UUID.randomUUID(), List.of(1), 1)));
+    var config =
+        new RaftBrokerConfig(
+            1,
+            directory.resolve("broker"),
+            twoGroups,
+            new SystemDisk(),
+            InstantSource.system(),
+            TestReplicationSettings.create(),
+            false);
+    var first = new CountingStateMachine();
+    failAtEntry = 1;
+    IntFunction<ReplicatedState> failFirstGroup =
+        group -> {
+          if (group == 1) {
+            return first;
+          }
+          var leadership =
+              Awaitility.await()
+                  .until(twoGroups.group(1)::leadership, Optional::isPresent)
+                  .orElseThrow();
+          var _ = twoGroups.group(1).submit(leadership.term(), ByteBuffer.allocate(4));
+          Awaitility.await().until(() -> first.closed);
+          return new CountingStateMachine();
+        };
+
+    assertThatThrownBy(() -> RaftBroker.start(config, failFirstGroup, (id, reason, cause) -> {}))
+        .hasRootCauseInstanceOf(OutOfMemoryError.class);
   }
 
   @Test
