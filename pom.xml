@@ -33,6 +33,7 @@
     <jackson.version>3.1.0</jackson.version>
     <re2j.version>1.8</re2j.version>
     <aws-sdk.version>2.59.7</aws-sdk.version>
+    <httpcore.version>5.4.3</httpcore.version>
     <cel.version>0.15.0</cel.version>
     <avro.version>1.12.2</avro.version>
     <jackson2.version>2.21.7</jackson2.version>
@@ -155,6 +156,7 @@
       <dependency><groupId>org.pcollections</groupId><artifactId>pcollections</artifactId><version>${pcollections.version}</version></dependency>
       <dependency><groupId>com.github.ben-manes.caffeine</groupId><artifactId>caffeine</artifactId><version>${caffeine.version}</version></dependency>
       <dependency><groupId>com.bucket4j</groupId><artifactId>bucket4j_jdk17-core</artifactId><version>${bucket4j.version}</version></dependency>
+      <dependency><groupId>org.apache.httpcomponents.core5</groupId><artifactId>httpcore5</artifactId><version>${httpcore.version}</version></dependency>
       <dependency><groupId>software.amazon.awssdk</groupId><artifactId>apache5-client</artifactId><version>${aws-sdk.version}</version></dependency>
       <dependency><groupId>software.amazon.awssdk</groupId><artifactId>auth</artifactId><version>${aws-sdk.version}</version></dependency>
       <dependency><groupId>software.amazon.awssdk</groupId><artifactId>aws-core</artifactId><version>${aws-sdk.version}</version></dependency>

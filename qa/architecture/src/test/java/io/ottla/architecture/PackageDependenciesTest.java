@@ -43,6 +43,7 @@ class PackageDependenciesTest {
   private static final Map<String, List<String>> ALLOWED_IMPORTS =
       Map.ofEntries(
           allow("platform.concurrent"),
+          allow("platform.http"),
           allow("platform.json", "platform.memory"),
           allow("platform.memory"),
           allow("platform.metrics"),
@@ -89,7 +90,7 @@ class PackageDependenciesTest {
               "client platform.disk platform.result security storage.bucket cluster.restore"),
           allow("testkit"),
           allow("demo", "testkit"),
-          allow("benchmarks", "testkit client"),
+          allow("benchmarks", "testkit client platform.disk security.tls"),
           allow("torture", "testkit platform.disk security"));
 
   /** The order within a layer. A package may not import one from a later element of its list. */

@@ -2,37 +2,54 @@ package io.ottla.service.webhook;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.ottla.platform.http.OutboundConnection;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.service.webhook.EndpointConnection.Route;
 import io.ottla.state.metadata.Webhook;
-import java.io.BufferedInputStream;
+import io.ottla.state.webhook.LoggedAttempt;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.Proxy;
-import java.net.Socket;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeParseException;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import javax.net.ssl.SSLParameters;
-import javax.net.ssl.SSLSocket;
-import javax.net.ssl.SSLSocketFactory;
+import org.apache.hc.core5.http.ClassicHttpRequest;
+import org.apache.hc.core5.http.ClassicHttpResponse;
+import org.apache.hc.core5.http.Header;
+import org.apache.hc.core5.http.HttpEntity;
+import org.apache.hc.core5.http.HttpHeaders;
 
 /**
- * A minimal HTTP client that sends each webhook request on a new connection and reads only the
- * start of the response. The JDK's client is unsuitable because it would resolve the host again
- * after {@link EndpointPolicy} has validated it. Thread-safe.
+ * Sends webhook requests, and reuses their connections. Thread-safe.
  *
- * @param timeout the maximum duration of a request
+ * <p>Invariant: a request goes only to an address that {@link EndpointPolicy} has allowed for that
+ * very request. It is sent a second time only if a reused connection ends without a response to it.
  */
-public record WebhookClient(EndpointPolicy policy, Duration timeout) {
-  private static final int CONNECT_TIMEOUT_MS = 5000;
+public final class WebhookClient {
+  private static final int MAX_HEAD_BYTES = 32 * 1024;
 
-  /** How long to wait for the body of a successful response, or for one without a known end. */
-  private static final long OPTIONAL_BODY_TIMEOUT_MS = 250;
+  /** The rest of a longer body is not read, so its connection cannot be reused. */
+  private static final int MAX_BODY_BYTES = 32 * 1024;
+
+  /**
+   * A body up to this size fits into the socket's buffer, so writing it does not delay the read.
+   */
+  private static final int SMALL_BODY_BYTES = 4096;
+
+  final EndpointPolicy policy;
+  final IdleConnections idleConnections = new IdleConnections(System::nanoTime);
+  private final Duration timeout;
+
+  /** How long to wait for a body that is not needed to explain a failure, or has no known end. */
+  private final Duration optionalBodyTimeout;
 
   /**
    * The outcome of one webhook request.
@@ -45,10 +62,6 @@ public record WebhookClient(EndpointPolicy policy, Duration timeout) {
    */
   public record DeliveryAttempt(Instant at, int status, String detail, long retryAfterMs) {}
 
-  public WebhookClient(EndpointPolicy policy) {
-    this(policy, Duration.ofSeconds(20));
-  }
-
   /**
    * A request's outcome, with the details that are only recorded in the attempt log.
    *
@@ -56,107 +69,176 @@ public record WebhookClient(EndpointPolicy policy, Duration timeout) {
    */
   record Exchange(DeliveryAttempt attempt, Duration duration, String response) {}
 
+  public WebhookClient(EndpointPolicy policy) {
+    this(policy, Duration.ofSeconds(20));
+  }
+
+  /** Creates a client whose requests take at most {@code timeout} each. */
+  public WebhookClient(EndpointPolicy policy, Duration timeout) {
+    this(policy, timeout, Duration.ofMillis(250));
+  }
+
+  WebhookClient(EndpointPolicy policy, Duration timeout, Duration optionalBodyTimeout) {
+    this.policy = policy;
+    this.timeout = timeout;
+    this.optionalBodyTimeout = optionalBodyTimeout;
+  }
+
   /** Sends the message and blocks for the response. I/O failures are returned as status 0. */
   Exchange post(Webhook webhook, WebhookMessage message) {
-    long startNanos = System.nanoTime();
-    var finished =
+    var call = new Call(message.toRequest(webhook, Instant.now()));
+    try {
+      List<InetAddress> addresses = policy.resolveAndValidate(webhook.url(), webhook.restricted());
+      var route =
+          new Route(
+              EndpointAddress.parse(webhook.url()), webhook.caCertificate(), webhook.restricted());
+      return call.run(route, addresses);
+    } catch (IOException e) {
+      String detail =
+          call.isAborted.isDone()
+              ? "no response within " + timeout.toSeconds() + " s"
+              : ServiceError.abbreviate(String.valueOf(e.getMessage()));
+      return call.result(new DeliveryAttempt(Instant.now(), 0, detail, 0), "");
+    } finally {
+      call.isAborted.complete(true);
+    }
+  }
+
+  private static long retryAfterMs(ClassicHttpResponse response) {
+    Header header = response.getFirstHeader(HttpHeaders.RETRY_AFTER);
+    if (header == null) {
+      return 0;
+    }
+    String value = header.getValue();
+    try {
+      Duration delay =
+          value.matches("\\d{1,12}")
+              ? Duration.ofSeconds(Long.parseLong(value))
+              : Duration.between(
+                  Instant.now(), DateTimeFormatter.RFC_1123_DATE_TIME.parse(value, Instant::from));
+      return Math.clamp(delay.toMillis(), 0, Duration.ofDays(1).toMillis());
+    } catch (DateTimeParseException e) {
+      return 0;
+    }
+  }
+
+  /** One attempt to deliver a message. Used by the thread that posts it. */
+  private final class Call {
+    private final long startNanos = System.nanoTime();
+    private final ClassicHttpRequest request;
+
+    /** True closes the call's connections. False means that its connection has become idle. */
+    private final CompletableFuture<Boolean> isAborted =
         new CompletableFuture<Boolean>()
             .completeOnTimeout(true, timeout.toMillis(), TimeUnit.MILLISECONDS);
-    try {
-      Socket socket = open(webhook, finished);
-      InputStream in = new BufferedInputStream(socket.getInputStream());
-      // An endpoint may respond and disconnect without reading the body (RFC 9112, section 9.5).
-      String header = message.requestHeader(webhook, Instant.now());
-      var written =
-          CompletableFuture.runAsync(
-              () -> writeRequest(socket, header, message.body()), Thread::startVirtualThread);
-      ResponseHead head = ResponseHead.read(in);
+
+    Call(ClassicHttpRequest request) {
+      this.request = request;
+    }
+
+    Exchange run(Route route, List<InetAddress> addresses) throws IOException {
+      Optional<EndpointConnection> idle = idleConnections.take(route, addresses);
+      Optional<Exchange> exchange = idle.isPresent() ? tryReused(idle.get()) : Optional.empty();
+      if (exchange.isPresent()) {
+        return exchange.get();
+      }
+      EndpointConnection connection = EndpointConnection.open(route, addresses, isAborted);
+      CompletableFuture<Boolean> isSent = send(connection);
+      return finish(connection, isSent, connection.http().receiveHead(MAX_HEAD_BYTES));
+    }
+
+    /**
+     * Returns empty if the endpoint had given up on the connection, as it may at any time (RFC
+     * 9112, section 9.5). Some servers announce that with a 408.
+     */
+    private Optional<Exchange> tryReused(EndpointConnection connection) throws IOException {
+      connection.closeIf(isAborted);
+      CompletableFuture<Boolean> isSent = send(connection);
+      try {
+        ClassicHttpResponse response = connection.http().receiveHead(MAX_HEAD_BYTES);
+        if (response.getCode() != 408 || OutboundConnection.isPersistent(request, response)) {
+          return Optional.of(finish(connection, isSent, response));
+        }
+      } catch (IOException e) {
+        if (connection.http().hasResponseBegun() || isAborted.isDone()) {
+          throw e;
+        }
+      }
+      connection.close();
+      return Optional.empty();
+    }
+
+    /** Starts to write the request. An endpoint may respond and disconnect without reading it. */
+    private CompletableFuture<Boolean> send(EndpointConnection connection) {
+      boolean isSmall = request.getEntity().getContentLength() <= SMALL_BODY_BYTES;
+      Executor writer = isSmall ? Runnable::run : Thread::startVirtualThread;
+      return CompletableFuture.supplyAsync(
+          () -> {
+            try {
+              connection.http().send(request);
+              return true;
+            } catch (IOException e) {
+              return false; // The response, or the failure to read one, determines the outcome.
+            }
+          },
+          writer);
+    }
+
+    /** Reads the body, and keeps the connection if both messages are complete. */
+    private Exchange finish(
+        EndpointConnection connection,
+        CompletableFuture<Boolean> isSent,
+        ClassicHttpResponse response) {
+      int status = response.getCode();
       var attempt =
-          new DeliveryAttempt(
-              Instant.now(), head.status(), "status " + head.status(), head.retryAfterMs());
+          new DeliveryAttempt(Instant.now(), status, "status " + status, retryAfterMs(response));
       boolean isAccepted = DeliveryOutcome.of(attempt) == DeliveryOutcome.ACCEPTED;
       if (isAccepted) {
         // The endpoint may still be reading. The timeout ends this wait by closing the socket.
-        written.join();
+        isSent.join();
       }
-      if (isAccepted || !head.isBodyDelimited()) {
-        var _ = finished.completeOnTimeout(true, OPTIONAL_BODY_TIMEOUT_MS, TimeUnit.MILLISECONDS);
+      ByteBuffer start = ByteBuffer.allocate(LoggedAttempt.MAX_TEXT_CHARS);
+      try {
+        InputStream body = connection.http().openBody(request, response, MAX_BODY_BYTES);
+        HttpEntity entity = response.getEntity();
+        if (entity != null
+            && (isAccepted || (entity.getContentLength() < 0 && !entity.isChunked()))) {
+          abortSoon();
+        }
+        copyStart(body, start);
+        if (isSent.getNow(false) && OutboundConnection.isPersistent(request, response)) {
+          if (!start.hasRemaining()) {
+            abortSoon();
+            body.transferTo(OutputStream.nullOutputStream());
+          }
+          if (isAborted.complete(false)) {
+            idleConnections.add(connection);
+          }
+        }
+      } catch (IOException e) {
+        // The status alone determines the outcome.
       }
-      String response = head.readStartOfBody(in);
+      return result(attempt, new String(start.array(), 0, start.position(), UTF_8));
+    }
+
+    private void abortSoon() {
+      var _ =
+          isAborted.completeOnTimeout(true, optionalBodyTimeout.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    /** Fills the buffer, or reads the whole body. After a failure, the buffer has what arrived. */
+    private static void copyStart(InputStream body, ByteBuffer start) throws IOException {
+      while (start.hasRemaining()) {
+        int bytesRead = body.read(start.array(), start.position(), start.remaining());
+        if (bytesRead < 0) {
+          return;
+        }
+        start.position(start.position() + bytesRead);
+      }
+    }
+
+    Exchange result(DeliveryAttempt attempt, String response) {
       return new Exchange(attempt, Duration.ofNanos(System.nanoTime() - startNanos), response);
-    } catch (IOException e) {
-      String detail =
-          finished.isDone()
-              ? "no response within " + timeout.toSeconds() + " s"
-              : ServiceError.abbreviate(String.valueOf(e.getMessage()));
-      return new Exchange(
-          new DeliveryAttempt(Instant.now(), 0, detail, 0),
-          Duration.ofNanos(System.nanoTime() - startNanos),
-          "");
-    } finally {
-      finished.complete(true);
     }
-  }
-
-  private Socket open(Webhook webhook, CompletableFuture<?> finished) throws IOException {
-    List<InetAddress> addresses = policy.resolveAndValidate(webhook.url(), webhook.restricted());
-    EndpointAddress endpoint = EndpointAddress.parse(webhook.url());
-    Socket plainSocket = connect(addresses, endpoint.port(), finished);
-    return endpoint.isTls()
-        ? wrapWithTls(plainSocket, endpoint, webhook.caCertificate())
-        : plainSocket;
-  }
-
-  private static void writeRequest(Socket socket, String header, byte[] body) {
-    try {
-      socket.getOutputStream().write(header.getBytes(UTF_8));
-      socket.getOutputStream().write(body);
-    } catch (IOException e) {
-      // The response, or the failure to read one, determines the outcome.
-    }
-  }
-
-  /**
-   * Tries the addresses in order until one accepts the connection. Every socket is closed when
-   * {@code finished} completes.
-   */
-  private static Socket connect(
-      List<InetAddress> addresses, int port, CompletableFuture<?> finished) throws IOException {
-    Socket socket = new Socket(Proxy.NO_PROXY);
-    var _ =
-        finished.thenRun(
-            () -> {
-              try {
-                socket.close();
-              } catch (IOException e) {
-                // A failure to close does not affect the outcome of the request.
-              }
-            });
-    try {
-      socket.connect(new InetSocketAddress(addresses.getFirst(), port), CONNECT_TIMEOUT_MS);
-      socket.setTcpNoDelay(true);
-      return socket;
-    } catch (IOException e) {
-      if (addresses.size() == 1 || finished.isDone()) {
-        throw e;
-      }
-      return connect(addresses.subList(1, addresses.size()), port, finished);
-    }
-  }
-
-  private static Socket wrapWithTls(
-      Socket plainSocket, EndpointAddress endpoint, Optional<String> caCertificate)
-      throws IOException {
-    SSLSocketFactory factory =
-        caCertificate.isPresent()
-            ? PrivateAuthorities.socketFactory(caCertificate.get())
-            : (SSLSocketFactory) SSLSocketFactory.getDefault();
-    var socket =
-        (SSLSocket) factory.createSocket(plainSocket, endpoint.host(), endpoint.port(), true);
-    SSLParameters parameters = socket.getSSLParameters();
-    parameters.setEndpointIdentificationAlgorithm("HTTPS");
-    socket.setSSLParameters(parameters);
-    socket.startHandshake();
-    return socket;
   }
 }

@@ -22,6 +22,9 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
+import org.apache.hc.core5.http.ClassicHttpRequest;
+import org.apache.hc.core5.http.io.entity.ByteArrayEntity;
+import org.apache.hc.core5.http.message.BasicClassicHttpRequest;
 
 /**
  * A webhook request whose body is an event's value. Immutable.
@@ -89,8 +92,8 @@ record WebhookMessage(String id, Map<String, String> headers, byte[] body) {
     return bytes;
   }
 
-  /** Returns the request line and headers, signed for a delivery attempt at the given time. */
-  String requestHeader(Webhook webhook, Instant now) {
+  /** Returns the request, signed for a delivery attempt at the given time. */
+  ClassicHttpRequest toRequest(Webhook webhook, Instant now) {
     URI url = URI.create(webhook.url());
     String query = url.getRawQuery() == null ? "" : "?" + url.getRawQuery();
     String path = url.getRawPath().isEmpty() ? "/" : url.getRawPath();
@@ -104,16 +107,16 @@ record WebhookMessage(String id, Map<String, String> headers, byte[] body) {
     fields.put("User-Agent", "Ottla");
     fields.putAll(headers);
     fields.putAll(webhook.headers());
-    fields.put("Connection", "close");
     fields.put("Content-Length", Integer.toString(body.length));
     fields.put("webhook-id", id);
     fields.put("webhook-timestamp", Long.toString(now.getEpochSecond()));
     fields.put("webhook-signature", signatures);
 
-    StringBuilder text = new StringBuilder("POST " + path + query + " HTTP/1.1\r\n");
-    text.append("Host: ").append(url.getRawAuthority()).append("\r\n");
-    fields.forEach((name, value) -> text.append(name).append(": ").append(value).append("\r\n"));
-    return text.append("\r\n").toString();
+    var request = new BasicClassicHttpRequest("POST", null, null, path + query);
+    request.addHeader("Host", url.getRawAuthority());
+    fields.forEach(request::addHeader);
+    request.setEntity(new ByteArrayEntity(body, null));
+    return request;
   }
 
   private String sign(String secret, Instant now) {

@@ -4,11 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.security.tls.CertifiedKey;
 import io.ottla.security.tls.TestCertificates;
 import io.ottla.service.webhook.WebhookClient.DeliveryAttempt;
+import io.ottla.service.webhook.WebhookClient.Exchange;
 import io.ottla.state.metadata.Webhook;
-import java.io.ByteArrayInputStream;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -16,8 +16,6 @@ import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.KeyStore;
-import java.security.cert.Certificate;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,7 +23,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
-import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -121,8 +118,12 @@ class WebhookClientTest {
           HTTP/1.0 429 Slow|retry-after: 7||                           ~ 429 ~ 7000
           HTTP/1.1 503 No|Retry-After: Fri, 1 Jan 2100 00:00:00 GMT||  ~ 503 ~ 86400000
           HTTP/1.1 503 No|Retry-After: soon||                          ~ 503 ~ 0
+          HTTP/1.1 200 OK|Spaced : x||                                 ~ 200 ~ 0
+          HTTP/1.1 000 None||                                          ~ 0   ~ 0
+          HTTP/1.1 999 Odd||                                           ~ 0   ~ 0
+          HTTP/1.1 200 OK|Truncated: x|                                ~ 0   ~ 0
           SSH-2.0||                                                    ~ 0   ~ 0
-          HTTP/1.1 200 OK|Endless: *                                   ~ 0   ~ 0
+          HTTP/1.1 200 OK|Long: *||                                    ~ 0   ~ 0
           """)
   void readsStatusAndRetryAfterOfResponse(String response, int status, long retryAfterMs)
       throws IOException {
@@ -145,16 +146,7 @@ class WebhookClientTest {
   @Test
   void requiresTrustedCertificateThatMatchesHost(@TempDir Path directory) throws Exception {
     TestCertificates.copyTo(directory);
-    Path file = directory.resolve("server.pem");
-    CertifiedKey key = CertifiedKey.read(file, directory.resolve("server-key.pem"));
-    KeyStore keyStore = KeyStore.getInstance("PKCS12");
-    keyStore.load(null, null);
-    keyStore.setKeyEntry(
-        "shop", key.key(), new char[0], key.certificates().toArray(Certificate[]::new));
-    var keyManagers = KeyManagerFactory.getInstance("PKIX");
-    keyManagers.init(keyStore, new char[0]);
-    SSLContext tls = SSLContext.getInstance("TLS");
-    tls.init(keyManagers.getKeyManagers(), null, null);
+    SSLContext tls = ScriptedEndpoint.serverContext(directory);
     String authority = Files.readString(directory.resolve("ca.pem"));
     String privateKey = Files.readString(directory.resolve("server-key.pem"));
     assertThat(PrivateAuthorities.validate(authority + privateKey)).isPresent();
@@ -212,14 +204,23 @@ class WebhookClientTest {
           Transfer-Encoding: chunked||2;x=y|no|3| id|0||    ~ no id
           Transfer-Encoding: chunked||200|**|0||            ~ *
           Transfer-Encoding: chunked||2|no|junk|more        ~ no
+          Content-Length: many||text                        ~ ''
+          Transfer-Encoding: gzip||text                     ~ ''
           Server: x||until the end                          ~ until the end
           """)
   void readsOnlyTheStartOfTheBody(String response, String expected) throws IOException {
     String longest = "x".repeat(256);
     String text = ("HTTP/1.1 400 Bad|" + response).replace("|", "\r\n").replace("*", longest);
-    var in = new ByteArrayInputStream(text.getBytes(UTF_8));
+    try (ServerSocket server = new ServerSocket(0, 1, LOOPBACK)) {
+      serveResponse(server, text);
+      var client = new WebhookClient(LOOPBACK_POLICY, HangTimeout.DURATION, HangTimeout.DURATION);
+      var webhook = new Webhook("http://shop.example:" + server.getLocalPort(), SECRETS, 0);
 
-    assertThat(ResponseHead.read(in).readStartOfBody(in)).isEqualTo(expected.replace("*", longest));
+      Exchange exchange = client.post(webhook, WebhookMessage.test());
+
+      assertThat(exchange.attempt().status()).isEqualTo(400);
+      assertThat(exchange.response()).isEqualTo(expected.replace("*", longest));
+    }
   }
 
   @ParameterizedTest
@@ -261,6 +262,7 @@ class WebhookClientTest {
           while (!server.isClosed()) {
             try (Socket socket = server.accept()) {
               socket.getOutputStream().write(response.getBytes(UTF_8));
+              socket.shutdownOutput();
               socket.getInputStream().readAllBytes();
             } catch (IOException e) {
               // The client disconnected, or the test closed the server socket.

@@ -1,0 +1,8 @@
+/**
+ * The client side of HTTP/1.1, from Apache HttpCore, for webhooks and for forwarding between nodes.
+ * It runs on the caller's thread, and depends on no other package. See decision 110.
+ */
+@NullMarked
+package io.ottla.platform.http;
+
+import org.jspecify.annotations.NullMarked;
