@@ -4,16 +4,25 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsServer;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.security.tls.CertificateAuthority;
+import io.ottla.security.tls.TlsFiles;
+import io.ottla.security.tls.TlsIdentity;
 import io.ottla.testkit.Api;
 import io.ottla.testkit.ServerMemory;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
@@ -36,8 +45,7 @@ import tools.jackson.databind.node.ObjectNode;
     name = "webhooks",
     description =
         "Publishes at a fixed rate to a topic with many webhooks, each filtered to one key."
-            + " Measures the server's CPU and memory, with a plain HTTP endpoint. Starts its own"
-            + " server.")
+            + " Measures the server's CPU and memory. Starts its own server.")
 final class WebhooksBench implements Callable<Integer> {
   private static final String NAME = "bench";
   private static final int BROKERS = 3;
@@ -77,6 +85,9 @@ final class WebhooksBench implements Callable<Integer> {
       description = "The server's heap. Default: ${DEFAULT-VALUE}.")
   private String heap = "1g";
 
+  @Option(names = "--https", description = "Serve the endpoint with TLS and a private CA.")
+  private boolean usesTls;
+
   /** When each undelivered event was due to be published, by its number. */
   private final Map<Integer, Long> dueNanosByEvent = new ConcurrentHashMap<>();
 
@@ -87,14 +98,17 @@ final class WebhooksBench implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException, ExecutionException {
     BenchServer server = BenchServer.startWithHeap(heap);
-    var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-    HttpServer endpoint = HttpServer.create(address, ENDPOINT_BACKLOG, "/", this::receive);
+    Path certificates = server.dataDirectory().resolveSibling("certs");
+    HttpServer endpoint = usesTls ? tlsServer(certificates) : HttpServer.create();
+    endpoint.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), ENDPOINT_BACKLOG);
+    endpoint.createContext("/", this::receive);
     endpoint.start();
     try (Api api = new Api(server.url());
         ExecutorService executor = Executors.newFixedThreadPool(CONNECTIONS)) {
       api.post("/cluster", Api.object().put("name", NAME).put("num_brokers", BROKERS)).expect(201);
       BenchTopic.create(api, NAME, NAME, PARTITIONS);
-      createWebhooks(api, executor, endpoint.getAddress().getPort());
+      String authority = usesTls ? Files.readString(certificates.resolve("ca.pem")) : "";
+      createWebhooks(api, executor, endpoint.getAddress().getPort(), authority);
       publish(api, executor, warmUpSeconds);
       measure(server, api, executor);
       System.out.printf("misdelivered: %d%n", misdelivered.get());
@@ -105,7 +119,20 @@ final class WebhooksBench implements Callable<Integer> {
     }
   }
 
-  private void createWebhooks(Api api, ExecutorService executor, int port)
+  /** Returns an unbound server, with a certificate of a new CA in the directory. */
+  private static HttpServer tlsServer(Path directory) throws IOException {
+    Path certificate =
+        CertificateAuthority.open(new SystemDisk(), directory)
+            .issue("endpoint", List.of("127.0.0.1"));
+    var files = new TlsFiles(certificate, directory.resolve("endpoint-key.pem"), Optional.empty());
+    try (TlsIdentity identity = TlsIdentity.start(files)) {
+      HttpsServer server = HttpsServer.create();
+      server.setHttpsConfigurator(new HttpsConfigurator(identity.context()));
+      return server;
+    }
+  }
+
+  private void createWebhooks(Api api, ExecutorService executor, int port, String authority)
       throws InterruptedException, ExecutionException {
     long startNanos = System.nanoTime();
     List<Future<?>> requests = new ArrayList<>();
@@ -114,7 +141,8 @@ final class WebhooksBench implements Callable<Integer> {
       ObjectNode webhook =
           Api.object()
               .put("name", key)
-              .put("url", "http://127.0.0.1:" + port + "/" + key)
+              .put("url", (usesTls ? "https" : "http") + "://127.0.0.1:" + port + "/" + key)
+              .put("ca_certificate", authority)
               .put("filter", "key == '" + key + "'");
       webhook.putArray("topics").add(NAME);
       requests.add(executor.submit(() -> api.post("/webhook", webhook).expect(201)));
@@ -133,9 +161,10 @@ final class WebhooksBench implements Callable<Integer> {
     double elapsedSeconds = secondsSince(startNanos);
     double cpuAtEnd = cpuSeconds(server);
     System.out.printf(
-        "%,.0f events/s delivered with %.2f cores; p50 %.1f ms, p99 %.1f ms%n",
+        "%,.0f events/s delivered with %.2f cores, %.2f ms of CPU each; p50 %.1f ms, p99 %.1f ms%n",
         latencies.size() / elapsedSeconds,
         (cpuAtEnd - cpuAtStart) / elapsedSeconds,
+        (cpuAtEnd - cpuAtStart) * 1e3 / latencies.size(),
         latencies.get(latencies.size() / 2) / 1e6,
         latencies.get(latencies.size() * 99 / 100) / 1e6);
 
