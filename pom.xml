@@ -29,7 +29,7 @@
     <maven.compiler.release>25</maven.compiler.release>
     <!-- Dependency and plugin versions are declared only in this file. -->
     <ratis.version>3.3.0</ratis.version>
-    <helidon.version>4.5.0</helidon.version>
+    <jetty.version>12.1.16</jetty.version>
     <jackson.version>3.1.0</jackson.version>
     <re2j.version>1.8</re2j.version>
     <aws-sdk.version>2.59.7</aws-sdk.version>
@@ -128,7 +128,7 @@
       <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-metrics-default</artifactId><version>${ratis.version}</version></dependency>
       <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-thirdparty-misc</artifactId><version>1.1.0</version></dependency>
 
-      <dependency><groupId>io.helidon</groupId><artifactId>helidon-bom</artifactId><version>${helidon.version}</version><type>pom</type><scope>import</scope></dependency>
+      <dependency><groupId>org.eclipse.jetty</groupId><artifactId>jetty-bom</artifactId><version>${jetty.version}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>tools.jackson</groupId><artifactId>jackson-bom</artifactId><version>${jackson.version}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>org.junit</groupId><artifactId>junit-bom</artifactId><version>${junit.version}</version><type>pom</type><scope>import</scope></dependency>
 

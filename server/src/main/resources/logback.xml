@@ -28,6 +28,11 @@
   <!-- These libraries log the mistakes in submitted schemas and values, so a client could flood the log. -->
   <logger name="com.networknt" level="OFF"/>
   <logger name="org.apache.avro" level="OFF"/>
+  <!-- Jetty's parsers log malformed requests, for which the same applies. -->
+  <logger name="org.eclipse.jetty.http" level="OFF"/>
+  <logger name="org.eclipse.jetty.http2" level="OFF"/>
+  <logger name="org.eclipse.jetty.server.Response" level="OFF"/>
+  <logger name="org.eclipse.jetty.util.HostPort" level="OFF"/>
   <!-- The access log, enabled by the setting log.access. -->
   <logger name="access" level="OFF"/>
   <logger name="io.ottla" level="${ottla.log.level:-INFO}"/>

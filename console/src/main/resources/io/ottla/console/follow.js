@@ -1,6 +1,6 @@
 /**
- * Tails a topic by short polling. A browser opens at most six connections per server across all tabs, so six streams or long polls would
- * block every other request.
+ * Tails a topic by short polling. Without TLS, a browser opens at most six connections per server across all tabs, so six streams or long
+ * polls would block every other request.
  */
 
 import { Problem, send } from './api.js';

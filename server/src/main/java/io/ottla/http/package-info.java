@@ -2,7 +2,7 @@
  * Translates HTTP requests into service calls, and their results into responses. {@link
  * io.ottla.http.server.HttpServer} is the listener, and {@link io.ottla.http.server.Dispatcher}
  * looks up each request's handler in the route table. The handlers are in the subpackages. Used
- * only by {@code server}. Each request runs on Helidon's virtual thread for its connection.
+ * only by {@code server}. Each request runs on a virtual thread.
  *
  * <p>Request bodies are usually JSON. Their {@code Content-Type} may be JSON, absent, or the
  * default of {@code curl -d}.

@@ -300,7 +300,6 @@ class PackageDependenciesTest {
     "com.squareup, content.schema",
     "dev.cel, content",
     "io.github.bucket4j, security",
-    "io.helidon, http",
     "io.prometheus, http",
     "net.jpountz, storage.record",
     "net.logstash, server",
@@ -308,6 +307,7 @@ class PackageDependenciesTest {
     "org.apache.kafka, kafka benchmarks torture",
     "org.apache.ratis, replication",
     "org.pcollections, state.metadata state.schema",
+    "org.eclipse.jetty, http.wire http.proxy http.server",
     "org.slf4j, platform.concurrent platform.time security storage.catalog storage.log"
         + " storage.record storage.segment replication state.partition cluster service http"
         + " kafka server",

@@ -3,13 +3,17 @@ package io.ottla.system;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.security.tls.CertificateAuthority;
 import io.ottla.testkit.Api;
 import io.ottla.testkit.Chromium;
 import io.ottla.testkit.FreePorts;
+import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -24,7 +28,7 @@ import tools.jackson.databind.JsonNode;
 
 /**
  * Tests that a real browser's {@code EventSource} receives every event in order across server
- * crashes.
+ * crashes, and that a page can hold many streams.
  */
 @Tag("soak")
 class BrowserStreamIT {
@@ -41,6 +45,22 @@ class BrowserStreamIT {
         const event = JSON.parse(message.data);
         got.push([event.partition, event.offset, event.value]);
       };
+      """;
+
+  private static final String OPEN_FIFTY_STREAMS_SCRIPT =
+      """
+      window.got = Array(50).fill(0);
+      window.errors = 0;
+      got.forEach((_, i) => {
+        const source = new EventSource('/events?topic=orders&partition=all');
+        source.onmessage = () => got[i]++;
+        source.onerror = () => errors++;
+      });
+      """;
+  private static final String PUBLISH_SCRIPT =
+      """
+      fetch('/events', {method: 'POST', body: '{"topic":"orders","value":"x"}'})
+        .then(response => response.status)
       """;
 
   /**
@@ -86,6 +106,42 @@ class BrowserStreamIT {
 
       assertThat(produced.findViolations(receivedEvents(chromium))).isEmpty();
       assertThat(chromium.evaluate("opened").asInt()).isGreaterThanOrEqualTo(3);
+    }
+  }
+
+  /** With HTTP/1.1, the seventh request of a page would wait for one of the first six. */
+  @Test
+  void onePageHoldsFiftyStreamsOverHttp2() throws IOException, InterruptedException {
+    Optional<Path> browser = Chromium.find();
+    assumeThat(browser).as("no Chromium or Chrome on the PATH").isPresent();
+    CertificateAuthority.open(new SystemDisk(), directory.resolve("certs"))
+        .issue("server", List.of("127.0.0.1"));
+    ServerProcess.Command command =
+        new TestServer(directory)
+            .command(
+                "--dev",
+                "--port=0",
+                "--kafka-port=0",
+                "--data-dir=data",
+                "--tls-cert=certs/server.pem",
+                "--tls-key=certs/server-key.pem");
+    server = ServerProcess.start(command, HangTimeout.DURATION);
+
+    try (Chromium chromium =
+        Chromium.start(
+            browser.get(),
+            directory.resolve("profile"),
+            server.url().resolve("/health/live"),
+            "--ignore-certificate-errors")) {
+      assertThat(chromium.evaluate(PUBLISH_SCRIPT).asInt()).isEqualTo(201);
+      chromium.evaluate(OPEN_FIFTY_STREAMS_SCRIPT);
+      Awaitility.await().until(() -> chromium.evaluate("got.every(n => n === 1)").asBoolean());
+      assertThat(chromium.evaluate(PUBLISH_SCRIPT).asInt()).isEqualTo(201);
+
+      Awaitility.await().until(() -> chromium.evaluate("got.every(n => n === 2)").asBoolean());
+      assertThat(chromium.evaluate("errors").asInt()).isZero();
+      assertThat(chromium.text("performance.getEntriesByType('navigation')[0].nextHopProtocol"))
+          .isEqualTo("h2");
     }
   }
 

@@ -1,18 +1,16 @@
 package io.ottla.http.proxy;
 
-import io.helidon.webserver.CloseConnectionException;
-import io.helidon.webserver.ConnectionContext;
 import io.ottla.cluster.api.LeaderCallException;
 import io.ottla.cluster.membership.ControllerQuorum;
 import io.ottla.cluster.membership.Nodes;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.wire.body.StreamingRequestBody;
+import io.ottla.http.wire.connection.ClientConnection;
+import io.ottla.http.wire.connection.MonitoredClient;
 import io.ottla.http.wire.head.RequestHead;
-import io.ottla.http.wire.response.DisconnectDetector;
 import io.ottla.http.wire.response.ForwardedResponse;
-import io.ottla.http.wire.response.SlowClientMonitor;
-import io.ottla.http.wire.response.SlowClientMonitor.MonitoredClient;
+import io.ottla.http.wire.response.ReplyWriter;
 import io.ottla.platform.concurrent.RecurringTask;
 import io.ottla.platform.result.Appended;
 import java.io.IOException;
@@ -22,6 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
@@ -47,35 +46,33 @@ public final class RequestForwarder implements AutoCloseable {
   /** The maximum time to wait for a target node. Long enough to cover an election. */
   private static final long LEADER_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  /** The maximum number of upstream connections per client connection. */
+  /** The upstream connections that a client connection keeps, apart from those in use. */
   private static final int MAX_UPSTREAMS = 3;
 
   private static final long RETRY_BACKOFF_MS = 20;
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
   private static final Duration CONFIRMATION_TIMEOUT = Duration.ofSeconds(2);
 
-  /** Bodies up to this size are buffered until the response arrives, so that they can be resent. */
-  private static final int MAX_BUFFERED_BODY_BYTES = 64 * 1024;
+  /**
+   * Bodies up to this size are buffered until the response arrives, so that they can be resent.
+   * They reserve no memory, because the connection limit bounds their total.
+   */
+  private static final int MAX_BUFFERED_BODY_BYTES = 8 * 1024;
 
   private final Nodes nodes;
-  private final SlowClientMonitor slowClients;
   private final ForwardedRequestCounter counts;
-  private final Map<ConnectionContext, Map<Integer, Upstream>> upstreams =
-      new ConcurrentHashMap<>();
+  private final Map<ClientConnection, Set<Upstream>> upstreams = new ConcurrentHashMap<>();
   private final RecurringTask monitor =
       RecurringTask.onDemand("forwarder-monitor", CHECK_INTERVAL, this::closeStaleUpstreams);
 
-  private RequestForwarder(
-      Nodes nodes, SlowClientMonitor slowClients, ForwardedRequestCounter counts) {
+  private RequestForwarder(Nodes nodes, ForwardedRequestCounter counts) {
     this.nodes = nodes;
-    this.slowClients = slowClients;
     this.counts = counts;
   }
 
   /** Creates a forwarder and starts the thread that closes stale upstream connections. */
-  public static RequestForwarder start(
-      Nodes nodes, SlowClientMonitor slowClients, ForwardedRequestCounter counts) {
-    RequestForwarder forwarder = new RequestForwarder(nodes, slowClients, counts);
+  public static RequestForwarder start(Nodes nodes, ForwardedRequestCounter counts) {
+    RequestForwarder forwarder = new RequestForwarder(nodes, counts);
     forwarder.monitor.start(Thread.ofPlatform().daemon());
     return forwarder;
   }
@@ -86,7 +83,7 @@ public final class RequestForwarder implements AutoCloseable {
    */
   private Duration closeStaleUpstreams() {
     upstreams.values().stream()
-        .flatMap(byNode -> byNode.values().stream())
+        .flatMap(Set::stream)
         .filter(Upstream::isStale)
         .forEach(Upstream::close);
     return RecurringTask.repeatIf(!upstreams.isEmpty());
@@ -130,30 +127,30 @@ public final class RequestForwarder implements AutoCloseable {
   /**
    * Forwards a request and copies the response to the client. Blocks until the response ends.
    *
-   * @return whether the client's connection can be kept alive
    * @throws ProblemException if no node responded, in which case nothing was written to the client
    */
-  public boolean forward(
+  public void forward(
       RequestHead head,
       StreamingRequestBody body,
       ForwardingTarget target,
       MonitoredClient client,
-      DisconnectDetector disconnectDetector)
+      ReplyWriter writer)
       throws ProblemException, InterruptedException {
     byte @Nullable [] bufferedBody =
         target.body().isPresent()
             ? Arrays.copyOf(target.body().get().array(), target.body().get().limit())
-            : tryBufferBody(body, client);
+            : tryBufferBody(body);
     long startNanos = System.nanoTime();
     AtomicReference<@Nullable Upstream> current = new AtomicReference<>();
     if (bufferedBody != null) {
-      disconnectDetector.start(() -> closeIfPresent(current.get()));
+      client.onDisconnect(() -> closeIfPresent(current.getAndSet(null)));
     }
     while (true) {
       Upstream upstream = connect(client, target.node(), startNanos);
       upstream.setTarget(target);
       current.set(upstream);
       boolean sent = false;
+      boolean isReusable = false;
       try {
         if (upstream.isAlive()) {
           sent = true;
@@ -161,19 +158,27 @@ public final class RequestForwarder implements AutoCloseable {
           if (response.isPresent()) {
             counts.recordResponse(startNanos);
             nodes.members().urlOf(upstream.node()).ifPresent(response.get()::addNodeHeader);
-            return copyResponse(response.get(), head, body, client, upstream);
+            if (!body.isComplete()) {
+              writer.closeAfterResponse();
+            }
+            isReusable =
+                response.get().copyTo(writer)
+                    && body.isComplete()
+                    && current.getAndSet(null) != null;
+            return;
           }
         }
-        closeUpstream(client, upstream);
         backOffOrFail(startNanos);
       } catch (IOException e) {
-        closeUpstream(client, upstream);
+        upstream.close();
         LOG.debug("forwarded request received no response: node={}", upstream.node(), e);
         boolean canRetry = bufferedBody != null && (!sent || isReadOnly(head));
         if (!canRetry || !awaitTargetChange(target.node(), upstream.node(), startNanos)) {
           counts.recordFailure();
           throw outcomeUnknown(client, sent);
         }
+      } finally {
+        release(client.connection(), upstream, isReusable);
       }
     }
   }
@@ -222,40 +227,17 @@ public final class RequestForwarder implements AutoCloseable {
       byte @Nullable [] bufferedBody,
       Upstream upstream)
       throws IOException {
-    upstream.sendHeaders(head);
+    upstream.sendHeaders(head, bufferedBody == null ? body.contentLength() : bufferedBody.length);
     if (bufferedBody == null) {
-      Thread.ofVirtual().name("body-forwarder").start(() -> streamBody(body, upstream));
+      body.readAsync(() -> streamBody(body, upstream));
     } else {
       upstream.send(bufferedBody, bufferedBody.length);
       upstream.flush();
     }
-    ForwardedResponse response = new ForwardedResponse(upstream.in());
+    ForwardedResponse response = new ForwardedResponse(upstream.in(), head.isHead());
     return response.isNotLeader() && bufferedBody != null
         ? Optional.empty()
         : Optional.of(response);
-  }
-
-  /**
-   * Copies a response to the client. If the response is truncated, the client's connection is
-   * closed.
-   */
-  private boolean copyResponse(
-      ForwardedResponse response,
-      RequestHead head,
-      StreamingRequestBody body,
-      MonitoredClient client,
-      Upstream upstream) {
-    boolean keepAlive;
-    try {
-      keepAlive = response.copyTo(slowClients, client, head.isHead()) && body.isComplete();
-    } catch (IOException e) {
-      throw new CloseConnectionException("The upstream node disconnected.", e);
-    }
-    upstream.markUsed();
-    if (!keepAlive) {
-      closeUpstream(client, upstream);
-    }
-    return keepAlive;
   }
 
   private static ProblemException outcomeUnknown(MonitoredClient client, boolean sent) {
@@ -277,26 +259,24 @@ public final class RequestForwarder implements AutoCloseable {
     return System.nanoTime() - startNanos < LEADER_TIMEOUT_NANOS;
   }
 
-  /**
-   * Returns the body if it is small and has been fully received, or null if it must be streamed.
-   */
-  private static byte @Nullable [] tryBufferBody(StreamingRequestBody body, MonitoredClient client)
+  /** Returns whether an unread body is received completely before it is forwarded. */
+  public static boolean buffersBody(StreamingRequestBody body) {
+    return body.contentLength() >= 0 && body.contentLength() <= MAX_BUFFERED_BODY_BYTES;
+  }
+
+  /** Reads and returns the body if it is small, or returns null if it must be streamed. */
+  private static byte @Nullable [] tryBufferBody(StreamingRequestBody body)
       throws ProblemException {
-    if (!body.exists()) {
-      return new byte[0];
-    }
-    long contentLength = body.contentLength();
-    if (contentLength < 0
-        || contentLength > MAX_BUFFERED_BODY_BYTES
-        || client.connection().dataReader().available() < contentLength) {
+    if (!buffersBody(body)) {
       return null;
     }
-    byte[] bufferedBody = new byte[(int) contentLength];
+    // The extra byte is room for the read that finds the end.
+    byte[] buffer = new byte[(int) body.contentLength() + 1];
     int length = 0;
-    while (length < bufferedBody.length) {
-      length += body.read(bufferedBody, length, bufferedBody.length - length);
+    while (!body.isComplete()) {
+      length += Math.max(0, body.read(buffer, length, buffer.length - length));
     }
-    return bufferedBody;
+    return Arrays.copyOf(buffer, length);
   }
 
   private static void streamBody(StreamingRequestBody body, Upstream upstream) {
@@ -327,28 +307,11 @@ public final class RequestForwarder implements AutoCloseable {
   /** Returns a connection to the target node, waiting for one to become available if necessary. */
   private Upstream connect(MonitoredClient client, Supplier<OptionalInt> node, long startNanos)
       throws ProblemException, InterruptedException {
-    ConnectionContext connection = client.connection();
-    Map<Integer, Upstream> byNode =
-        upstreams.computeIfAbsent(connection, _ -> new ConcurrentHashMap<>());
-    monitor.wakeUp();
     while (true) {
       OptionalInt targetNode = node.get();
       try { // The target may now be this node, which is contacted like any other.
         if (targetNode.isPresent()) {
-          int id = targetNode.getAsInt();
-          if (!byNode.containsKey(id)) {
-            byNode.values().stream()
-                .skip(MAX_UPSTREAMS - 1)
-                .toList()
-                .forEach(excess -> closeUpstream(client, excess));
-            byNode.put(
-                id,
-                Upstream.open(
-                    nodes.transport(),
-                    id,
-                    ClientInfo.of(connection.remotePeer(), connection.isSecure())));
-          }
-          return byNode.get(id);
+          return acquire(client.connection(), targetNode.getAsInt());
         }
       } catch (IOException e) {
         LOG.debug("cannot connect to node: node={}", targetNode, e);
@@ -361,6 +324,23 @@ public final class RequestForwarder implements AutoCloseable {
       }
       backOffOrFail(startNanos);
     }
+  }
+
+  /** Returns an unused connection to a node, or opens one. HTTP/2 requests run concurrently. */
+  private Upstream acquire(ClientConnection connection, int node) throws IOException {
+    for (Upstream upstream : upstreams.getOrDefault(connection, Set.of())) {
+      if (upstream.node() == node && upstream.tryAcquire()) {
+        return upstream;
+      }
+    }
+    Upstream upstream =
+        Upstream.open(
+            nodes.transport(),
+            node,
+            new ClientInfo(connection.address(), connection.certificates()));
+    upstreams.computeIfAbsent(connection, _ -> ConcurrentHashMap.newKeySet()).add(upstream);
+    monitor.wakeUp();
+    return upstream;
   }
 
   private void backOffOrFail(long startNanos) throws ProblemException, InterruptedException {
@@ -379,16 +359,26 @@ public final class RequestForwarder implements AutoCloseable {
     TimeUnit.MILLISECONDS.sleep(RETRY_BACKOFF_MS);
   }
 
-  private void closeUpstream(MonitoredClient client, Upstream upstream) {
-    Optional.ofNullable(upstreams.get(client.connection()))
-        .ifPresent(byNode -> byNode.remove(upstream.node(), upstream));
-    upstream.close();
+  /** Ends a request's use of an upstream connection, and closes it unless it is worth keeping. */
+  private void release(ClientConnection connection, Upstream upstream, boolean isReusable) {
+    Set<Upstream> open = upstreams.get(connection);
+    if (isReusable
+        && open != null
+        && open.stream().filter(Upstream::isIdle).count() < MAX_UPSTREAMS) {
+      upstream.release();
+    } else {
+      Optional.ofNullable(open).ifPresent(set -> set.remove(upstream));
+      upstream.close();
+    }
+    if (!connection.isOpen()) {
+      onConnectionClosed(connection); // it may have closed before the upstream was opened
+    }
   }
 
   /** Closes the upstream connections of a client connection that has ended. */
-  public void onConnectionClosed(ConnectionContext connection) {
+  public void onConnectionClosed(ClientConnection connection) {
     Optional.ofNullable(upstreams.remove(connection))
-        .ifPresent(byNode -> byNode.values().forEach(Upstream::close));
+        .ifPresent(open -> open.forEach(Upstream::close));
   }
 
   @Override

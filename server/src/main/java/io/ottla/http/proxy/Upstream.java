@@ -2,7 +2,6 @@ package io.ottla.http.proxy;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.helidon.http.Header;
 import io.ottla.cluster.membership.PeerTransport;
 import io.ottla.http.wire.head.RequestHead;
 import io.ottla.replication.rpc.PeerConnection;
@@ -11,23 +10,31 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.nio.ByteBuffer;
-import java.util.List;
+import java.util.EnumSet;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.eclipse.jetty.http.HttpField;
+import org.eclipse.jetty.http.HttpHeader;
 
 /**
- * A connection to another node that carries the forwarded requests of one client connection. Used
- * by that connection's thread; any thread may close it.
+ * An HTTP/1.1 connection to another node that carries the forwarded requests of one client
+ * connection. Used by the request that has acquired it; any thread may close it.
  */
 final class Upstream implements AutoCloseable {
+  /** The headers that describe the client's connection or framing, and not its request. */
+  private static final Set<HttpHeader> STRIPPED_HEADERS =
+      EnumSet.of(
+          HttpHeader.HOST,
+          HttpHeader.CONNECTION,
+          HttpHeader.UPGRADE,
+          HttpHeader.EXPECT,
+          HttpHeader.CONTENT_LENGTH,
+          HttpHeader.TRANSFER_ENCODING);
 
-  private static final List<String> STRIPPED_HEADERS =
-      List.of("Expect", ForwardingTarget.CONSUMER_HEADER);
-  private static final List<String> BODY_HEADERS =
-      List.of("Content-Length", "Content-Encoding", "Transfer-Encoding");
   private static final long GRACE_NANOS = TimeUnit.MILLISECONDS.toNanos(700);
   private static final long PROBE_AFTER_IDLE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -35,6 +42,7 @@ final class Upstream implements AutoCloseable {
   private final PeerConnection connection;
   private final InputStream in;
   private final OutputStream out;
+  private final AtomicBoolean inUse = new AtomicBoolean(true);
   private long lastUsedNanos = System.nanoTime();
   private volatile boolean closed;
   private volatile ForwardingTarget target =
@@ -56,6 +64,7 @@ final class Upstream implements AutoCloseable {
     preamble.flush();
   }
 
+  /** Returns a new connection, which the caller has acquired. */
   static Upstream open(PeerTransport transport, int node, ClientInfo client) throws IOException {
     PeerConnection connection = transport.open(node, RequestForwarder.SERVICE);
     try {
@@ -99,29 +108,33 @@ final class Upstream implements AutoCloseable {
         && (System.nanoTime() - lastUsedNanos < PROBE_AFTER_IDLE_NANOS || connection.isAlive());
   }
 
-  /** Sends the request line and headers. The caller must then send the body, if any. */
-  void sendHeaders(RequestHead head) throws IOException {
+  /**
+   * Sends the request line and headers. The caller must then send the body, if any.
+   *
+   * @param contentLength the size of the body, or -1 if it will be sent in chunks
+   */
+  void sendHeaders(RequestHead head, long contentLength) throws IOException {
     lastUsedNanos = System.nanoTime();
     StringBuilder text = new StringBuilder(512);
     text.append(head.method()).append(' ').append(head.target().path());
     if (!head.target().query().isEmpty()) {
       text.append('?').append(head.target().query());
     }
-    text.append(head.isHttp10() ? " HTTP/1.0\r\n" : " HTTP/1.1\r\n");
-    for (Header header : head.headers().all()) {
-      boolean isReplaced =
-          target.body().isPresent()
-              && BODY_HEADERS.stream().anyMatch(header.name()::equalsIgnoreCase);
-      if (!isReplaced && STRIPPED_HEADERS.stream().noneMatch(header.name()::equalsIgnoreCase)) {
-        for (String value : header.allValues()) {
-          text.append(header.name()).append(": ").append(value).append("\r\n");
-        }
+    text.append(" HTTP/1.1\r\nHost: ").append(head.host().isEmpty() ? "localhost" : head.host());
+    text.append(
+        contentLength < 0
+            ? "\r\nTransfer-Encoding: chunked"
+            : "\r\nContent-Length: " + contentLength);
+    text.append("\r\n");
+    for (HttpField header : head.headers().all()) {
+      boolean isDecoded =
+          target.body().isPresent() && header.getHeader() == HttpHeader.CONTENT_ENCODING;
+      if (!isDecoded
+          && !STRIPPED_HEADERS.contains(header.getHeader())
+          && !header.is(ForwardingTarget.CONSUMER_HEADER)) {
+        text.append(header.getName()).append(": ").append(header.getValue()).append("\r\n");
       }
     }
-    target
-        .body()
-        .filter(ByteBuffer::hasRemaining)
-        .ifPresent(body -> text.append("Content-Length: ").append(body.remaining()).append("\r\n"));
     target
         .consumerId()
         .ifPresent(
@@ -145,8 +158,19 @@ final class Upstream implements AutoCloseable {
     out.flush();
   }
 
-  void markUsed() {
+  /** Takes the connection for one request. Returns false if another request is using it. */
+  boolean tryAcquire() {
+    return inUse.compareAndSet(false, true);
+  }
+
+  boolean isIdle() {
+    return !inUse.get();
+  }
+
+  /** Makes the connection available to the next request. */
+  void release() {
     lastUsedNanos = System.nanoTime();
+    inUse.set(false);
   }
 
   @Override

@@ -1,7 +1,5 @@
 package io.ottla.http.routing;
 
-import io.helidon.http.HeaderName;
-import io.helidon.http.HeaderNames;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.wire.head.MediaType;
 import io.ottla.http.wire.head.RequestHeaders;
@@ -27,13 +25,13 @@ public enum Deduplication {
   private static final List<Deduplication> ALL = List.of(values());
 
   @SuppressWarnings("ImmutableEnumChecker") // unmodifiable
-  private final List<HeaderName> headerNames;
+  private final List<String> headerNames;
 
   @SuppressWarnings("ImmutableEnumChecker") // unmodifiable
   private final List<String> fieldNames;
 
   Deduplication(List<String> headerNames, List<String> fieldNames) {
-    this.headerNames = headerNames.stream().map(HeaderNames::create).toList();
+    this.headerNames = headerNames;
     this.fieldNames = fieldNames;
   }
 
@@ -50,9 +48,9 @@ public enum Deduplication {
       if (route.deduplication().contains(mechanism)) {
         continue;
       }
-      for (HeaderName name : mechanism.headerNames) {
+      for (String name : mechanism.headerNames) {
         if (headers.first(name).isPresent()) {
-          throw unsupported(route, name.defaultCase());
+          throw unsupported(route, name);
         }
       }
       for (String name : mechanism.fieldNames) {

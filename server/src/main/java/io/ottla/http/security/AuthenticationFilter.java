@@ -1,13 +1,13 @@
 package io.ottla.http.security;
 
-import io.helidon.webserver.CloseConnectionException;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Route;
 import io.ottla.http.routing.Route.Permission;
+import io.ottla.http.wire.connection.CloseConnectionException;
+import io.ottla.http.wire.connection.MonitoredClient;
 import io.ottla.http.wire.head.Credentials;
 import io.ottla.http.wire.head.RequestHeaders;
-import io.ottla.http.wire.response.SlowClientMonitor.MonitoredClient;
 import io.ottla.platform.concurrent.RecurringTask;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.authentication.ClientCertificates;
@@ -15,10 +15,8 @@ import io.ottla.security.authentication.PerOwnerLimiter;
 import io.ottla.security.authentication.Principal;
 import io.ottla.security.authentication.QuotaTracker;
 import io.ottla.security.authentication.RateLimits;
-import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -164,7 +162,7 @@ public final class AuthenticationFilter implements AutoCloseable {
 
   private Session authenticateCertificate(MonitoredClient client)
       throws ProblemException, InterruptedException {
-    List<X509Certificate> chain = certificates(client);
+    List<X509Certificate> chain = client.connection().certificates();
     if (chain.isEmpty()) {
       throw unauthenticated(
           "Authentication is required. Send a token as \"Authorization: Bearer TOKEN\"."
@@ -183,15 +181,6 @@ public final class AuthenticationFilter implements AutoCloseable {
     return new Session(principal.get(), () -> authenticators.authenticate(chain).equals(principal));
   }
 
-  /** Returns the client's certificate chain, leaf first, or an empty list if it presented none. */
-  private static List<X509Certificate> certificates(MonitoredClient client) {
-    return client.connection().remotePeer().tlsCertificates().stream()
-        .flatMap(Arrays::stream)
-        .filter(X509Certificate.class::isInstance)
-        .map(X509Certificate.class::cast)
-        .toList();
-  }
-
   private static ProblemException rateLimited(String detail, Duration retryAfter) {
     return new ProblemException(
         new Problem(
@@ -203,10 +192,9 @@ public final class AuthenticationFilter implements AutoCloseable {
   }
 
   private Duration failureDelay(MonitoredClient client) {
-    return client.connection().remotePeer().address() instanceof InetSocketAddress address
-            && address.getAddress() != null
-        ? authenticators.failedAttempts().recordFailure(address.getAddress())
-        : Duration.ZERO;
+    return authenticators
+        .failedAttempts()
+        .recordFailure(client.connection().address().getAddress());
   }
 
   private static ProblemException unauthenticated(String detail) {

@@ -1,11 +1,8 @@
 package io.ottla.http.server;
 
-import io.helidon.http.HeaderName;
-import io.helidon.http.HeaderNames;
+import io.ottla.http.wire.connection.MonitoredClient;
 import io.ottla.http.wire.head.RequestHead;
 import io.ottla.http.wire.head.RequestHeaders;
-import io.ottla.http.wire.response.SlowClientMonitor.MonitoredClient;
-import java.net.InetSocketAddress;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -20,7 +17,6 @@ public final class AccessLog {
   public static final String LOGGER = "access";
 
   private static final Logger LOG = LoggerFactory.getLogger(LOGGER);
-  private static final HeaderName REQUEST_ID = HeaderNames.create(RequestHeaders.REQUEST_ID);
   private static final Pattern NOT_PRINTABLE = Pattern.compile("[^\\x21-\\x7e]");
   private static final int MAX_CHARACTERS = 200;
   static final String UNKNOWN = "-";
@@ -38,7 +34,9 @@ public final class AccessLog {
       String method = request == null ? UNKNOWN : sanitize(request.method());
       String path = request == null ? UNKNOWN : sanitize(request.target().path());
       String requestId =
-          request == null ? UNKNOWN : sanitize(request.headers().first(REQUEST_ID).orElse(UNKNOWN));
+          request == null
+              ? UNKNOWN
+              : sanitize(request.headers().first(RequestHeaders.REQUEST_ID).orElse(UNKNOWN));
       long micros = (System.nanoTime() - client.startNanos()) / 1_000;
       LOG.atInfo()
           .addKeyValue("method", method)
@@ -52,11 +50,9 @@ public final class AccessLog {
     }
   }
 
-  /** Returns the client's IP address, or {@link #UNKNOWN}. */
+  /** Returns the client's IP address. */
   static String remoteAddress(MonitoredClient client) {
-    return client.connection().remotePeer().address() instanceof InetSocketAddress address
-        ? address.getAddress().getHostAddress()
-        : UNKNOWN;
+    return client.connection().address().getAddress().getHostAddress();
   }
 
   /**

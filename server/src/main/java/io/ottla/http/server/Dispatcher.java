@@ -1,8 +1,5 @@
 package io.ottla.http.server;
 
-import io.helidon.common.buffers.DataReader;
-import io.helidon.http.Headers;
-import io.helidon.webserver.CloseConnectionException;
 import io.ottla.http.handler.audit.AuditEntries;
 import io.ottla.http.handler.metrics.ServerCounts;
 import io.ottla.http.handler.registry.RegistryErrors;
@@ -10,6 +7,7 @@ import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.proxy.ForwardingTarget;
+import io.ottla.http.proxy.RequestForwarder;
 import io.ottla.http.routing.Deduplication;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Request.RequestMemory;
@@ -23,21 +21,22 @@ import io.ottla.http.security.CrossOrigin;
 import io.ottla.http.server.NodeRouter.Destination;
 import io.ottla.http.server.RouteTable.Match;
 import io.ottla.http.wire.body.BodyReader;
-import io.ottla.http.wire.body.FramedBody;
-import io.ottla.http.wire.body.MeteredConnection;
+import io.ottla.http.wire.body.RequestContent;
 import io.ottla.http.wire.body.StreamingRequestBody;
+import io.ottla.http.wire.connection.ClientConnection;
+import io.ottla.http.wire.connection.CloseConnectionException;
+import io.ottla.http.wire.connection.HeadMemory;
+import io.ottla.http.wire.connection.MonitoredClient;
+import io.ottla.http.wire.connection.UnauthenticatedMemory;
 import io.ottla.http.wire.head.HostCheck;
 import io.ottla.http.wire.head.MediaType;
 import io.ottla.http.wire.head.PercentEncoding;
 import io.ottla.http.wire.head.RequestHead;
 import io.ottla.http.wire.head.RequestHeaders;
-import io.ottla.http.wire.response.DisconnectDetector;
 import io.ottla.http.wire.response.Gzip;
 import io.ottla.http.wire.response.Reply;
-import io.ottla.http.wire.response.ReplyHead;
 import io.ottla.http.wire.response.ReplyWriter;
 import io.ottla.http.wire.response.SlowClientMonitor;
-import io.ottla.http.wire.response.SlowClientMonitor.MonitoredClient;
 import io.ottla.http.wire.response.StreamBody;
 import io.ottla.platform.memory.MemoryPool;
 import io.ottla.platform.memory.MemoryReservation;
@@ -58,10 +57,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Processes each request: checks its origin, finds its route, authorizes it, reads the body, calls
  * the handler and writes the response. Streaming handlers read the body themselves. Runs on the
- * connection's virtual thread.
+ * request's virtual thread.
  *
- * <p>If a request was not read completely, the connection is closed after the response. The
- * remaining bytes could otherwise be parsed as another request (request smuggling).
+ * <p>If a request was not read completely, an HTTP/1.x connection is closed after the response.
  */
 final class Dispatcher {
   private static final Logger LOG = LoggerFactory.getLogger(Dispatcher.class);
@@ -78,7 +76,7 @@ final class Dispatcher {
   private final AuthenticationFilter authFilter;
   private final SlowClientMonitor slowClients;
   private final MemoryPool requestPool;
-  private final AnonymousBodies anonymousBodies;
+  private final UnauthenticatedMemory unauthenticatedMemory;
   private final int maxBodyBytes;
   private final OpenStreams streams;
   private final StreamingRequestBody.BodyContext bodyContext;
@@ -116,7 +114,7 @@ final class Dispatcher {
     this.authFilter = authFilter;
     this.slowClients = slowClients;
     this.requestPool = requestPool;
-    this.anonymousBodies = new AnonymousBodies(requestPool);
+    this.unauthenticatedMemory = new UnauthenticatedMemory(requestPool);
     this.maxBodyBytes = maxBodyBytes;
     this.streams = streams;
     this.router = new NodeRouter(hostCheck);
@@ -180,98 +178,113 @@ final class Dispatcher {
     return requestPool;
   }
 
+  /** Returns the memory for a connection's input that belongs to no single request. */
+  MemoryPool requestPoolOf(ClientConnection connection) {
+    return connection.owner().isPresent()
+        ? requestPool
+        : unauthenticatedMemory.newHolder(connection::close).pool();
+  }
+
+  UnauthenticatedMemory unauthenticatedMemory() {
+    return unauthenticatedMemory;
+  }
+
+  SlowClientMonitor slowClients() {
+    return slowClients;
+  }
+
   /** Returns the bytes reserved by requests, including their headers and parsed events. */
   long reservedRequestBytes() {
     return requestPool.reservedBytes();
   }
 
   /**
+   * The means to read one request's body and write its response.
+   *
+   * @param responseMemory the reservation of {@code writer}
+   * @param headBytes the heap that the request line and headers occupy
+   */
+  record Transport(
+      MonitoredClient client,
+      RequestContent content,
+      ReplyWriter writer,
+      MemoryReservation responseMemory,
+      long headBytes) {}
+
+  /**
    * Processes a request and writes the response.
    *
-   * @param detector not yet started; if this call starts it, the caller must await it before
-   *     reading the next request
-   * @return whether the connection can be kept alive
+   * @throws CloseConnectionException if the request must be aborted
    */
-  boolean handle(RequestHead request, MonitoredClient client, DisconnectDetector detector) {
+  void handle(RequestHead request, Transport transport) throws InterruptedException {
     inFlight.incrementAndGet();
-    var memory =
-        new RequestMemory(
-            new MemoryReservation(requestPool), new MemoryReservation(slowClients.responsePool()));
+    MonitoredClient client = transport.client();
+    var memory = new RequestMemory(new MemoryReservation(requestPool), transport.responseMemory());
     try (memory;
-        StreamingRequestBody body = openBody(request, client);
-        BodyReader reader = new BodyReader(requestPool)) {
-      Exchange exchange = new Exchange(body, reader, detector);
-      Destination destination = router.destinationOf(request, routes);
-      Reply reply;
-      try {
-        if (destination == Destination.REMOTE_CONTROLLER) {
-          markReceived(client);
-          return router.forwardToController(request, body, client, detector, stopping);
-        }
-        reply =
-            destination == Destination.LOCAL_CONTROLLER
-                ? handleAsController(request, client, exchange, memory)
-                : handleLocally(request, client, exchange, memory);
-        ForwardingTarget target =
-            reply
-                .problem()
-                .flatMap(Problem::forwardTo)
-                .map(exchange::forwardingTarget)
-                .orElse(null);
-        if (target != null) {
-          return router.forward(request, body, target, client, detector, stopping);
-        }
-      } catch (ProblemException e) {
-        reply = NodeRouter.errorReply(e.problem(), client);
+        Exchange exchange = new Exchange(transport)) {
+      if (exchange.body.exists()) {
+        slowClients.beginReceive(exchange.receiver, client.startNanos());
       }
-      reply = withRequestId(RegistryErrors.adapt(request.target().path(), reply), request);
-      markReceived(client);
-      counts.recordResponse(exchange.route, reply);
-      audit.write(request, client, exchange.route, exchange.principal, exchange.request, reply);
-      if (exchange.route != null && exchange.route.isAnonymous()) {
-        anonymousBodies.beginTransfer(
-            client, reader); // the body is held until the response is sent
+      respond(request, client, exchange, memory);
+      if (!exchange.body.isComplete()) {
+        exchange.body.drain(slowClients.limits().requestTimeout());
       }
-      return sendResponse(request, client, body, reply, memory);
-    } catch (DataReader.InsufficientDataAvailableException e) {
-      throw new CloseConnectionException("The client disconnected.", e);
-    } catch (InterruptedException e) {
-      throw new CloseConnectionException("The server is stopping.", e);
     } finally {
-      anonymousBodies.endTransfer();
       streams.release(client);
       authFilter.onRequestComplete(client);
       inFlight.decrementAndGet();
     }
   }
 
-  /** Writes the response, and returns whether the connection can serve another request. */
-  private boolean sendResponse(
-      RequestHead request,
-      MonitoredClient client,
-      StreamingRequestBody body,
-      Reply reply,
-      RequestMemory memory)
+  private void respond(
+      RequestHead request, MonitoredClient client, Exchange exchange, RequestMemory memory)
       throws InterruptedException {
-    // Clear any interrupt from a cancelled wait, or the write would close the socket.
-    boolean interrupted = Thread.interrupted();
-    boolean close = interrupted || stopping || !request.keepAlive() || !body.isComplete();
-    ReplyWriter writer = new ReplyWriter(slowClients, client);
+    Destination destination = router.destinationOf(request, routes);
+    Reply reply;
+    try {
+      exchange.reserveHead();
+      if (destination == Destination.REMOTE_CONTROLLER) {
+        if (!RequestForwarder.buffersBody(exchange.body)) {
+          exchange.markReceived(); // the controller enforces the request timeout, if one applies
+        }
+        router.forwardToController(request, exchange.body, client, exchange.writer, stopping);
+        return;
+      }
+      reply =
+          destination == Destination.LOCAL_CONTROLLER
+              ? handleAsController(request, client, exchange, memory)
+              : handleLocally(request, client, exchange, memory);
+      ForwardingTarget target =
+          reply.problem().flatMap(Problem::forwardTo).map(exchange::forwardingTarget).orElse(null);
+      if (target != null) {
+        router.forward(request, exchange.body, target, client, exchange.writer, stopping);
+        return;
+      }
+    } catch (ProblemException e) {
+      reply = NodeRouter.errorReply(e.problem(), client);
+    }
+    reply = withRequestId(RegistryErrors.adapt(request.target().path(), reply), request);
+    exchange.markReceived();
+    counts.recordResponse(exchange.route, reply);
+    audit.write(request, client, exchange.route, exchange.principal, exchange.request, reply);
+    if (exchange.anonymousBody != null) {
+      exchange.anonymousBody.beginTransfer(); // the body is held until the response is sent
+    }
+    sendResponse(request, exchange, reply, memory);
+  }
+
+  private void sendResponse(
+      RequestHead request, Exchange exchange, Reply reply, RequestMemory memory)
+      throws InterruptedException {
+    // Clear any interrupt from a cancelled wait, or a write could close the socket.
+    if (Thread.interrupted() || stopping || !exchange.body.isComplete()) {
+      exchange.writer.closeAfterResponse();
+    }
     switch (reply) {
       case Reply.Buffered buffered ->
-          writer.send(
-              Gzip.maybeCompress(buffered, request.headers(), memory.response()),
-              request.isHead(),
-              persistence(request, close));
-      case Reply.Streamed streamed -> {
-        writeStream(streamed, request, writer, memory.response());
-        return false;
-      }
+          exchange.writer.send(Gzip.maybeCompress(buffered, request.headers(), memory.response()));
+      case Reply.Streamed streamed -> writeStream(streamed, exchange.writer);
     }
-    if (!body.isComplete()) {
-      body.drain(slowClients.limits().requestTimeout());
-    }
-    return !close;
   }
 
   private Reply handleAsController(
@@ -285,7 +298,7 @@ final class Dispatcher {
   private Reply handleLocally(
       RequestHead request, MonitoredClient client, Exchange exchange, RequestMemory memory) {
     Optional<String> consumer =
-        MeteredConnection.isForwarded(client.connection())
+        client.connection().isForwarded()
             ? request.headers().first(ForwardingTarget.CONSUMER_HEADER)
             : Optional.empty();
     return consumer.isEmpty()
@@ -295,8 +308,7 @@ final class Dispatcher {
             .call(() -> checkOriginAndRoute(request, client, exchange, memory));
   }
 
-  private void writeStream(
-      Reply.Streamed reply, RequestHead request, ReplyWriter writer, MemoryReservation memory) {
+  private void writeStream(Reply.Streamed reply, ReplyWriter writer) throws InterruptedException {
     StreamBody body = reply.body();
     streams.add(body);
     counts.addStreams(1);
@@ -304,26 +316,30 @@ final class Dispatcher {
       body.end(); // shutdown may have begun before this stream was registered
     }
     try {
-      writer.stream(reply, request, memory);
+      writer.stream(reply);
     } finally {
       counts.addStreams(-1);
       streams.remove(body);
     }
   }
 
-  /**
-   * Responds with an error to a request whose headers could not be read. The caller must close the
-   * connection afterwards.
-   */
-  void reject(Problem problem, MonitoredClient client) {
+  /** Responds with an error to a request that cannot be routed, and ends an HTTP/1.x connection. */
+  void reject(Problem problem, MonitoredClient client, ReplyWriter writer) {
     inFlight.incrementAndGet();
     try {
-      markReceived(client);
       Reply.Buffered reply = RequestErrors.toReply(problem, client.isProduce(), false);
       counts.recordResponse(null, reply);
-      new ReplyWriter(slowClients, client).send(reply, false, ReplyHead.Persistence.CLOSE);
+      writer.closeAfterResponse();
+      writer.send(reply);
     } finally {
       inFlight.decrementAndGet();
+    }
+  }
+
+  /** Discards the body of a rejected request, so that its client gets to read the response. */
+  void drain(RequestContent content) throws InterruptedException {
+    try (StreamingRequestBody body = new StreamingRequestBody(content, bodyContext)) {
+      body.drain(slowClients.limits().requestTimeout());
     }
   }
 
@@ -336,49 +352,22 @@ final class Dispatcher {
         .orElse(reply);
   }
 
-  private static ReplyHead.Persistence persistence(RequestHead request, boolean close) {
-    if (close) {
-      return ReplyHead.Persistence.CLOSE;
-    }
-    return request.isHttp10()
-        ? ReplyHead.Persistence.EXPLICIT_KEEP_ALIVE
-        : ReplyHead.Persistence.KEEP_ALIVE;
-  }
-
-  private StreamingRequestBody openBody(RequestHead request, MonitoredClient client) {
-    boolean expectsContinue = request.headers().expectsContinue() && !request.isHttp10();
-    return new StreamingRequestBody(
-        new FramedBody(
-            client.connection().dataReader(),
-            client.connection().dataWriter(),
-            request.contentLength(),
-            expectsContinue),
-        bodyContext,
-        bytes -> client.quotaTracker().recordReceived(bytes));
-  }
-
-  /**
-   * Takes ownership of the request for this thread. Throws if it has already timed out, so that it
-   * is not processed further.
-   */
-  private void markReceived(MonitoredClient client) {
-    if (!slowClients.tryMarkReceived(client)) {
-      throw requestTimedOut();
-    }
-  }
-
-  private static CloseConnectionException requestTimedOut() {
-    return new CloseConnectionException("Timed out receiving the request.");
-  }
-
   /** The mutable state of an in-flight request. Confined to the request's thread. */
-  private static final class Exchange {
+  private final class Exchange implements AutoCloseable {
+    private final MonitoredClient client;
+    private final ReplyWriter writer;
+    private final long headBytes;
     private final StreamingRequestBody body;
+    private final SlowClientMonitor.Receiver receiver;
 
     /** Buffers the body for non-streaming handlers. */
-    private final BodyReader reader;
+    private final BodyReader reader = new BodyReader(requestPool);
 
-    private final DisconnectDetector detector;
+    /** Null unless the head is large and the request is not yet authenticated. */
+    private @Nullable HeadMemory headMemory;
+
+    /** The memory of the body; null unless the route is anonymous. */
+    private UnauthenticatedMemory.@Nullable Holder anonymousBody;
 
     /** Null until a route has matched. */
     private @Nullable Route route;
@@ -389,10 +378,55 @@ final class Dispatcher {
     /** The request passed to the handler; null until it has been received. */
     private @Nullable Request request;
 
-    private Exchange(StreamingRequestBody body, BodyReader reader, DisconnectDetector detector) {
-      this.body = body;
-      this.reader = reader;
-      this.detector = detector;
+    private Exchange(Transport transport) {
+      this.client = transport.client();
+      this.writer = transport.writer();
+      this.headBytes = transport.headBytes();
+      this.receiver = transport.content()::expire;
+      this.body =
+          new StreamingRequestBody(
+              transport.content(),
+              bodyContext,
+              bytes -> client.quotaTracker().recordReceived(bytes));
+    }
+
+    private void reserveHead() throws ProblemException {
+      if (headBytes > HeadMemory.UNTRACKED_BYTES) {
+        headMemory = new HeadMemory(unauthenticatedMemory, client::disconnect);
+        if (!headMemory.ensureReserved(headBytes)) {
+          throw ProblemException.overloaded();
+        }
+      }
+    }
+
+    /**
+     * Makes the request and its connection owned. Nothing else ends their unauthenticated state.
+     */
+    private void setOwner(Principal owner, RequestMemory memory) throws ProblemException {
+      client.setOwner(owner);
+      HeadMemory unauthenticated = headMemory;
+      headMemory = null;
+      if (unauthenticated != null && !unauthenticated.moveTo(memory.request())) {
+        throw ProblemException.overloaded();
+      }
+    }
+
+    /** Stops the request timeout, once the request has arrived or will not be read further. */
+    private void markReceived() {
+      slowClients.endReceive(receiver);
+    }
+
+    @Override
+    public void close() {
+      markReceived();
+      reader.close();
+      body.close();
+      if (headMemory != null) {
+        headMemory.close();
+      }
+      if (anonymousBody != null) {
+        anonymousBody.endTransfer();
+      }
     }
 
     /** Returns the forwarding target for a request whose body has already been read. */
@@ -413,7 +447,7 @@ final class Dispatcher {
     Optional<String> corsOrigin;
     try {
       corsOrigin =
-          MeteredConnection.isForwarded(client.connection())
+          client.connection().isForwarded()
               ? hostCheck.corsOrigin(request.host(), headers)
               : hostCheck.check(request.host(), headers);
     } catch (ProblemException e) {
@@ -448,15 +482,15 @@ final class Dispatcher {
       if (!found.route().isSafe()) {
         hostCheck.checkUnsafeRequest(headers);
       }
-      Map<String, String> query = authorizeAndParseQuery(found.route(), request, client, exchange);
+      Map<String, String> query = authorizeAndParseQuery(found.route(), request, exchange, memory);
       Deduplication.rejectUnsupported(found.route(), headers, query);
-      BodyHandler bodyHandler = selectHandler(found.route(), headers.all(), body);
+      BodyHandler bodyHandler = selectHandler(found.route(), headers, body);
       if (bodyHandler instanceof BodyHandler.Buffered(RequestHandler _, int maxBytes)
           && body.exists()) {
         readBody(found.route(), client, exchange, maxBytes);
         memory.request().setBodyBytes(reader.bytes().length);
       }
-      markReceived(client);
+      exchange.markReceived();
       Request parsed =
           new Request(
               found.parameters(),
@@ -466,7 +500,7 @@ final class Dispatcher {
               reader.lengthBytes(),
               memory,
               exchange.principal == null ? Principal.ANONYMOUS : exchange.principal,
-              exchange.detector::start,
+              client::onDisconnect,
               () -> streams.acquire(client),
               () -> Optional.of(AccessLog.remoteAddress(client)),
               client.quotaTracker());
@@ -479,7 +513,7 @@ final class Dispatcher {
       return RequestErrors.toReply(Problem.of(e.error()), isProduce, handlerStarted);
     } catch (InterruptedException e) {
       return RequestErrors.toReply(Problem.STOPPING, isProduce, handlerStarted);
-    } catch (CloseConnectionException | DataReader.InsufficientDataAvailableException e) {
+    } catch (CloseConnectionException e) {
       throw e;
     } catch (RuntimeException | Error e) {
       LOG.error("request failed: path={}", RequestErrors.sanitize(request.target().path()), e);
@@ -491,7 +525,12 @@ final class Dispatcher {
       throws ProblemException {
     int maxBytes = Math.min(maxRouteBytes, maxBodyBytesFor(exchange.principal));
     if (route.isAnonymous()) {
-      anonymousBodies.read(client, exchange.reader, exchange.body, maxBytes);
+      UnauthenticatedMemory.Holder holder = unauthenticatedMemory.newHolder(client::disconnect);
+      exchange.anonymousBody = holder;
+      exchange.reader.setPool(holder.pool(), UnauthenticatedMemory.TIMEOUT);
+      holder.beginTransfer();
+      exchange.reader.read(exchange.body, maxBytes);
+      holder.endTransfer();
     } else {
       exchange.reader.read(exchange.body, maxBytes);
     }
@@ -514,16 +553,16 @@ final class Dispatcher {
 
   /** Returns the query parameters, without a token. Handlers therefore cannot log or echo it. */
   private Map<String, String> authorizeAndParseQuery(
-      Route route, RequestHead request, MonitoredClient client, Exchange exchange)
+      Route route, RequestHead request, Exchange exchange, RequestMemory memory)
       throws ProblemException, InterruptedException {
     if (!route.acceptsTokenInUrl()) {
-      authorize(route, request.headers(), Optional.empty(), client, exchange);
+      authorize(route, request.headers(), Optional.empty(), exchange, memory);
       return PercentEncoding.parseQuery(request.target().query());
     }
     Map<String, String> query =
         new LinkedHashMap<>(PercentEncoding.parseQuery(request.target().query()));
     Optional<String> urlToken = Optional.ofNullable(query.remove("access_token"));
-    authorize(route, request.headers(), urlToken, client, exchange);
+    authorize(route, request.headers(), urlToken, exchange, memory);
     return query;
   }
 
@@ -535,23 +574,28 @@ final class Dispatcher {
       Route route,
       RequestHeaders headers,
       Optional<String> urlToken,
-      MonitoredClient client,
-      Exchange exchange)
+      Exchange exchange,
+      RequestMemory memory)
       throws ProblemException, InterruptedException {
     Permission required = route.permission().orElse(DEFAULT_PERMISSION);
-    if (required instanceof Permission.None || authFilter.isDisabled()) {
+    if (required instanceof Permission.None) {
       return;
     }
-    Principal principal = authFilter.authenticate(route, headers, urlToken, client);
+    if (authFilter.isDisabled()) {
+      exchange.setOwner(Principal.ANONYMOUS, memory);
+      return;
+    }
+    Principal principal = authFilter.authenticate(route, headers, urlToken, exchange.client);
     exchange.principal = principal;
+    exchange.setOwner(principal, memory);
     if (!required.isGrantedBy(principal.permissions())) {
       throw AuthenticationFilter.forbidden(principal, required);
     }
   }
 
   /** Selects the handler for the body's media type and sets up decompression. */
-  private static BodyHandler selectHandler(Route route, Headers headers, StreamingRequestBody body)
-      throws ProblemException {
+  private static BodyHandler selectHandler(
+      Route route, RequestHeaders headers, StreamingRequestBody body) throws ProblemException {
     Map<MediaType, BodyHandler> handlers = route.handlers();
     if (!body.exists() && handlers.size() == 1) {
       return handlers.values().iterator().next();

@@ -1,23 +1,12 @@
 package io.ottla.http.server;
 
-import io.helidon.common.buffers.BufferData;
-import io.helidon.webserver.CloseConnectionException;
-import io.helidon.webserver.ConnectionContext;
-import io.helidon.webserver.WebServer;
-import io.helidon.webserver.WebServerConfig;
-import io.helidon.webserver.spi.ServerConnection;
-import io.helidon.webserver.spi.ServerConnectionSelector;
 import io.ottla.cluster.membership.Nodes;
 import io.ottla.http.handler.audit.AuditEntry;
 import io.ottla.http.handler.metrics.KafkaStats;
-import io.ottla.http.proxy.ForwardedConnection;
 import io.ottla.http.proxy.RequestForwarder;
 import io.ottla.http.security.AddressLimit;
-import io.ottla.http.security.AddressQuotas;
 import io.ottla.http.security.AuthenticationFilter;
-import io.ottla.http.security.tls.HandshakeMonitor;
 import io.ottla.http.wire.body.BodyReader;
-import io.ottla.http.wire.body.MeteredConnection;
 import io.ottla.http.wire.head.AllowedOrigins;
 import io.ottla.http.wire.head.HostCheck;
 import io.ottla.http.wire.response.SlowClientMonitor;
@@ -27,26 +16,20 @@ import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.tls.TlsIdentity;
 import io.ottla.security.token.Tokens;
 import io.ottla.service.Services;
-import java.io.IOException;
-import java.net.Socket;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The HTTP server. Helidon accepts connections and runs each as an {@link HttpConnection}. A single
- * {@link Dispatcher} routes all requests. Thread-safe.
+ * The HTTP server. A {@link HttpListener} receives requests with Jetty, and a single {@link
+ * Dispatcher} routes them. Thread-safe.
  */
 public final class HttpServer {
-  /** How long the server tries to rebind its port after the listener fails. */
-  private static final Duration REBIND_TIMEOUT = Duration.ofSeconds(30);
-
   /** How long {@link #stop} waits for running handlers. */
   private static final Duration HANDLER_GRACE_PERIOD = Duration.ofSeconds(10);
 
@@ -56,24 +39,11 @@ public final class HttpServer {
    */
   private static final Duration CLIENT_GRACE_PERIOD = Duration.ofMillis(500);
 
-  /** The maximum interval between checks for idle connections. */
-  private static final Duration MAX_IDLE_CHECK_INTERVAL = Duration.ofSeconds(30);
-
-  private static final int BACKLOG = 4096;
-
-  /**
-   * The socket send buffer size. If unbounded, it grows to megabytes of data that a stream's client
-   * may never read.
-   */
-  private static final int SEND_BUFFER_BYTES = 128 * 1024;
-
-  private final Listener listener;
+  private final HttpListener listener;
   private final Dispatcher dispatcher;
   private final AuthenticationFilter authFilter;
-  private final Optional<HandshakeMonitor> handshakes;
   private final Security security;
   private final SlowClientMonitor slowClients;
-  private final AddressQuotas unlimitedQuotas = connectionQuotas(AddressLimit.NONE);
   private volatile @Nullable RequestForwarder forwarder;
 
   /**
@@ -84,7 +54,7 @@ public final class HttpServer {
    * @param maxConnections the maximum number of concurrent connections; further clients wait until
    *     one closes
    * @param memory the memory budget for requests and responses
-   * @param onListenerFailure called if the listener fails and the port cannot be rebound
+   * @param onListenerFailure called if the listener can never accept a connection again
    * @param limits client quotas and timeouts
    * @param security authentication, TLS and origin settings
    */
@@ -196,24 +166,17 @@ public final class HttpServer {
             Duration.ofSeconds(60),
             Duration.ofSeconds(30),
             Duration.ofMinutes(5));
-
-    private Duration idleCheckInterval() {
-      Duration quarter = idleTimeout.dividedBy(4);
-      return quarter.compareTo(MAX_IDLE_CHECK_INTERVAL) < 0 ? quarter : MAX_IDLE_CHECK_INTERVAL;
-    }
   }
 
   private HttpServer(
-      Listener listener,
+      HttpListener listener,
       Dispatcher dispatcher,
       AuthenticationFilter authFilter,
-      Optional<HandshakeMonitor> handshakes,
       Security security,
       SlowClientMonitor slowClients) {
     this.listener = listener;
     this.dispatcher = dispatcher;
     this.authFilter = authFilter;
-    this.handshakes = handshakes;
     this.security = security;
     this.slowClients = slowClients;
   }
@@ -267,26 +230,11 @@ public final class HttpServer {
 
   /** Starts forwarding requests to other nodes and accepting the requests that they forward. */
   void enableForwarding(Nodes nodes) {
-    RequestForwarder newForwarder =
-        RequestForwarder.start(nodes, slowClients, dispatcher.counts().forwarded());
+    RequestForwarder newForwarder = RequestForwarder.start(nodes, dispatcher.counts().forwarded());
     forwarder = newForwarder;
     dispatcher.router().setForwarder(newForwarder);
 
-    nodes.transport().registerSocketService(RequestForwarder.SERVICE, this::serveForwarded);
-  }
-
-  /**
-   * Serves a connection forwarded by another node. That node enforces the per-address connection
-   * quota.
-   */
-  private void serveForwarded(Socket socket) throws IOException {
-    MeteredConnection connection =
-        new MeteredConnection(ForwardedConnection.accept(socket), dispatcher.requestPool(), true);
-    try {
-      new HttpConnection(connection, dispatcher, slowClients, unlimitedQuotas).run();
-    } catch (CloseConnectionException e) {
-      // The client or the forwarding node disconnected.
-    }
+    nodes.transport().registerSocketService(RequestForwarder.SERVICE, listener::serveForwarded);
   }
 
   static HttpServer start(Config config, RouteTable routes) {
@@ -309,15 +257,6 @@ public final class HttpServer {
     AuthenticationFilter authFilter =
         AuthenticationFilter.start(config.security().authenticators());
     ClientLimits limits = config.limits();
-    AddressQuotas addressQuotas = connectionQuotas(limits.connectionsPerAddress());
-    Optional<HandshakeMonitor> handshakes =
-        config
-            .security()
-            .tls()
-            .map(
-                _ ->
-                    HandshakeMonitor.start(
-                        addressQuotas, limits.requestTimeout(), slowClients.nanoTime()));
     Dispatcher dispatcher =
         new Dispatcher(
             new HostCheck(config.security().origins()),
@@ -331,67 +270,13 @@ public final class HttpServer {
         .tls()
         .ifPresent(tls -> dispatcher.counts().registerCertificate("clients", tls::expiresAt));
     try {
-      Listener listener =
-          Listener.start(
-              config.host(),
-              config.port(),
-              port ->
-                  build(
-                      config,
-                      port,
-                      new HttpSelector(
-                          dispatcher,
-                          slowClients,
-                          dispatcher.requestPool(),
-                          addressQuotas,
-                          handshakes)),
-              REBIND_TIMEOUT,
-              config.onListenerFailure(),
-              () -> dispatcher.counts().connections() > 0);
-      return new HttpServer(
-          listener, dispatcher, authFilter, handshakes, config.security(), slowClients);
+      HttpListener listener = HttpListener.start(config, dispatcher);
+      return new HttpServer(listener, dispatcher, authFilter, config.security(), slowClients);
     } catch (RuntimeException e) {
-      handshakes.ifPresent(HandshakeMonitor::close);
       authFilter.close();
       slowClients.close();
       throw e;
     }
-  }
-
-  private static AddressQuotas connectionQuotas(AddressLimit limit) {
-    return new AddressQuotas("too_many_connections", "connections", limit);
-  }
-
-  private static WebServer build(Config config, int port, HttpSelector selector) {
-    WebServerConfig.Builder builder = WebServer.builder();
-    selector
-        .handshakes()
-        .flatMap(handshakes -> config.security().tls().map(tls -> handshakes.createTls(tls)))
-        .ifPresent(builder::tls);
-    return builder
-        .host(config.host())
-        .port(port)
-        // The main program handles process shutdown.
-        .shutdownHook(false)
-        .featuresDiscoverServices(false)
-        .protocolsDiscoverServices(false)
-        .backlog(BACKLOG)
-        .maxTcpConnections(config.maxConnections())
-        // NIO needs a second 8 KiB buffer per connection and is no faster.
-        .useNio(false)
-        .connectionOptions(
-            options ->
-                options
-                    .tcpNoDelay(true)
-                    .socketKeepAlive(true)
-                    .socketSendBufferSize(SEND_BUFFER_BYTES))
-        .idleConnectionTimeout(config.limits().idleTimeout())
-        .idleConnectionPeriod(config.limits().idleCheckInterval())
-        // Write responses on the request's thread; a queue would only add a thread handoff.
-        .writeQueueLength(0)
-        .shutdownGracePeriod(Duration.ofMillis(200))
-        .addConnectionSelector(selector)
-        .build();
   }
 
   /** Returns the bound port. */
@@ -424,6 +309,11 @@ public final class HttpServer {
     return dispatcher.inFlight();
   }
 
+  /** Returns the number of open connections. */
+  int connections() {
+    return dispatcher.counts().connections();
+  }
+
   /** Returns the bytes reserved by requests, excluding the fixed allowance per connection. */
   long reservedRequestBytes() {
     return dispatcher.reservedRequestBytes();
@@ -447,43 +337,11 @@ public final class HttpServer {
       LockSupport.parkNanos(Duration.ofMillis(5).toNanos());
     }
     listener.close();
-    handshakes.ifPresent(HandshakeMonitor::close);
     authFilter.close();
     slowClients.close();
     RequestForwarder currentForwarder = forwarder;
     if (currentForwarder != null) {
       currentForwarder.close();
-    }
-  }
-
-  /** Makes Helidon handle every connection as an {@link HttpConnection}. Immutable. */
-  private record HttpSelector(
-      Dispatcher dispatcher,
-      SlowClientMonitor slowClients,
-      MemoryPool requestPool,
-      AddressQuotas addressQuotas,
-      Optional<HandshakeMonitor> handshakes)
-      implements ServerConnectionSelector {
-    @Override
-    public int bytesToIdentifyConnection() {
-      return 0;
-    }
-
-    @Override
-    public Support supports(BufferData data) {
-      return Support.SUPPORTED;
-    }
-
-    @Override
-    public Set<String> supportedApplicationProtocols() {
-      return Set.of("http/1.1", "http/1.0");
-    }
-
-    @Override
-    public ServerConnection connection(ConnectionContext context) {
-      handshakes.ifPresent(HandshakeMonitor::onHandshakeComplete);
-      return new HttpConnection(
-          new MeteredConnection(context, requestPool), dispatcher, slowClients, addressQuotas);
     }
   }
 }

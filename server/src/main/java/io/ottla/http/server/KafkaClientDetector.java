@@ -1,9 +1,9 @@
 package io.ottla.http.server;
 
-import io.helidon.common.buffers.DataReader;
 import io.ottla.cluster.api.BrokerEndpoint;
 import io.ottla.cluster.api.ServingCluster;
 import java.net.SocketAddress;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
@@ -30,13 +30,13 @@ final class KafkaClientDetector {
 
   /**
    * Returns whether a connection starts with the size of a Kafka request, and if so, logs the Kafka
-   * addresses at most once a minute. Waits for input, but consumes none.
+   * addresses at most once a minute. Consumes no input.
    */
-  boolean detect(DataReader input, SocketAddress client) {
-    if (input.lookup() != 0 || input.available() < Integer.BYTES) {
+  boolean detect(ByteBuffer input, SocketAddress client) {
+    if (input.remaining() < Integer.BYTES) {
       return false;
     }
-    int frameBytes = input.getBuffer(Integer.BYTES).readInt32();
+    int frameBytes = input.getInt(input.position());
     if (frameBytes < MIN_FRAME_BYTES || frameBytes > MAX_FIRST_FRAME_BYTES) {
       return false;
     }

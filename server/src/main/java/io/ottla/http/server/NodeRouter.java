@@ -1,6 +1,5 @@
 package io.ottla.http.server;
 
-import io.helidon.webserver.ConnectionContext;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
@@ -8,14 +7,14 @@ import io.ottla.http.proxy.ForwardingTarget;
 import io.ottla.http.proxy.RequestForwarder;
 import io.ottla.http.routing.Route;
 import io.ottla.http.server.RouteTable.Match;
-import io.ottla.http.wire.body.MeteredConnection;
 import io.ottla.http.wire.body.StreamingRequestBody;
+import io.ottla.http.wire.connection.ClientConnection;
+import io.ottla.http.wire.connection.MonitoredClient;
 import io.ottla.http.wire.head.HostCheck;
 import io.ottla.http.wire.head.RequestHead;
-import io.ottla.http.wire.response.DisconnectDetector;
 import io.ottla.http.wire.response.ForwardedResponse;
 import io.ottla.http.wire.response.Reply;
-import io.ottla.http.wire.response.SlowClientMonitor.MonitoredClient;
+import io.ottla.http.wire.response.ReplyWriter;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -70,7 +69,7 @@ final class NodeRouter {
   }
 
   /** Releases the upstream connections of a client connection that has ended. */
-  void onConnectionClosed(ConnectionContext connection) {
+  void onConnectionClosed(ClientConnection connection) {
     RequestForwarder currentForwarder = forwarder;
     if (currentForwarder != null) {
       currentForwarder.onConnectionClosed(connection);
@@ -118,19 +117,17 @@ final class NodeRouter {
   /**
    * Forwards a request to the controller and copies the response.
    *
-   * @return whether the client's connection can be kept alive
    * @throws ProblemException if no node responded, in which case nothing was written to the client
    */
-  boolean forwardToController(
+  void forwardToController(
       RequestHead request,
       StreamingRequestBody body,
       MonitoredClient client,
-      DisconnectDetector detector,
+      ReplyWriter writer,
       boolean isStopping)
       throws ProblemException, InterruptedException {
     RequestForwarder currentForwarder = requireForwarder(request, client, isStopping);
-    return currentForwarder.forward(
-        request, body, currentForwarder.controllerTarget(), client, detector);
+    currentForwarder.forward(request, body, currentForwarder.controllerTarget(), client, writer);
   }
 
   /**
@@ -138,24 +135,21 @@ final class NodeRouter {
    * has already read. A request that was itself forwarded is rejected, so that the forwarding node
    * retries it.
    */
-  boolean forward(
+  void forward(
       RequestHead request,
       StreamingRequestBody body,
       ForwardingTarget target,
       MonitoredClient client,
-      DisconnectDetector detector,
+      ReplyWriter writer,
       boolean isStopping)
       throws ProblemException, InterruptedException {
-    return requireForwarder(request, client, isStopping)
-        .forward(request, body, target, client, detector);
+    requireForwarder(request, client, isStopping).forward(request, body, target, client, writer);
   }
 
   private RequestForwarder requireForwarder(
       RequestHead request, MonitoredClient client, boolean isStopping) throws ProblemException {
     RequestForwarder currentForwarder = forwarder;
-    if (currentForwarder == null
-        || isStopping
-        || MeteredConnection.isForwarded(client.connection())) {
+    if (currentForwarder == null || isStopping || client.connection().isForwarded()) {
       throw new ProblemException(RequestForwarder.noLeader());
     }
     hostCheck.check(request.host(), request.headers());
@@ -168,7 +162,7 @@ final class NodeRouter {
    */
   static Reply errorReply(Problem problem, MonitoredClient client) {
     Reply reply = RequestErrors.toReply(problem, client.isProduce(), false);
-    return MeteredConnection.isForwarded(client.connection())
+    return client.connection().isForwarded()
         ? reply.withHeader(ForwardedResponse.NOT_LEADER_HEADER, "true")
         : reply;
   }

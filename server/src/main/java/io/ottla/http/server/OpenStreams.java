@@ -4,7 +4,7 @@ import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.security.AddressLimit;
 import io.ottla.http.security.AddressQuotas;
-import io.ottla.http.wire.response.SlowClientMonitor.MonitoredClient;
+import io.ottla.http.wire.connection.MonitoredClient;
 import io.ottla.http.wire.response.StreamBody;
 import java.net.SocketAddress;
 import java.util.Map;
@@ -47,7 +47,7 @@ final class OpenStreams {
    * @throws ProblemException with status 429 if a limit has been reached
    */
   void acquire(MonitoredClient client) throws ProblemException {
-    SocketAddress address = client.connection().remotePeer().address();
+    SocketAddress address = client.connection().address();
     if (!addressQuotas.tryAcquire(address)) {
       throw new ProblemException(addressQuotas.quotaExceeded());
     }

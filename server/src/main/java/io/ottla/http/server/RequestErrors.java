@@ -1,9 +1,9 @@
 package io.ottla.http.server;
 
-import io.helidon.webserver.CloseConnectionException;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.server.RouteTable.Match;
+import io.ottla.http.wire.connection.CloseConnectionException;
 import io.ottla.http.wire.head.RequestHead;
 import io.ottla.http.wire.head.RequestHeaders;
 import io.ottla.http.wire.response.Reply;

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -22,6 +23,12 @@ public final class RouteTable {
 
   /** The path of the web console. */
   static final String CONSOLE = "/console";
+
+  /**
+   * Matches "." or ".." as a segment of a decoded name. A proxy such as nginx decodes and resolves
+   * these to select a rule, but forwards the original path, which may match another route here.
+   */
+  private static final Pattern DOT_SEGMENT = Pattern.compile("(?:^|/)\\.\\.?(?:/|\\z)");
 
   private final List<Route> routes;
 
@@ -164,6 +171,11 @@ public final class RouteTable {
         if (decoded == null) {
           throw new ProblemException(
               Problem.of(400, "bad_request", "The path is not valid percent-encoded UTF-8."));
+        }
+        if (DOT_SEGMENT.matcher(decoded).find()) {
+          throw new ProblemException(
+              Problem.of(
+                  400, "bad_request", "The path must not contain \".\" or \"..\" as a segment."));
         }
         segments.add(decoded);
       }

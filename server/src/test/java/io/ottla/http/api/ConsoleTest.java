@@ -139,7 +139,7 @@ class ConsoleTest {
     Api api = DEPLOYMENT.api();
 
     api.get("/console/none.js").problem(404, "route_not_found");
-    api.get("/console/..%2f..%2fhttp%2fpage%2fopenapi.yaml").problem(404, "route_not_found");
+    api.get("/console/..%2f..%2fhttp%2fpage%2fopenapi.yaml").problem(400, "bad_request");
     api.get("/console/").problem(404, "route_not_found");
   }
 }

@@ -169,8 +169,6 @@ final class EmbeddedNodes implements AutoCloseable {
     List<String> joinAddresses = freeAddresses(clocks.length);
     EmbeddedNodes nodes = new EmbeddedNodes(joinAddresses);
     nodes.setBuild(build);
-    // Virtual threads can deadlock here: Helidon takes a lock during class initialization, which
-    // pins every carrier thread. A real server starts only one HTTP server, on its main thread.
     try (ExecutorService executor = Executors.newCachedThreadPool()) {
       List<Future<Node>> futures = new ArrayList<>();
       for (int i = 0; i < clocks.length; i++) {

@@ -14,9 +14,10 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.cert.Certificate;
 import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
 import java.util.Arrays;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -36,29 +37,24 @@ class ClientInfoTest {
   @Test
   void clientAddressAndCertificateSurviveSerialization() throws Exception {
     Path file = TestCertificates.copyTo(directory).certificate().resolveSibling("shop.pem");
-    Certificate certificate;
+    X509Certificate certificate;
     try (var in = Files.newInputStream(file)) {
-      certificate = CertificateFactory.getInstance("X.509").generateCertificate(in);
+      certificate =
+          (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(in);
     }
     InetSocketAddress address = new InetSocketAddress(InetAddress.ofLiteral("2001:db8::7"), 65_000);
 
-    ClientInfo decoded =
-        deserialize(serialize(new ClientInfo(address, true, new Certificate[] {certificate})));
+    ClientInfo decoded = deserialize(serialize(new ClientInfo(address, List.of(certificate))));
 
     assertThat(decoded.address()).isEqualTo(address);
-    assertThat(decoded.isSecure()).isTrue();
-    assertThat(decoded.tlsCertificates().orElseThrow()).containsExactly(certificate);
-    assertThat(decoded.tlsPrincipal().orElseThrow().getName()).contains("shop");
+    assertThat(decoded.certificates()).containsExactly(certificate);
   }
 
   @Test
   void rejectsTruncatedInput() throws IOException {
     byte[] serialized =
         serialize(
-            new ClientInfo(
-                new InetSocketAddress(InetAddress.getLoopbackAddress(), 80),
-                false,
-                new Certificate[0]));
+            new ClientInfo(new InetSocketAddress(InetAddress.getLoopbackAddress(), 80), List.of()));
 
     for (int length = 0; length < serialized.length; length++) {
       byte[] truncated = Arrays.copyOf(serialized, length);
@@ -73,7 +69,6 @@ class ClientInfoTest {
     out.writeByte(4);
     out.writeInt(0x7f000001);
     out.writeShort(80);
-    out.writeBoolean(true);
     out.writeByte(1);
     out.writeInt(Integer.MAX_VALUE);
 

@@ -15,7 +15,6 @@ import io.ottla.http.wire.response.StreamBody;
 import io.ottla.http.wire.response.StreamOutput;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.tls.CertificateAuthority;
-import io.ottla.security.tls.Pem;
 import io.ottla.security.tls.TestCertificates;
 import io.ottla.security.tls.TlsFiles;
 import io.ottla.security.tls.TlsIdentity;
@@ -26,7 +25,6 @@ import java.net.Socket;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.nio.file.Path;
-import java.security.KeyStore;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -38,7 +36,6 @@ import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
-import javax.net.ssl.TrustManagerFactory;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -48,12 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
  * while one is at its limit.
  */
 class AddressLimitsTest {
-  /**
-   * Not 127.0.0.1, because the server's self-probe connects from there and would count against the
-   * limit.
-   */
   private static final String GREEDY_CLIENT = "127.0.0.3";
-
   private static final String OTHER_CLIENT = "127.0.0.2";
   private static final String THIRD_CLIENT = "127.0.0.4";
   private static final Duration HOUR = Duration.ofHours(1);
@@ -158,7 +150,10 @@ class AddressLimitsTest {
       assertThat(first.readUntilIdle().only().status()).isEqualTo(200);
       assertThat(second.readUntilIdle().only().status()).isEqualTo(200);
 
-      Response rejected = get(server, GREEDY_CLIENT, "/one");
+      Response rejected;
+      try (RawHttp third = new RawHttp(connect(server, GREEDY_CLIENT))) {
+        rejected = third.send("POST /events" + REQUEST_SUFFIX).readUntilClosed().only();
+      }
 
       assertThat(rejected.status()).isEqualTo(429);
       assertThat(rejected.header("Retry-After")).isNotNull();
@@ -259,14 +254,7 @@ class AddressLimitsTest {
 
   private static boolean isServed(
       HttpServer server, CertificateAuthority authority, String sourceAddress) throws Exception {
-    KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
-    store.load(null, null);
-    store.setCertificateEntry("ca", Pem.readCertificates(authority.certificate()).getFirst());
-    TrustManagerFactory trustFactory =
-        TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-    trustFactory.init(store);
-    SSLContext context = SSLContext.getInstance("TLS");
-    context.init(null, trustFactory.getTrustManagers(), null);
+    SSLContext context = RawHttp2.trusting(authority);
     Socket plain = connect(server, sourceAddress);
     try (RawHttp http =
         new RawHttp(

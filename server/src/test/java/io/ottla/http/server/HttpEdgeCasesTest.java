@@ -216,7 +216,7 @@ class HttpEdgeCasesTest {
         "Content-Length: 5\r\n\r\nabcd",
         "Transfer-Encoding: chunked\r\n\r\n5\r\nabcd",
         "Transfer-Encoding: chunked\r\n\r\n5\r\nabcde\r\n",
-        "Transfer-Encoding: chunked\r\n\r\n5\r\nabcde\r\n0\r\n",
+        "Transfer-Encoding: chunked\r\n\r\n5\r\nabcde\r\n0",
         "Transfer-Encoding: chunked\r\n\r\n"
       })
   void reportsTruncatedBody(String truncated) throws IOException {
@@ -327,7 +327,7 @@ class HttpEdgeCasesTest {
     Response line =
         RawHttp.exchange(
                 server.port(),
-                "GET /echo?" + filler.repeat(20_000) + " " + VERSION_AND_HOST + "\r\n")
+                "GET /echo?" + filler.repeat(40_000) + " " + VERSION_AND_HOST + "\r\n")
             .only();
     Response headers =
         RawHttp.exchange(
@@ -463,7 +463,29 @@ class HttpEdgeCasesTest {
   void percentDecodesPathParameters() throws IOException {
     assertThat(body("/named/a%2Fb")).isEqualTo("\"a/b\"");
     assertThat(body("/named/%C3%BC+x")).isEqualTo("\"ü+x\"");
-    assertThat(body("/named/..")).isEqualTo("\"..\"");
+    assertThat(body("/named/..a%2F...%2F%2Fb.")).isEqualTo("\"..a/...//b.\"");
+    assertThat(body("/named/100%25;a=%5C%2520")).isEqualTo("\"100%;a=\\\\%20\"");
+  }
+
+  /** A proxy selects its rule by the decoded and resolved path, but forwards the original. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "/named/..",
+        "/named/.",
+        "/named/%2e%2E",
+        "/named/..%2F..%2Fingest%2Fx",
+        "/named/a%2F..",
+        "/named/a%2f.%2fb",
+        "/named/a%2F%2E%2E%2Fb",
+        "/named/../echo",
+        "/../echo"
+      })
+  void rejectsPathWithDotSegment(String path) throws IOException {
+    Response response =
+        RawHttp.exchange(server.port(), "GET " + path + " " + VERSION_AND_HOST + "\r\n").only();
+
+    assertProblem(response, 400);
   }
 
   @Test
@@ -581,6 +603,6 @@ class HttpEdgeCasesTest {
     assertThat(response.body())
         .contains("\"type\":", "\"title\":", "\"detail\":", "\"code\":", "\"retriable\":")
         .contains("\"status\":" + status)
-        .doesNotContain("Exception", "helidon");
+        .doesNotContain("Exception", "jetty");
   }
 }

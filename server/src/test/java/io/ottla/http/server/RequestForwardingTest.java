@@ -3,7 +3,6 @@ package io.ottla.http.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.helidon.webserver.CloseConnectionException;
 import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.cluster.membership.NodeConfig;
 import io.ottla.cluster.membership.Nodes;
@@ -13,11 +12,17 @@ import io.ottla.http.routing.Route;
 import io.ottla.http.routing.Route.BodyHandler;
 import io.ottla.http.security.AddressLimit;
 import io.ottla.http.wire.body.BodyReader;
+import io.ottla.http.wire.connection.CloseConnectionException;
+import io.ottla.http.wire.head.AllowedOrigins;
 import io.ottla.http.wire.head.MediaType;
 import io.ottla.http.wire.response.ForwardedResponse;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.rpc.PeerConnection;
+import io.ottla.security.authentication.AuthenticatorChain;
+import io.ottla.security.tls.TestCertificates;
+import io.ottla.security.tls.TlsFiles;
+import io.ottla.security.tls.TlsIdentity;
 import io.ottla.testkit.Api;
 import io.ottla.testkit.FreePorts;
 import io.ottla.testkit.Loopback;
@@ -33,15 +38,19 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import javax.net.ssl.SSLContext;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -54,7 +63,6 @@ class RequestForwardingTest {
   /** Connection limit per client address on each node. */
   private static final int CONNECTIONS_PER_ADDRESS = 6;
 
-  /** Not 127.0.0.1, from which a server probes its own listener. */
   private static final String CLIENT_ADDRESS = "127.0.0.3";
 
   @TempDir private Path directory;
@@ -65,8 +73,21 @@ class RequestForwardingTest {
   /** Ids of the nodes that handled a request, in order. */
   private final List<Integer> handledBy = new CopyOnWriteArrayList<>();
 
+  private final CountDownLatch concurrentRequests = new CountDownLatch(2);
+  private Optional<TlsIdentity> tls = Optional.empty();
+  private SSLContext clientContext;
+
   @BeforeEach
-  void start() throws Exception {
+  void start(TestInfo test) throws Exception {
+    if (test.getDisplayName().contains("Http2")) {
+      clientContext = RawHttp2.trusting(TestCertificates.copyTo(directory));
+      var files =
+          new TlsFiles(
+              directory.resolve("server.pem"),
+              directory.resolve("server-key.pem"),
+              Optional.empty());
+      tls = Optional.of(TlsIdentity.start(files));
+    }
     List<String> joinAddresses = new ArrayList<>();
     for (int port : FreePorts.find(NODE_COUNT)) {
       joinAddresses.add("127.0.0.1:" + port);
@@ -90,7 +111,7 @@ class RequestForwardingTest {
         .until(() -> nodes.stream().allMatch(node -> node.quorum().controllerId().isPresent()));
   }
 
-  private static HttpServer.Config config() {
+  private HttpServer.Config config() {
     HttpServer.Config defaults = new HttpServer.Config("127.0.0.1", 0);
     HttpServer.ClientLimits limits = defaults.limits();
     return new HttpServer.Config(
@@ -107,7 +128,11 @@ class RequestForwardingTest {
             limits.requestTimeout(),
             limits.writeTimeout(),
             limits.idleTimeout()),
-        defaults.security());
+        new HttpServer.Security(
+            AuthenticatorChain.OPEN,
+            Optional.empty(),
+            tls,
+            new AllowedOrigins("127.0.0.1", tls.isPresent(), Set.of(), Set.of())));
   }
 
   private Nodes open(String address, List<String> joinAddresses)
@@ -138,6 +163,14 @@ class RequestForwardingTest {
     return new RouteTable(
         List.of(
             Route.of("GET", "/who", _ -> handle(node)),
+            Route.of(
+                "POST",
+                "/together",
+                request -> {
+                  concurrentRequests.countDown();
+                  concurrentRequests.await();
+                  return Reply.text("bytes=" + request.bodyLengthBytes());
+                }),
             Route.of("GET", "/events", _ -> dropResponse(node)).withSideEffects(),
             Route.of("GET", "/slow", _ -> handleAfterLosingLeadership(node)),
             Route.of(
@@ -183,6 +216,7 @@ class RequestForwardingTest {
     for (Nodes node : nodes) {
       node.close();
     }
+    tls.ifPresent(TlsIdentity::close);
   }
 
   private int controllerId() {
@@ -208,6 +242,22 @@ class RequestForwardingTest {
                   Api.Reply reply = api.get("/who");
                   return reply.status() == 200 && reply.body().asInt() == controller;
                 });
+      }
+    }
+  }
+
+  @Test
+  void requestsOfOneHttp2ConnectionAreForwardedConcurrently() throws IOException {
+    try (RawHttp2 http = new RawHttp2(clientContext, servers.get(followerId() - 1).port())) {
+      for (int stream : new int[] {1, 3}) {
+        http.send(RawHttp2.request(stream, "POST", "/together", RawHttp2.END_HEADERS));
+        http.send(RawHttp2.frame(RawHttp2.DATA, RawHttp2.END_STREAM, stream, new byte[stream]));
+      }
+
+      for (int i = 0; i < 2; i++) {
+        RawHttp2.Frame body =
+            http.read(frame -> frame.type() == RawHttp2.DATA && frame.payload().hasRemaining());
+        assertThat(body.text()).isEqualTo("bytes=" + body.stream());
       }
     }
   }
@@ -255,7 +305,7 @@ class RequestForwardingTest {
       clientInfo.writeByte(4);
       clientInfo.write(InetAddress.getLoopbackAddress().getAddress());
       clientInfo.writeShort(80);
-      clientInfo.writeShort(0); // no TLS, no certificates
+      clientInfo.writeByte(0); // no certificates
 
       RawHttp.Response response =
           http.send("GET /who HTTP/1.1\r\nHost: localhost\r\n\r\n").readUntilIdle().only();

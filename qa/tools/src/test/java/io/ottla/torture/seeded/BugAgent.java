@@ -231,7 +231,7 @@ public final class BugAgent {
       case FORWARDING_LOOP ->
           advise(
               inst,
-              "io.ottla.http.wire.body.MeteredConnection",
+              "io.ottla.http.wire.connection.ClientConnection",
               named("isForwarded"),
               Advices.ReturnFalse.class);
       case RPC_RETRIED ->

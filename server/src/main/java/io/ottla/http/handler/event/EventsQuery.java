@@ -424,10 +424,6 @@ final class EventsQuery {
      * Selects the format with the highest quality value. Ties go to the one listed first in the
      * header. A specific media range takes precedence over a wildcard.
      *
-     * <p>Helidon's {@code ServerRequestHeaders.bestAccepted} is unsuitable: it ignores the client's
-     * order, lets a wildcard override a type with quality 0, and rejects headers with an empty
-     * element.
-     *
      * @param accept the {@code Accept} header (RFC 9110, 12.5.1); empty accepts any format
      */
     static ResponseFormat negotiate(String accept, Fields fields)

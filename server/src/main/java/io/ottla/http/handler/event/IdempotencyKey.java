@@ -1,7 +1,5 @@
 package io.ottla.http.handler.event;
 
-import io.helidon.http.HeaderName;
-import io.helidon.http.HeaderNames;
 import io.ottla.cluster.append.Event;
 import io.ottla.http.codec.LineParser;
 import io.ottla.http.codec.ProduceBody;
@@ -19,8 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param key null if the header is absent
  */
 public record IdempotencyKey(@Nullable String key) {
-  private static final String NAME = "Idempotency-Key";
-  static final HeaderName HEADER = HeaderNames.create(NAME);
+  static final String HEADER = "Idempotency-Key";
 
   /**
    * The maximum key length for a batch. Every event gets a copy, which the body size limit does not
@@ -37,8 +34,8 @@ public record IdempotencyKey(@Nullable String key) {
     if (key == null) {
       return new IdempotencyKey(null);
     }
-    if (headers.isRepeated(NAME)) {
-      throw InvalidJsonException.duplicateField(NAME);
+    if (headers.isRepeated(HEADER)) {
+      throw InvalidJsonException.duplicateField(HEADER);
     }
     if (key.length() >= 2 && key.startsWith("\"") && key.endsWith("\"")) {
       key = key.substring(1, key.length() - 1).replaceAll("\\\\([\"\\\\])", "$1");
@@ -95,6 +92,6 @@ public record IdempotencyKey(@Nullable String key) {
   }
 
   private static InvalidJsonException invalid(String reason) {
-    return InvalidJsonException.field(NAME, "\"" + NAME + "\" " + reason + ".");
+    return InvalidJsonException.field(HEADER, "\"" + HEADER + "\" " + reason + ".");
   }
 }

@@ -86,7 +86,7 @@ public record ProduceQuery(
   static boolean hasProduceHeaders(RequestHeaders headers) {
     return headers.first(PRODUCER_ID).isPresent()
         || headers.first(SEQUENCE).isPresent()
-        || headers.first(TraceHeaders.TRACE_PARENT_HEADER).isPresent()
+        || headers.first(TraceHeaders.TRACE_PARENT).isPresent()
         || headers.first(IdempotencyKey.HEADER).isPresent();
   }
 

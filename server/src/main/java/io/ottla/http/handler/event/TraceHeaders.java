@@ -1,7 +1,5 @@
 package io.ottla.http.handler.event;
 
-import io.helidon.http.HeaderName;
-import io.helidon.http.HeaderNames;
 import io.ottla.cluster.append.Event;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.codec.LineParser;
@@ -34,9 +32,8 @@ public record TraceHeaders(List<Header> headers, List<Header> bulkHeaders) {
   /** Limits how much a proxy that adds a trace context can enlarge a batch. */
   private static final int MAX_TRACED_EVENTS = 1000;
 
-  private static final String TRACE_PARENT = "traceparent";
+  static final String TRACE_PARENT = "traceparent";
   private static final String TRACE_STATE = "tracestate";
-  static final HeaderName TRACE_PARENT_HEADER = HeaderNames.create(TRACE_PARENT);
 
   /** The length that W3C Trace Context asks intermediaries to propagate. */
   private static final int MAX_TRACE_STATE_CHARS = 512;
@@ -70,7 +67,7 @@ public record TraceHeaders(List<Header> headers, List<Header> bulkHeaders) {
 
   /** Returns the request's {@code traceparent} and {@code tracestate}. */
   public static TraceHeaders contextOf(RequestHeaders request) {
-    String parent = request.first(TRACE_PARENT_HEADER).orElse(null);
+    String parent = request.first(TRACE_PARENT).orElse(null);
     if (parent == null
         || request.isRepeated(TRACE_PARENT)
         || !TRACE_PARENT_PATTERN.matcher(parent).matches()) {

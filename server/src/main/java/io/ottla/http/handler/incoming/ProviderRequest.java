@@ -43,7 +43,7 @@ final class ProviderRequest {
   /** Returns the request's CloudEvents, or else one event whose value is the body. */
   List<Event> toEvents(Mapping mapping) throws InvalidJsonException, ProblemException {
     List<Event> events;
-    if (MediaType.isCloudEvent(request.headers().all())) {
+    if (MediaType.isCloudEvent(request.headers())) {
       events = PostCloudEvents.parse(request, /* assignsIds= */ true);
     } else {
       events =

@@ -1,6 +1,6 @@
 /**
  * The routes that manage incoming webhooks and receive their requests. Called by the dispatcher, on
- * the connection's thread.
+ * the request's thread.
  */
 @NullMarked
 package io.ottla.http.handler.incoming;

@@ -19,8 +19,6 @@ import org.jspecify.annotations.Nullable;
  * lock-free.
  */
 public final class ServerCounts {
-  private static final int REQUEST_TIMEOUT = 408;
-
   private final AtomicInteger connections = new AtomicInteger();
   private final AtomicInteger streams = new AtomicInteger();
   private final KeyedCounts<String> problems = new KeyedCounts<>();
@@ -68,12 +66,6 @@ public final class ServerCounts {
   public void recordResponse(@Nullable Route route, Reply reply) {
     (route == null ? unrouted : countsOf(route)).increment(reply.status());
     reply.problem().ifPresent(problem -> problems.increment(problem.code()));
-  }
-
-  /** Records a request that timed out before it was fully received. */
-  public void recordTimeout() {
-    unrouted.increment(REQUEST_TIMEOUT);
-    problems.increment("request_timeout");
   }
 
   private KeyedCounts<Integer> countsOf(Route route) {

@@ -61,7 +61,7 @@ public final class PostEventLines implements StreamingRequestHandler {
   /**
    * Commits one upload chunk by chunk, until the body ends or an error occurs. If a line is
    * invalid, the events before it are still committed, and those after it are never appended. Used
-   * once, by the connection's thread.
+   * once, by the request's thread.
    */
   private static final class Upload {
     /** How often an upload checks for an idle client or server shutdown. */

@@ -34,7 +34,7 @@ public final class BodyReader implements AutoCloseable {
   private Duration memoryTimeout = Duration.ZERO;
   private byte[] bytes = EMPTY;
   private int lengthBytes;
-  private volatile long reservedBytes;
+  private long reservedBytes;
 
   public BodyReader(MemoryPool memory) {
     this.memory = memory;
@@ -44,11 +44,6 @@ public final class BodyReader implements AutoCloseable {
   public void setPool(MemoryPool pool, Duration timeout) {
     memory = pool;
     memoryTimeout = timeout;
-  }
-
-  /** Returns whether the body occupies pool memory. Any thread may call this. */
-  public boolean holdsMemory() {
-    return reservedBytes > 0;
   }
 
   /** Returns the buffer, whose first {@link #lengthBytes} bytes are the body. */

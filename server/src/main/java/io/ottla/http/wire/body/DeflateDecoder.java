@@ -82,7 +82,7 @@ final class DeflateDecoder implements BodyDecoder {
   private int readInput(int position) throws ProblemException {
     int bytesRead = source.read(input, position, input.length - position);
     if (bytesRead < 0) {
-      throw FramedBody.incomplete();
+      throw RequestContent.incomplete();
     }
     ratioLimit.recordEncoded(bytesRead);
     return bytesRead;

@@ -49,7 +49,7 @@ final class GzipDecoder implements BodyDecoder {
           endMember();
         } else if (inflater.needsInput()) {
           if (position == limit && !fill()) {
-            throw FramedBody.incomplete();
+            throw RequestContent.incomplete();
           }
           inflater.setInput(input, position, limit - position);
           position = limit;
@@ -122,7 +122,7 @@ final class GzipDecoder implements BodyDecoder {
 
   private int readByte() throws ProblemException {
     if (position == limit && !fill()) {
-      throw FramedBody.incomplete();
+      throw RequestContent.incomplete();
     }
     return input[position++] & 0xff;
   }

@@ -1,13 +1,11 @@
 package io.ottla.http.wire.body;
 
-import io.helidon.http.HeaderNames;
-import io.helidon.http.Headers;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
+import io.ottla.http.wire.head.RequestHeaders;
 import io.ottla.platform.memory.MemoryPool;
 import io.ottla.storage.record.Compression;
 import java.time.Duration;
-import java.util.List;
 import java.util.Locale;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongFunction;
@@ -17,9 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A request body that is decompressed as it is read. It has a single reader: the connection's
- * thread, or the thread started by {@link #readAsync}. Methods that only query state are
- * thread-safe.
+ * A request body that is decompressed as it is read. It has a single reader: the request's thread,
+ * or the thread started by {@link #readAsync}. Methods that only query state are thread-safe.
  */
 public final class StreamingRequestBody implements ByteSource, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(StreamingRequestBody.class);
@@ -37,7 +34,7 @@ public final class StreamingRequestBody implements ByteSource, AutoCloseable {
   private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration SHUTDOWN_DRAIN_TIMEOUT = Duration.ofMillis(250);
 
-  private final FramedBody framed;
+  private final RequestContent content;
   private final MemoryPool memory;
   private final Duration idleTimeout;
   private final BooleanSupplier stopping;
@@ -62,8 +59,8 @@ public final class StreamingRequestBody implements ByteSource, AutoCloseable {
       MemoryPool memory, Duration idleTimeout, LongSupplier nanoTime, BooleanSupplier stopping) {}
 
   /** Creates an unread body that is not subject to a byte rate quota. */
-  public StreamingRequestBody(FramedBody framed, BodyContext context) {
-    this(framed, context, _ -> Duration.ZERO);
+  public StreamingRequestBody(RequestContent content, BodyContext context) {
+    this(content, context, _ -> Duration.ZERO);
   }
 
   /**
@@ -73,10 +70,10 @@ public final class StreamingRequestBody implements ByteSource, AutoCloseable {
    *     next read
    */
   public StreamingRequestBody(
-      FramedBody framed, BodyContext context, LongFunction<Duration> throttle) {
+      RequestContent content, BodyContext context, LongFunction<Duration> throttle) {
     this.throttle = throttle;
-    this.framed = framed;
-    this.source = framed;
+    this.content = content;
+    this.source = content;
     this.memory = context.memory();
     this.idleTimeout = context.idleTimeout();
     this.nanoTime = context.nanoTime();
@@ -94,13 +91,13 @@ public final class StreamingRequestBody implements ByteSource, AutoCloseable {
       case IDENTITY -> {}
       case GZIP -> {
         reserveInflaterMemory();
-        decoder = new GzipDecoder(framed);
+        decoder = new GzipDecoder(content);
       }
       case DEFLATE -> {
         reserveInflaterMemory();
-        decoder = new DeflateDecoder(framed);
+        decoder = new DeflateDecoder(content);
       }
-      case ZSTD -> decoder = new ZstdDecoder(framed, memory);
+      case ZSTD -> decoder = new ZstdDecoder(content, memory);
     }
     if (decoder != null) {
       source = decoder;
@@ -116,7 +113,7 @@ public final class StreamingRequestBody implements ByteSource, AutoCloseable {
 
   /** Returns whether the request has a body. */
   public boolean exists() {
-    return framed.contentLength() != 0;
+    return content.contentLength() != 0;
   }
 
   @Override
@@ -144,14 +141,14 @@ public final class StreamingRequestBody implements ByteSource, AutoCloseable {
     return memory;
   }
 
-  /** Returns the declared size in bytes before decompression, or -1 if the body is chunked. */
+  /** Returns the declared size in bytes before decompression, or -1 if none is declared. */
   public long contentLength() {
-    return framed.contentLength();
+    return content.contentLength();
   }
 
   /** Returns whether the entire body has been read, so that the next request can follow. */
   public boolean isComplete() {
-    return framed.isComplete();
+    return content.isComplete();
   }
 
   /** Returns whether no data has been read for longer than the idle timeout. */
@@ -207,13 +204,13 @@ public final class StreamingRequestBody implements ByteSource, AutoCloseable {
   /**
    * Discards the rest of the body, so that the client can finish sending and read the response.
    * Blocks for at most {@code timeout}, capped at five seconds. The caller must then close the
-   * connection, which ends the reader thread.
+   * content, which ends the reader thread.
    */
   public void drain(Duration timeout) throws InterruptedException {
     abandoned = true;
     Thread thread = readerThread;
     if (thread == null) {
-      if (framed.isAwaitingContinue()) {
+      if (content.isAwaitingContinue()) {
         return;
       }
       thread = startReader(() -> discardRemaining());
@@ -228,7 +225,7 @@ public final class StreamingRequestBody implements ByteSource, AutoCloseable {
       long remainingBytes = MAX_DRAINED_BYTES;
       int bytesRead = 0;
       while (remainingBytes > 0 && bytesRead >= 0) {
-        bytesRead = framed.read(buffer, 0, buffer.length);
+        bytesRead = content.read(buffer, 0, buffer.length);
         remainingBytes -= bytesRead;
       }
     } catch (ProblemException e) {
@@ -264,13 +261,13 @@ public final class StreamingRequestBody implements ByteSource, AutoCloseable {
    *
    * @throws ProblemException with status 415 if the encoding is not supported
    */
-  public static Coding codingOf(Headers headers) throws ProblemException {
-    if (!headers.contains(HeaderNames.CONTENT_ENCODING)) {
+  public static Coding codingOf(RequestHeaders headers) throws ProblemException {
+    String codings = headers.list("Content-Encoding");
+    if (codings.isEmpty()) {
       return Coding.IDENTITY;
     }
     Coding coding = Coding.IDENTITY;
-    List<String> values = headers.get(HeaderNames.CONTENT_ENCODING).allValues();
-    for (String name : String.join(",", values).split(",", -1)) {
+    for (String name : codings.split(",", -1)) {
       Coding next = parseCoding(name.trim().toLowerCase(Locale.ROOT));
       if (next != Coding.IDENTITY && coding != Coding.IDENTITY) {
         throw unsupported("Multiple content encodings are not supported.");

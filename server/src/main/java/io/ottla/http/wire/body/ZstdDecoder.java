@@ -99,7 +99,7 @@ final class ZstdDecoder implements BodyDecoder {
       return input.problem;
     }
     return input.ended
-        ? FramedBody.incomplete()
+        ? RequestContent.incomplete()
         : new ProblemException(
             Problem.of(
                 400,

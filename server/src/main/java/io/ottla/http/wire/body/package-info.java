@@ -1,6 +1,6 @@
 /**
- * Request bodies: framing, decompression and memory accounting. A single thread reads each body as
- * it arrives.
+ * Request bodies: blocking reads, decompression and memory accounting. A single thread reads each
+ * body as it arrives.
  */
 @NullMarked
 package io.ottla.http.wire.body;

@@ -1,7 +1,5 @@
 package io.ottla.http.wire.head;
 
-import io.helidon.http.HeaderName;
-import io.helidon.http.HeaderNames;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.platform.result.ServiceError;
@@ -19,7 +17,7 @@ import java.util.Optional;
  * and port or be an allowed origin.
  */
 public final class HostCheck {
-  private static final HeaderName FETCH_SITE = HeaderNames.create("Sec-Fetch-Site");
+  private static final String FETCH_SITE = "Sec-Fetch-Site";
 
   private final AllowedOrigins origins;
   private final boolean remotelyReachable;
@@ -51,7 +49,7 @@ public final class HostCheck {
       }
       lastAcceptedHost = host;
     }
-    Optional<String> origin = headers.first(HeaderNames.ORIGIN);
+    Optional<String> origin = headers.first("Origin");
     if (origin.isPresent() && !origin.get().equalsIgnoreCase(origins.scheme() + host)) {
       if (isAllowedOrigin(origin.get())) {
         return origin;
@@ -75,7 +73,7 @@ public final class HostCheck {
    */
   public Optional<String> corsOrigin(String host, RequestHeaders headers) {
     return headers
-        .first(HeaderNames.ORIGIN)
+        .first("Origin")
         .filter(
             origin -> !origin.equalsIgnoreCase(origins.scheme() + host) && isAllowedOrigin(origin));
   }
@@ -86,7 +84,7 @@ public final class HostCheck {
    */
   public void checkUnsafeRequest(RequestHeaders headers) throws ProblemException {
     if (hasFetchSite(headers, "same-site")
-        && !headers.first(HeaderNames.ORIGIN).map(this::isAllowedOrigin).orElse(false)) {
+        && !headers.first("Origin").map(this::isAllowedOrigin).orElse(false)) {
       throw forbidden(
           "Requests with side effects are not allowed from pages on another port or host. For"
               + " trusted pages, remove the Sec-Fetch-Site header in a proxy.");

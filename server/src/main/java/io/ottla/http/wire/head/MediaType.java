@@ -1,8 +1,5 @@
 package io.ottla.http.wire.head;
 
-import io.helidon.http.HeaderName;
-import io.helidon.http.HeaderNames;
-import io.helidon.http.Headers;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.platform.result.ServiceError;
@@ -27,8 +24,8 @@ public enum MediaType {
   ANY("*/*");
 
   private static final String CLOUD_EVENTS_PREFIX = "application/cloudevents";
-  private static final HeaderName CLOUD_EVENT_VERSION = HeaderNames.create("ce-specversion");
-  private static final HeaderName CLOUD_EVENT_ID = HeaderNames.create("ce-id");
+  private static final String CLOUD_EVENT_VERSION = "ce-specversion";
+  private static final String CLOUD_EVENT_ID = "ce-id";
 
   /**
    * Media types by name. Two client defaults are treated as JSON, so that no explicit header is
@@ -66,10 +63,10 @@ public enum MediaType {
   }
 
   /** Returns whether a request is meant to contain CloudEvents. They may still be invalid. */
-  public static boolean isCloudEvent(Headers headers) {
-    return headers.contains(CLOUD_EVENT_VERSION)
-        || headers.contains(CLOUD_EVENT_ID)
-        || isCloudEventFormat(headers.first(HeaderNames.CONTENT_TYPE).orElse(""));
+  public static boolean isCloudEvent(RequestHeaders headers) {
+    return headers.first(CLOUD_EVENT_VERSION).isPresent()
+        || headers.first(CLOUD_EVENT_ID).isPresent()
+        || isCloudEventFormat(headers.first("Content-Type").orElse(""));
   }
 
   /** Returns whether a content type indicates the structured or batched mode of CloudEvents. */
@@ -82,13 +79,14 @@ public enum MediaType {
    *
    * @throws ProblemException with status 415 if none fits the request
    */
-  public static MediaType of(Headers headers, Set<MediaType> accepted) throws ProblemException {
+  public static MediaType of(RequestHeaders headers, Set<MediaType> accepted)
+      throws ProblemException {
     if (accepted.contains(ANY)) {
       return ANY;
     }
     return accepted.contains(CLOUD_EVENTS) && isCloudEvent(headers)
         ? CLOUD_EVENTS
-        : of(headers.first(HeaderNames.CONTENT_TYPE).orElse(""), accepted);
+        : of(headers.first("Content-Type").orElse(""), accepted);
   }
 
   /**

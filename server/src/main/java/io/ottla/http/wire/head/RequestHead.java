@@ -2,82 +2,98 @@ package io.ottla.http.wire.head;
 
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
-import io.ottla.http.wire.body.FramedBody;
-import java.util.Locale;
-import org.jspecify.annotations.Nullable;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.Objects;
+import org.eclipse.jetty.http.HttpFields;
+import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.http.HttpURI;
+import org.eclipse.jetty.http.HttpVersion;
+import org.eclipse.jetty.server.Request;
 
 /**
  * The request line and headers of a request. Immutable.
  *
- * @param isHttp10 whether the client uses HTTP/1.0, which supports neither chunked encoding nor
- *     interim responses
  * @param host the requested host and port; empty if omitted by an HTTP/1.0 client
- * @param keepAlive whether the connection can be reused after this request
- * @param contentLength the body size in bytes, or {@link FramedBody#CHUNKED}
  */
 public record RequestHead(
-    String method,
-    RequestTarget target,
-    boolean isHttp10,
-    RequestHeaders headers,
-    String host,
-    boolean keepAlive,
-    long contentLength) {
+    String method, RequestTarget target, RequestHeaders headers, String host) {
+
+  /**
+   * The request target (RFC 9112, 3.2). Immutable.
+   *
+   * @param path the path as it was sent: percent-encoded and not normalized. It starts with a slash
+   *     or is {@code *}
+   * @param query the percent-encoded query string; empty if absent
+   */
+  public record RequestTarget(String path, String query) {}
+
+  /**
+   * Returns the head of a request that Jetty has accepted.
+   *
+   * @throws ProblemException if its URL is not ASCII, or its method or transfer coding is
+   *     unsupported
+   */
+  public static RequestHead of(Request request) throws ProblemException {
+    if (request.getMethod().equals("CONNECT")) {
+      // Its client may already have sent bytes for the tunnel, which must not be read as a request.
+      throw badRequest("CONNECT is not supported, because this server is not a proxy.");
+    }
+    HttpURI uri = request.getHttpURI();
+    HttpFields fields = request.getHeaders();
+    HttpVersion version = request.getConnectionMetaData().getHttpVersion();
+    RequestTarget target =
+        new RequestTarget(
+            Objects.requireNonNullElse(uri.getPath(), "/"),
+            Objects.requireNonNullElse(uri.getQuery(), ""));
+    checkCharacters(target.path());
+    checkCharacters(target.query());
+    RequestHeaders headers = new RequestHeaders(fields);
+    if (fields.contains(HttpHeader.TRANSFER_ENCODING)) {
+      checkTransferEncoding(headers, version);
+    }
+    String host = fields.get(HttpHeader.HOST);
+    if (host == null && version == HttpVersion.HTTP_2) {
+      host = uri.getAuthority();
+    }
+    return new RequestHead(
+        request.getMethod(), target, headers, Objects.requireNonNullElse(host, ""));
+  }
 
   /** Returns whether the method is {@code HEAD}. */
   public boolean isHead() {
     return method.equals("HEAD");
   }
 
-  /**
-   * The request target (RFC 9112, 3.2). Immutable.
-   *
-   * @param authority the host and port if the target is an absolute URL, as sent to proxies;
-   *     otherwise null
-   * @param path the percent-encoded path, which starts with a slash or is {@code *}
-   * @param query the percent-encoded query string; empty if absent
-   */
-  public record RequestTarget(@Nullable String authority, String path, String query) {
-    private static final String[] SCHEMES = {"http://", "https://"};
+  /** Browsers and libraries encode these characters, but hand-typed URLs may contain them. */
+  private static void checkCharacters(String text) throws ProblemException {
+    for (int i = 0; i < text.length(); i++) {
+      if (text.charAt(i) <= ' ' || text.charAt(i) > '~') {
+        String character = Character.toString(text.codePointAt(i));
+        throw badRequest(
+            "Only visible ASCII is allowed in a URL. Percent-encode the rest as UTF-8: write \"%s\" as %s."
+                .formatted(character, URLEncoder.encode(character, StandardCharsets.UTF_8)));
+      }
+    }
+  }
 
-    /** Parses a request target. {@code text} must consist of visible ASCII characters. */
-    static RequestTarget of(String method, String text) throws ProblemException {
-      if (text.startsWith("/")) {
-        return split(null, text);
-      }
-      if (text.equals("*") && method.equals("OPTIONS")) {
-        return new RequestTarget(null, text, "");
-      }
-      for (String scheme : SCHEMES) {
-        if (text.regionMatches(true, 0, scheme, 0, scheme.length())) {
-          int end = endOfAuthority(text, scheme.length());
-          return split(
-              text.substring(scheme.length(), end).toLowerCase(Locale.ROOT), text.substring(end));
-        }
-      }
+  /** Jetty has checked that the last coding is {@code chunked}, and ignores the others. */
+  private static void checkTransferEncoding(RequestHeaders headers, HttpVersion version)
+      throws ProblemException {
+    if (version != HttpVersion.HTTP_1_1) {
+      throw badRequest("Transfer-Encoding requires HTTP/1.1.");
+    }
+    if (!headers.list("Transfer-Encoding").equalsIgnoreCase("chunked")) {
       throw new ProblemException(
           Problem.of(
-              400,
-              "bad_request",
-              "The request target must be a path that starts with \"/\" or an absolute http://"
-                  + " URL."));
+              501,
+              "unsupported_transfer_encoding",
+              "Only the \"chunked\" Transfer-Encoding is supported. Use Content-Encoding for"
+                  + " compression."));
     }
+  }
 
-    private static int endOfAuthority(String text, int from) {
-      int end = from;
-      while (end < text.length() && text.charAt(end) != '/' && text.charAt(end) != '?') {
-        end++;
-      }
-      return end;
-    }
-
-    private static RequestTarget split(@Nullable String authority, String pathAndQuery) {
-      int queryStart = pathAndQuery.indexOf('?');
-      String path = queryStart < 0 ? pathAndQuery : pathAndQuery.substring(0, queryStart);
-      return new RequestTarget(
-          authority,
-          path.isEmpty() ? "/" : path,
-          queryStart < 0 ? "" : pathAndQuery.substring(queryStart + 1));
-    }
+  private static ProblemException badRequest(String detail) {
+    return new ProblemException(Problem.of(400, "bad_request", detail));
   }
 }

@@ -1,52 +1,43 @@
 package io.ottla.http.wire.head;
 
-import io.helidon.http.HeaderName;
-import io.helidon.http.HeaderNames;
-import io.helidon.http.HeaderValues;
-import io.helidon.http.Headers;
-import io.helidon.http.WritableHeaders;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import org.eclipse.jetty.http.HttpField;
+import org.eclipse.jetty.http.HttpFields;
 
 /**
- * The headers of a request. Non-ASCII bytes in values have been replaced with U+FFFD. Confined to
- * the request's thread.
+ * The headers of a request. Names are compared without regard to case, and HTTP/2 sends them in
+ * lower case. Non-ASCII bytes in values are replaced with U+FFFD. Immutable.
  */
 public final class RequestHeaders {
   /** The header that carries a request id, which is echoed in the response. */
   public static final String REQUEST_ID = "X-Request-Id";
 
-  private static final HeaderName REQUEST_ID_NAME = HeaderNames.create(REQUEST_ID);
   private static final int MAX_REQUEST_ID_CHARS = 128;
+  private static final char MAX_ASCII = 0x7f;
 
-  private final Headers headers;
+  private final HttpFields fields;
 
   /** One header line as received. Names may repeat. */
   public record RawHeader(String name, String value) {}
 
-  RequestHeaders(Headers headers) {
-    this.headers = headers;
+  RequestHeaders(HttpFields fields) {
+    this.fields = fields;
   }
 
   /** Returns headers with these names and values. */
   public static RequestHeaders of(Map<String, String> values) {
-    WritableHeaders<?> headers = WritableHeaders.create();
-    values.forEach((name, value) -> headers.add(HeaderNames.create(name), value));
-    return new RequestHeaders(headers);
+    HttpFields.Mutable fields = HttpFields.build();
+    values.forEach(fields::add);
+    return new RequestHeaders(fields.asImmutable());
   }
 
   /** Returns the first value of a header, or empty if it is absent. */
   public Optional<String> first(String name) {
-    return first(HeaderNames.create(name));
-  }
-
-  /** Returns the first value of a header, using a precomputed name for frequent lookups. */
-  public Optional<String> first(HeaderName name) {
-    return headers.first(name);
+    int index = indexOf(name, 0);
+    return index < 0 ? Optional.empty() : Optional.of(valueOf(fields.getField(index)));
   }
 
   /**
@@ -54,13 +45,24 @@ public final class RequestHeaders {
    * Returns an empty string if the header is absent.
    */
   public String list(String name) {
-    return headers.value(HeaderNames.create(name)).orElse("");
+    return isRepeated(name)
+        ? String.join(",", fields.getFields(name).stream().map(RequestHeaders::valueOf).toList())
+        : first(name).orElse("");
   }
 
   /** Returns whether the header occurs more than once. */
   public boolean isRepeated(String name) {
-    HeaderName headerName = HeaderNames.create(name);
-    return headers.contains(headerName) && headers.get(headerName).valueCount() > 1;
+    int index = indexOf(name, 0);
+    return index >= 0 && indexOf(name, index + 1) >= 0;
+  }
+
+  private int indexOf(String name, int fromIndex) {
+    for (int i = fromIndex; i < fields.size(); i++) {
+      if (fields.getField(i).getName().equalsIgnoreCase(name)) {
+        return i;
+      }
+    }
+    return -1;
   }
 
   /**
@@ -68,29 +70,16 @@ public final class RequestHeaders {
    * Headers with the same name keep their order.
    */
   public List<RawHeader> withPrefix(String prefix) {
-    String lowerCasePrefix = prefix.toLowerCase(Locale.ROOT);
-    List<RawHeader> matches = new ArrayList<>();
-    headers.stream()
-        .filter(header -> header.headerName().lowerCase().startsWith(lowerCasePrefix))
-        .sorted(Comparator.comparing(header -> header.headerName().lowerCase()))
-        .forEach(
-            header ->
-                header
-                    .allValues()
-                    .forEach(
-                        value ->
-                            matches.add(new RawHeader(header.headerName().defaultCase(), value))));
-    return matches;
+    return fields.stream()
+        .filter(field -> field.getName().regionMatches(true, 0, prefix, 0, prefix.length()))
+        .sorted(Comparator.comparing(HttpField::getLowerCaseName))
+        .map(field -> new RawHeader(field.getName(), valueOf(field)))
+        .toList();
   }
 
-  /** Returns the underlying Helidon headers. */
-  public Headers all() {
-    return headers;
-  }
-
-  /** Returns whether the client sent {@code Expect: 100-continue} (RFC 9110, 10.1.1). */
-  public boolean expectsContinue() {
-    return headers.contains(HeaderNames.EXPECT) && headers.containsToken(HeaderValues.EXPECT_100);
+  /** Returns the headers as Jetty parsed them, with values decoded as ISO-8859-1. */
+  public HttpFields all() {
+    return fields;
   }
 
   /**
@@ -98,8 +87,18 @@ public final class RequestHeaders {
    * 128 visible ASCII characters.
    */
   public Optional<String> requestId() {
-    return first(REQUEST_ID_NAME)
+    return first(REQUEST_ID)
         .filter(id -> !id.isEmpty() && id.length() <= MAX_REQUEST_ID_CHARS)
-        .filter(id -> id.chars().allMatch(c -> c > ' ' && c < 0x7f));
+        .filter(id -> id.chars().allMatch(c -> c > ' ' && c < MAX_ASCII));
+  }
+
+  private static String valueOf(HttpField field) {
+    String value = field.getValue();
+    for (int i = 0; i < value.length(); i++) {
+      if (value.charAt(i) > MAX_ASCII) {
+        return value.replaceAll("[^\\x00-\\x7f]", "\ufffd");
+      }
+    }
+    return value;
   }
 }

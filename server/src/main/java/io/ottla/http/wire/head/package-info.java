@@ -1,7 +1,6 @@
 /**
- * Parses and validates the request head, that is, the request line and headers. This includes the
- * target, media type, host and origin. The connection's thread reads the head before a handler is
- * selected.
+ * Validates the request head, that is, the request line and headers that Jetty has parsed. This
+ * includes the target, media type, host and origin. Used by the request's thread.
  */
 @NullMarked
 package io.ottla.http.wire.head;

@@ -1,87 +1,86 @@
 package io.ottla.http.wire.response;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-
-import io.helidon.common.buffers.BufferData;
-import io.helidon.common.socket.SocketWriterException;
-import io.helidon.webserver.CloseConnectionException;
-import io.ottla.http.wire.response.SlowClientMonitor.MonitoredClient;
-import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.UncheckedIOException;
-import java.util.List;
-import java.util.Locale;
+import java.nio.ByteBuffer;
+import java.util.EnumSet;
+import java.util.Set;
+import org.eclipse.jetty.http.HttpException;
+import org.eclipse.jetty.http.HttpField;
+import org.eclipse.jetty.http.HttpFields;
+import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.http.HttpHeaderValue;
+import org.eclipse.jetty.http.HttpParser;
+import org.eclipse.jetty.http.HttpVersion;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Another node's response to a forwarded request, copied to the client as it arrives. The response
- * either has a {@code Content-Length} or ends when its connection closes. Used once, by the
- * connection's thread.
+ * Another node's HTTP/1.1 response to a forwarded request, copied to the client as it arrives. Used
+ * once, by the request's thread.
  */
 public final class ForwardedResponse {
-  private static final int MAX_HEADER_BYTES = 64 * 1024;
-  private static final int BUFFER_BYTES = 16 * 1024;
-  private static final int NO_CONTENT = 204;
-  private static final int STATUS_POSITION = 9;
-  private static final String NODE_HEADER_PREFIX = "\r\nOttla-Node: ";
-
-  private final InputStream in;
-  private byte[] headerBytes;
-  private final int status;
-  private final boolean isNotLeader;
-  private boolean closeConnection;
-  private long contentLength = -1;
-
-  /** Blocks until the status line and headers have been read. */
-  public ForwardedResponse(InputStream in) throws IOException {
-    this.in = in;
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream(512);
-    int lineLength = 0;
-    boolean ended = false;
-    while (!ended) {
-      int next = in.read();
-      if (next < 0) {
-        throw new EOFException("upstream node closed the connection before responding");
-      }
-      bytes.write(next);
-      if (next == '\n') {
-        ended = lineLength == 0;
-        lineLength = 0;
-      } else if (next != '\r') {
-        lineLength++;
-      }
-      if (bytes.size() > MAX_HEADER_BYTES) {
-        throw new IOException("upstream response headers are too large");
-      }
-    }
-    this.headerBytes = bytes.toByteArray();
-    List<String> lines = new String(headerBytes, ISO_8859_1).lines().toList();
-    this.status = Integer.parseInt(lines.getFirst(), STATUS_POSITION, STATUS_POSITION + 3, 10);
-    boolean hasNotLeaderHeader = false;
-    for (String header : lines) {
-      String lower = header.toLowerCase(Locale.ROOT);
-      if (lower.startsWith("content-length:")) {
-        contentLength = Long.parseLong(lower.substring(15).trim());
-      } else if (lower.startsWith("connection:")) {
-        closeConnection = lower.contains("close");
-      }
-      hasNotLeaderHeader |= lower.startsWith(NOT_LEADER_LOWER_CASE);
-    }
-    this.isNotLeader = hasNotLeaderHeader;
-  }
-
   /**
    * The response header by which a node reports that it is not the leader and did not process the
    * request.
    */
   public static final String NOT_LEADER_HEADER = "Ottla-Not-Leader";
 
-  private static final String NOT_LEADER_LOWER_CASE = NOT_LEADER_HEADER.toLowerCase(Locale.ROOT);
+  /** The maximum size of the headers of any response. */
+  public static final int MAX_HEADER_BYTES = 64 * 1024;
+
+  private static final int BUFFER_BYTES = 16 * 1024;
+  private static final String NODE_HEADER = "Ottla-Node";
+
+  /** The headers that this node sets itself. */
+  private static final Set<HttpHeader> OWN_HEADERS =
+      EnumSet.of(HttpHeader.CONNECTION, HttpHeader.TRANSFER_ENCODING, HttpHeader.DATE);
+
+  private final InputStream in;
+  private final HttpParser parser = new HttpParser(new Events(), MAX_HEADER_BYTES);
+  private final byte[] buffer = new byte[BUFFER_BYTES];
+  private final ByteBuffer received = ByteBuffer.wrap(buffer, 0, 0);
+  private final HttpFields.Mutable headers = HttpFields.build();
+  private int status;
+  private boolean closesConnection;
+  private boolean hasHeaders;
+  private boolean complete;
+  private @Nullable ByteBuffer part;
+  private @Nullable IOException failure;
+
+  /**
+   * Blocks until the status line and headers have been read.
+   *
+   * @param isHead whether the request was a HEAD, whose response has no body
+   */
+  public ForwardedResponse(InputStream in, boolean isHead) throws IOException {
+    this.in = in;
+    parser.setHeaderCacheSize(0);
+    parser.setHeaderCacheCaseSensitive(true);
+    parser.setHeadResponse(isHead);
+    while (!hasHeaders) {
+      parseNext();
+    }
+  }
+
+  /** Parses up to the next event, or else blocks until more bytes have arrived. */
+  private void parseNext() throws IOException {
+    boolean hasEvent = parser.parseNext(received);
+    if (failure != null) {
+      throw failure;
+    }
+    if (!hasEvent && !received.hasRemaining()) {
+      int bytesRead = in.read(buffer);
+      if (bytesRead < 0) {
+        throw new EOFException("upstream node closed the connection before the response ended");
+      }
+      received.limit(bytesRead).position(0);
+    }
+  }
 
   /** Returns whether the node left the request unprocessed because it is not the leader. */
   public boolean isNotLeader() {
-    return isNotLeader;
+    return headers.contains(NOT_LEADER_HEADER);
   }
 
   /**
@@ -89,70 +88,91 @@ public final class ForwardedResponse {
    * node.
    */
   public void addNodeHeader(String url) {
-    String text = new String(headerBytes, ISO_8859_1);
-    if (!text.contains(NODE_HEADER_PREFIX)) { // keep a header that the upstream node has set
-      headerBytes =
-          (text.stripTrailing() + NODE_HEADER_PREFIX + url + "\r\n\r\n").getBytes(ISO_8859_1);
+    if (!headers.contains(NODE_HEADER)) { // keep a header that the upstream node has set
+      headers.add(NODE_HEADER, url);
     }
   }
 
   /**
-   * Copies the response to the client.
+   * Copies the response to the client. If it is truncated, the client's response is too.
    *
-   * @param isHead whether the request was a HEAD, whose response has no body
-   * @return whether both connections can be kept alive
+   * @return whether the connection to the node can carry another request
    */
-  public boolean copyTo(SlowClientMonitor slowClients, MonitoredClient client, boolean isHead)
-      throws IOException {
-    long remaining = isHead || status == NO_CONTENT ? 0 : contentLength;
-    long sentBytes = 0;
-    byte[] buffer = new byte[BUFFER_BYTES];
-    int capacity = buffer.length;
-    try {
-      // Buffer the headers, so that a short response needs only one write.
-      int length = 0;
-      if (headerBytes.length < capacity) {
-        System.arraycopy(headerBytes, 0, buffer, 0, headerBytes.length);
-        length = headerBytes.length;
-      } else {
-        sentBytes += write(slowClients, client, headerBytes, headerBytes.length);
-      }
-      while (remaining != 0) {
-        int maxBytes =
-            remaining < 0 ? capacity - length : (int) Math.min(remaining, capacity - length);
-        int bytesRead = in.read(buffer, length, maxBytes);
-        if (bytesRead < 0) {
-          if (remaining > 0) {
-            throw new EOFException("upstream response is truncated");
-          }
-          break;
-        }
-        remaining = remaining < 0 ? remaining : remaining - bytesRead;
-        length += bytesRead;
-        if (remaining <= 0 || length == capacity) {
-          sentBytes += write(slowClients, client, buffer, length);
-          length = 0;
-        }
-      }
-      if (length > 0) {
-        sentBytes += write(slowClients, client, buffer, length);
-      }
-    } finally {
-      client.recordResponse(status, sentBytes);
+  public boolean copyTo(ReplyWriter writer) {
+    boolean isStream = parser.isChunking();
+    writer.setHeaders(status, headers);
+    if (isStream) {
+      writer.beginStream();
+    } else if (!headers.contains(HttpHeader.CONTENT_LENGTH)) {
+      writer.sendHeaders();
     }
-    return !closeConnection && remaining == 0;
+    try {
+      while (!complete) {
+        parseNext();
+        if (part != null) {
+          writer.write(part, false);
+          part = null;
+        }
+      }
+    } catch (IOException e) {
+      // A node ends an unbounded stream by closing the connection.
+    }
+    if (isStream) {
+      writer.endStream(complete);
+    } else if (complete) {
+      writer.write(ByteBuffer.allocate(0), true);
+    }
+    return complete && !closesConnection;
   }
 
-  private static int write(
-      SlowClientMonitor slowClients, MonitoredClient client, byte[] bytes, int length) {
-    slowClients.beginWrite(client);
-    try {
-      client.connection().dataWriter().writeNow(BufferData.create(bytes, 0, length));
-      return length;
-    } catch (UncheckedIOException | SocketWriterException e) {
-      throw new CloseConnectionException("The client disconnected.", e);
-    } finally {
-      slowClients.endWrite(client);
+  /** Receives what the parser finds. Returning true makes the parser pause. */
+  private final class Events implements HttpParser.ResponseHandler {
+    @Override
+    public void startResponse(HttpVersion version, int responseStatus, String reason) {
+      status = responseStatus;
+    }
+
+    @Override
+    public void parsedHeader(HttpField field) {
+      if (field.getHeader() == HttpHeader.CONNECTION) {
+        closesConnection |= field.contains(HttpHeaderValue.CLOSE.asString());
+      }
+      if (!OWN_HEADERS.contains(field.getHeader())) {
+        headers.add(field);
+      }
+    }
+
+    @Override
+    public boolean headerComplete() {
+      hasHeaders = true;
+      return true;
+    }
+
+    @Override
+    public boolean content(ByteBuffer content) {
+      part = content;
+      return true;
+    }
+
+    @Override
+    public boolean contentComplete() {
+      return false;
+    }
+
+    @Override
+    public boolean messageComplete() {
+      complete = true;
+      return true;
+    }
+
+    @Override
+    public void earlyEOF() {
+      failure = new EOFException("upstream response is truncated");
+    }
+
+    @Override
+    public void badMessage(HttpException cause) {
+      failure = new IOException("invalid upstream response: " + cause.getReason());
     }
   }
 }

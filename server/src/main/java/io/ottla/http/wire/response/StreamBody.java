@@ -3,7 +3,7 @@ package io.ottla.http.wire.response;
 import java.io.IOException;
 
 /**
- * A response body that is streamed as data becomes available. The connection's thread writes and
+ * A response body that is streamed as data becomes available. The request's thread writes and
  * closes it; any thread may call {@link #end}.
  */
 public interface StreamBody extends AutoCloseable {

@@ -1,23 +1,14 @@
 package io.ottla.http.wire.response;
 
-import io.helidon.common.buffers.BufferData;
-import io.helidon.common.buffers.DataWriter;
-import io.ottla.http.json.JsonBuffer;
-import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.service.consumer.stream.StreamReader;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.time.Duration;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.OptionalLong;
 
 /**
- * Sends a streamed response with chunked encoding, or unframed to an HTTP/1.0 client. Writes are
- * buffered until {@link #flush}, and only that buffer is retained while a client stalls. Not
- * thread-safe.
- *
- * <p>Helidon's response class does the same, but is available only on Helidon's own HTTP/1.1
- * connections. See decisions 0011 and 0024.
+ * The body of a streamed response. Writes are buffered until {@link #flush}, and only that buffer
+ * is retained while a client stalls. Not thread-safe.
  */
 public final class StreamOutput implements StreamReader {
   /**
@@ -26,17 +17,13 @@ public final class StreamOutput implements StreamReader {
    */
   private static final int MAX_IN_TRANSIT_BYTES = 8 << 20;
 
+  /** A client that has read a chunk's data may not have read the CRLF that follows it. */
+  private static final int CHUNK_END_BYTES = 2;
+
   private static final int INITIAL_BUFFER_BYTES = 1024;
-  private static final int MAX_CHUNK_BYTES = 64 * 1024;
-  private static final byte[] CRLF = {'\r', '\n'};
-  private static final byte[] LAST_CHUNK = {'0', '\r', '\n', '\r', '\n'};
   private static final byte[] EMPTY = new byte[0];
 
-  private final DataWriter writer;
-  private final SlowClientMonitor slowClients;
-  private final SlowClientMonitor.MonitoredClient client;
-  private final MemoryReservation memory;
-  private final boolean chunked;
+  private final Sink sink;
 
   /**
    * Bytes waiting to be sent. Released on each flush, because streams are idle most of the time.
@@ -45,30 +32,21 @@ public final class StreamOutput implements StreamReader {
 
   private int bufferedBytes;
   private long sentBytes;
-  private long lastSendNanos;
 
-  /**
-   * Creates the output for a response that has not been started.
-   *
-   * @param memory the reservation for buffered data, released after each flush
-   * @param chunked whether the client supports chunked transfer encoding
-   */
-  public StreamOutput(
-      SlowClientMonitor slowClients,
-      SlowClientMonitor.MonitoredClient client,
-      MemoryReservation memory,
-      boolean chunked) {
-    this.writer = client.connection().dataWriter();
-    this.slowClients = slowClients;
-    this.client = client;
-    this.memory = memory;
-    this.chunked = chunked;
+  /** The destination of a stream. */
+  @FunctionalInterface
+  public interface Sink {
+    /** Sends a non-empty part of the body, as described for {@link #flush}. */
+    void send(ByteBuffer part) throws IOException;
+
+    /** Returns an upper bound on the sent bytes that the client has not read, if one is known. */
+    default OptionalLong unreadBytes() {
+      return OptionalLong.empty();
+    }
   }
 
-  /** Sends the status line and headers. */
-  void sendHeaders(Reply.Streamed reply) throws IOException {
-    JsonBuffer headers = ReplyHead.encode(reply, chunked);
-    send(BufferData.create(headers.array(), 0, headers.lengthBytes()));
+  public StreamOutput(Sink sink) {
+    this.sink = sink;
   }
 
   /** Buffers {@code bytes[from, to)} until the next flush. */
@@ -91,44 +69,12 @@ public final class StreamOutput implements StreamReader {
    */
   public void flush() throws IOException {
     int lengthBytes = bufferedBytes;
-    byte[] bytes = buffer;
-    buffer = EMPTY;
-    bufferedBytes = 0;
-    if (!memory.ensureReserved(lengthBytes, SlowClientMonitor.RESPONSE_MEMORY_TIMEOUT)) {
-      throw new IOException("not enough memory to buffer the stream");
-    }
-    try {
-      for (int position = 0; position < lengthBytes; position += MAX_CHUNK_BYTES) {
-        slowClients.beginWrite(client);
-        int chunkBytes = Math.min(MAX_CHUNK_BYTES, lengthBytes - position);
-        if (chunked) {
-          sendChunk(bytes, position, chunkBytes);
-        } else {
-          send(BufferData.create(bytes, position, chunkBytes));
-        }
-      }
-      throttle(client.quotaTracker().recordSent(lengthBytes));
-    } finally {
-      slowClients.endWrite(client);
-      memory.releaseAll();
-    }
-  }
-
-  /** Sleeps for the delay imposed by the principal's quota. */
-  private static void throttle(Duration delay) throws IOException {
-    try {
-      Thread.sleep(delay);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IOException("the server is stopping", e);
-    }
-  }
-
-  /** Flushes and, with chunked encoding, sends the terminating chunk. */
-  void finish() throws IOException {
-    flush();
-    if (chunked) {
-      send(BufferData.create(LAST_CHUNK));
+    if (lengthBytes > 0) {
+      ByteBuffer part = ByteBuffer.wrap(buffer, 0, lengthBytes);
+      buffer = EMPTY;
+      bufferedBytes = 0;
+      sink.send(part);
+      sentBytes += lengthBytes;
     }
   }
 
@@ -139,33 +85,11 @@ public final class StreamOutput implements StreamReader {
 
   @Override
   public boolean hasRead(long bytes) {
-    // A client that has read a chunk's data may not have read the trailing CRLF.
-    long requiredBytes = bytes - CRLF.length;
+    long requiredBytes = bytes - CHUNK_END_BYTES;
     if (sentBytes - requiredBytes >= MAX_IN_TRANSIT_BYTES) {
       return true;
     }
-    OptionalLong unread = slowClients.unreadBytes(client, lastSendNanos);
+    OptionalLong unread = sink.unreadBytes();
     return unread.isPresent() && sentBytes - unread.getAsLong() >= requiredBytes;
-  }
-
-  private void sendChunk(byte[] bytes, int from, int lengthBytes) throws IOException {
-    byte[] size = Integer.toHexString(lengthBytes).getBytes(StandardCharsets.US_ASCII);
-    BufferData chunk = BufferData.create(size.length + lengthBytes + 2 * CRLF.length);
-    chunk.write(size);
-    chunk.write(CRLF);
-    chunk.write(bytes, from, lengthBytes);
-    chunk.write(CRLF);
-    send(chunk);
-  }
-
-  private void send(BufferData data) throws IOException {
-    try {
-      int lengthBytes = data.available();
-      writer.writeNow(data);
-      sentBytes += lengthBytes;
-      lastSendNanos = System.nanoTime();
-    } catch (RuntimeException e) {
-      throw new IOException("the client has disconnected", e);
-    }
   }
 }

@@ -22,8 +22,9 @@ info:
     **`HEAD`** is supported wherever `GET` has no side effects, which is everywhere except `/events`. `OPTIONS` lists the methods allowed
     for a path.
 
-    **Limits:** 16 KiB for the request line, 32 KiB for all headers, and 1 MiB for the body of a request that does not publish. JSON may be
-    nested 500 levels deep. An `X-Request-Id` of up to 128 visible ASCII characters is echoed in the response.
+    **Limits:** 32 KiB for the URL and headers together, and 1 MiB for the body of a request that does not publish. JSON may be
+    nested 500 levels deep. A decoded path must not have `.` or `..` as a segment.
+    An `X-Request-Id` of up to 128 visible ASCII characters is echoed in the response.
 servers:
   - url: .
     description: The server that serves this document, by default http://127.0.0.1:8080
@@ -1123,7 +1124,7 @@ paths:
           the default of `fetch`, is treated as JSON.
         - `application/x-ndjson`: any number of events, one per line. They are committed as they arrive. `topic` is in the query.
         - `application/octet-stream`: the value of one event. `topic`, `key`, `partition` and `timestamp` are in the query. Request headers
-          `Ottla-Header-<Name>` become event headers.
+          `Ottla-Header-<Name>` become event headers. HTTP/2 sends their names in lower case.
         - CloudEvents 1.0: `application/cloudevents+json`, `application/cloudevents-batch+json`, or any type with a `ce-specversion` header.
           `topic` is in the query. The data becomes the value, and the attributes become `ce_` headers.
 
@@ -5249,13 +5250,14 @@ components:
         - 413 `body_too_large`: the body exceeds the limit
         - 414 `uri_too_long`: send the fields in a JSON body instead
         - 415 `unsupported_media_type`, `unsupported_encoding`: the route does not support this `Content-Type` or `Content-Encoding`
+        - 417 `bad_request`: `Expect` is not `100-continue`
         - 429 `rate_limited`: the token's quota is exceeded
         - 429 `too_many_connections`: the connection limit of the client's IP address is reached
-        - 431 `headers_too_large`: the headers exceed 32 KiB
+        - 431 `headers_too_large`: the URL and headers exceed 32 KiB
         - 500 `internal_error`: an unexpected failure; see the server log
         - 501 `unsupported_transfer_encoding`: only `chunked` is supported
         - 503 `not_ready`, `overloaded`: the server is starting or stopping, or lacks memory for the request
-        - 505 `http_version_not_supported`: only HTTP/1.1 and HTTP/1.0 are supported
+        - 505 `http_version_not_supported`: only HTTP/1.1, HTTP/1.0 and, with TLS, HTTP/2 are supported
       headers:
         Retry-After: {$ref: '#/components/headers/Retry-After'}
         Allow:

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 class ForwardedResponseTest {
   private static ForwardedResponse parse(String headers) throws IOException {
-    return new ForwardedResponse(new ByteArrayInputStream(headers.getBytes(ISO_8859_1)));
+    return new ForwardedResponse(new ByteArrayInputStream(headers.getBytes(ISO_8859_1)), false);
   }
 
   @Test
@@ -29,8 +29,8 @@ class ForwardedResponseTest {
 
   @Test
   void rejectsOversizedHeaders() {
-    String unterminated = "HTTP/1.1 200 OK\r\n" + "a".repeat(100_000);
+    String unterminated = "HTTP/1.1 503 x\r\n" + "a".repeat(100_000);
 
-    assertThatThrownBy(() -> parse(unterminated)).hasMessageContaining("headers are too large");
+    assertThatThrownBy(() -> parse(unterminated)).hasMessageContaining("Too Large");
   }
 }

@@ -1,0 +1,8 @@
+/**
+ * A client's connection and its requests in flight, as the rest of {@code http} sees them. The
+ * types hide the differences between HTTP/1.x, HTTP/2 and connections that another node forwards.
+ */
+@NullMarked
+package io.ottla.http.wire.connection;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,332 @@
+package io.ottla.http.server;
+
+import static io.ottla.http.server.RawHttp2.CONTINUATION;
+import static io.ottla.http.server.RawHttp2.DATA;
+import static io.ottla.http.server.RawHttp2.END_HEADERS;
+import static io.ottla.http.server.RawHttp2.ENHANCE_YOUR_CALM;
+import static io.ottla.http.server.RawHttp2.GOAWAY;
+import static io.ottla.http.server.RawHttp2.RST_STREAM;
+import static io.ottla.http.server.RawHttp2.cancel;
+import static io.ottla.http.server.RawHttp2.frame;
+import static io.ottla.http.server.RawHttp2.get;
+import static io.ottla.http.server.RawHttp2.request;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.ottla.http.json.JsonBuffer;
+import io.ottla.http.routing.Route;
+import io.ottla.http.routing.Route.BodyHandler;
+import io.ottla.http.security.AddressLimit;
+import io.ottla.http.wire.head.AllowedOrigins;
+import io.ottla.http.wire.head.MediaType;
+import io.ottla.http.wire.response.Reply;
+import io.ottla.http.wire.response.SlowClientMonitor;
+import io.ottla.http.wire.response.StreamBody;
+import io.ottla.http.wire.response.StreamOutput;
+import io.ottla.platform.memory.MemoryBudget;
+import io.ottla.security.authentication.AuthenticatorChain;
+import io.ottla.security.tls.CertificateAuthority;
+import io.ottla.security.tls.TestCertificates;
+import io.ottla.security.tls.TlsFiles;
+import io.ottla.security.tls.TlsIdentity;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicLong;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests HTTP/2 and its limits, and the negotiation of the protocol. */
+class Http2Test {
+  private static final Duration HOUR = Duration.ofHours(1);
+  private static final MemoryBudget MEMORY = MemoryBudget.ofHeap(128 << 20);
+
+  private static TlsIdentity identity;
+  private static SSLContext context;
+
+  private final AtomicLong nanoTime = new AtomicLong();
+  private final CountDownLatch testEnded = new CountDownLatch(1);
+  private HttpServer server;
+
+  /** Writes a number of bytes, and then blocks until it is ended. */
+  private static final class IdleStream implements StreamBody {
+    private final CountDownLatch ended = new CountDownLatch(1);
+    private final int lengthBytes;
+
+    IdleStream(int lengthBytes) {
+      this.lengthBytes = lengthBytes;
+    }
+
+    @Override
+    public void writeTo(StreamOutput out) throws IOException, InterruptedException {
+      out.write(new byte[lengthBytes], 0, lengthBytes);
+      out.flush();
+      ended.await();
+    }
+
+    @Override
+    public void end() {
+      ended.countDown();
+    }
+
+    @Override
+    public void close() {}
+  }
+
+  @BeforeAll
+  static void loadCertificates(@TempDir Path directory) throws Exception {
+    CertificateAuthority authority = TestCertificates.copyTo(directory);
+    identity =
+        TlsIdentity.start(
+            new TlsFiles(
+                directory.resolve("server.pem"),
+                directory.resolve("server-key.pem"),
+                Optional.empty()));
+    context = RawHttp2.trusting(authority);
+  }
+
+  @AfterAll
+  static void closeIdentity() {
+    identity.close();
+  }
+
+  private void start(AddressLimit connections) {
+    server =
+        HttpServer.start(
+            new HttpServer.Config(
+                "127.0.0.1",
+                0,
+                1_000,
+                MEMORY,
+                () -> {},
+                new HttpServer.ClientLimits(
+                    1_000, connections, AddressLimit.NONE, 1 << 20, HOUR, HOUR, HOUR),
+                new HttpServer.Security(
+                    AuthenticatorChain.OPEN,
+                    Optional.empty(),
+                    Optional.of(identity),
+                    new AllowedOrigins("127.0.0.1", true, Set.of(), Set.of()))),
+            routes(),
+            SlowClientMonitor.start(
+                new SlowClientMonitor.HttpTimeouts(HOUR, HOUR, HOUR, MEMORY.responseBytes()),
+                nanoTime::get,
+                Duration.ofMillis(200)));
+  }
+
+  private RouteTable routes() {
+    BodyHandler neverReads =
+        new BodyHandler.Streaming(
+            (_, _) -> {
+              testEnded.await();
+              return Reply.noContent();
+            });
+    return new RouteTable(
+        List.of(
+            Route.of("GET", "/one", _ -> Reply.text("one")),
+            Route.of(
+                "POST",
+                "/events",
+                request -> Reply.json(200, new JsonBuffer(16).number(request.bodyLengthBytes()))),
+            Route.of("POST", "/paused", Map.of(MediaType.JSON, neverReads)),
+            Route.of("GET", "/stream", _ -> Reply.lineStream(new IdleStream(1), Map.of())),
+            Route.of("GET", "/large", _ -> Reply.lineStream(new IdleStream(200_000), Map.of()))));
+  }
+
+  private RawHttp2 connect() throws IOException {
+    start(AddressLimit.NONE);
+    return new RawHttp2(context, server.port());
+  }
+
+  @AfterEach
+  void stop() {
+    testEnded.countDown();
+    server.stop();
+  }
+
+  @Test
+  void servesBodiesAndErrors() throws Exception {
+    start(AddressLimit.NONE);
+    try (HttpClient client = HttpClient.newBuilder().sslContext(context).build()) {
+      HttpResponse<String> large = post(client, 900_000);
+      HttpResponse<String> tooLarge = post(client, 2_000_000);
+
+      assertThat(large.version()).isEqualTo(HttpClient.Version.HTTP_2);
+      assertThat(large.body()).isEqualTo("900000\n");
+      assertThat(post(client, 0).body()).isEqualTo("0\n");
+      assertThat(tooLarge.statusCode()).isEqualTo(413);
+      assertThat(tooLarge.body()).contains("body_too_large", "\"appended\":false");
+      await().until(() -> server.reservedRequestBytes() == 0);
+    }
+  }
+
+  private HttpResponse<String> post(HttpClient client, int lengthBytes) throws Exception {
+    return client.send(
+        HttpRequest.newBuilder(URI.create("https://localhost:" + server.port() + "/events"))
+            .POST(BodyPublishers.ofByteArray(new byte[lengthBytes]))
+            .build(),
+        BodyHandlers.ofString());
+  }
+
+  @Test
+  void unreadBodyIsDeclinedWithoutAnError() throws IOException {
+    byte[] headers =
+        RawHttp2.headerBlock(
+            ":method", "POST", ":scheme", "https", ":path", "/nope", "expect", "100-continue");
+    try (RawHttp2 http = connect()) {
+      http.send(frame(RawHttp2.HEADERS, END_HEADERS, 1, headers));
+
+      assertThat(http.read(DATA, 1).text()).contains("route_not_found");
+      assertThat(http.read(RST_STREAM, 1).errorCode()).isZero();
+    }
+  }
+
+  @Test
+  void negotiatesHttp10() throws IOException {
+    start(AddressLimit.NONE);
+    var socket = (SSLSocket) context.getSocketFactory().createSocket("localhost", server.port());
+    SSLParameters parameters = socket.getSSLParameters();
+    parameters.setApplicationProtocols(new String[] {"http/1.0"});
+    socket.setSSLParameters(parameters);
+
+    try (RawHttp http = new RawHttp(socket)) {
+      assertThat(http.send("GET /one HTTP/1.0\r\n\r\n").readUntilClosed().only().body())
+          .isEqualTo("one");
+    }
+  }
+
+  @Test
+  void resetEndsOnlyItsStreamAndCloseEndsAll() throws IOException {
+    try (RawHttp2 http = connect()) {
+      http.send(get(1, "/stream"));
+      http.read(DATA, 1);
+      http.send(get(3, "/stream"));
+      http.read(DATA, 3);
+
+      http.send(cancel(1));
+
+      await().until(() -> server.requestsInFlight() == 1);
+    }
+    await().until(() -> server.requestsInFlight() == 0);
+  }
+
+  @Test
+  void refusesStreamsBeyondTheLimit() throws IOException {
+    try (RawHttp2 http = connect()) {
+      for (int i = 0; i <= Http2Connections.MAX_STREAMS; i++) {
+        http.send(get(2 * i + 1, "/stream"));
+      }
+
+      assertThat(http.read(RST_STREAM, 2 * Http2Connections.MAX_STREAMS + 1).errorCode())
+          .isEqualTo(RawHttp2.REFUSED_STREAM);
+    }
+  }
+
+  @Test
+  void concurrentRequestsCountAgainstTheConnectionsOfTheirAddress() throws IOException {
+    start(AddressLimit.of(2, List.of()));
+    try (RawHttp2 http = new RawHttp2(context, server.port())) {
+      http.send(get(1, "/stream"));
+      http.read(DATA, 1);
+      http.send(get(3, "/stream"));
+      http.read(DATA, 3);
+
+      http.send(get(5, "/one"));
+
+      assertThat(http.read(DATA, 5).text()).contains("too_many_connections");
+    }
+  }
+
+  @Test
+  void disconnectsClientThatResetsStreamsRapidly() throws IOException {
+    ByteArrayOutputStream frames = new ByteArrayOutputStream();
+    for (int i = 0; i < 4 * Http2Connections.MAX_CONTROL_FRAMES_PER_SECOND; i++) {
+      frames.writeBytes(get(2 * i + 1, "/stream"));
+      frames.writeBytes(cancel(2 * i + 1));
+    }
+    try (RawHttp2 http = connect()) {
+      http.send(frames.toByteArray());
+
+      assertThat(http.read(GOAWAY, 0).errorCode()).isEqualTo(ENHANCE_YOUR_CALM);
+    }
+    await().until(() -> server.requestsInFlight() == 0);
+  }
+
+  @Test
+  void disconnectsClientWhoseHeadersNeverEnd() throws IOException {
+    try (RawHttp2 http = connect()) {
+      http.send(request(1, "GET", "/one", 0));
+      for (int i = 0; i < 3; i++) {
+        http.send(frame(CONTINUATION, 0, 1, new byte[RequestAdapter.MAX_HEAD_BYTES / 3 + 1]));
+      }
+
+      assertThat(http.read(GOAWAY, 0).errorCode()).isNotZero();
+    }
+  }
+
+  @Test
+  void resetsStreamWhoseUnreadFramesExhaustTheMemory() throws IOException {
+    ByteArrayOutputStream frames = new ByteArrayOutputStream();
+    for (int i = 0; i < 50_000; i++) {
+      frames.writeBytes(frame(DATA, 0, 1, new byte[1]));
+    }
+    try (RawHttp2 http = connect()) {
+      http.send(request(1, "POST", "/paused", END_HEADERS));
+      await().until(() -> server.requestsInFlight() == 1);
+
+      http.send(frames.toByteArray());
+
+      assertThat(http.read(RST_STREAM, 1).errorCode()).isEqualTo(ENHANCE_YOUR_CALM);
+    }
+    await().until(() -> server.reservedRequestBytes() == 0);
+  }
+
+  @Test
+  void stalledSenderGets408() throws IOException {
+    try (RawHttp2 http = connect()) {
+      http.send(request(1, "POST", "/events", END_HEADERS));
+
+      await().until(() -> server.requestsInFlight() == 1);
+      advanceUntilIdle();
+
+      assertThat(http.read(DATA, 1).text()).contains("request_timeout", "\"appended\":false");
+    }
+  }
+
+  @Test
+  void stalledReaderIsDisconnected() throws IOException {
+    try (RawHttp2 http = connect()) {
+      http.send(get(1, "/large"));
+      http.read(DATA, 1);
+
+      advanceUntilIdle();
+    }
+  }
+
+  /** The timeouts start at an unknown time, so the clock keeps moving. */
+  private void advanceUntilIdle() {
+    await()
+        .until(
+            () -> {
+              nanoTime.addAndGet(HOUR.toNanos());
+              return server.requestsInFlight() == 0;
+            });
+  }
+}
