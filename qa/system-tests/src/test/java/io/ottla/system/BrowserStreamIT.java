@@ -57,11 +57,6 @@ class BrowserStreamIT {
         source.onerror = () => errors++;
       });
       """;
-  private static final String PUBLISH_SCRIPT =
-      """
-      fetch('/events', {method: 'POST', body: '{"topic":"orders","value":"x"}'})
-        .then(response => response.status)
-      """;
 
   /**
    * Describes the stream for failure messages. Ready state 2 (CLOSED) means that the browser has
@@ -119,7 +114,6 @@ class BrowserStreamIT {
     ServerProcess.Command command =
         new TestServer(directory)
             .command(
-                "--dev",
                 "--port=0",
                 "--kafka-port=0",
                 "--data-dir=data",
@@ -133,16 +127,26 @@ class BrowserStreamIT {
             directory.resolve("profile"),
             server.url().resolve("/health/live"),
             "--ignore-certificate-errors")) {
-      assertThat(chromium.evaluate(PUBLISH_SCRIPT).asInt()).isEqualTo(201);
+      post(chromium, "/cluster", "{name: 'c1', num_brokers: 1}");
+      post(chromium, "/topic", "{name: 'orders'}");
+      post(chromium, "/events", "{topic: 'orders', value: 1}");
       chromium.evaluate(OPEN_FIFTY_STREAMS_SCRIPT);
       Awaitility.await().until(() -> chromium.evaluate("got.every(n => n === 1)").asBoolean());
-      assertThat(chromium.evaluate(PUBLISH_SCRIPT).asInt()).isEqualTo(201);
+      post(chromium, "/events", "{topic: 'orders', value: 2}");
 
       Awaitility.await().until(() -> chromium.evaluate("got.every(n => n === 2)").asBoolean());
       assertThat(chromium.evaluate("errors").asInt()).isZero();
       assertThat(chromium.text("performance.getEntriesByType('navigation')[0].nextHopProtocol"))
           .isEqualTo("h2");
     }
+  }
+
+  private static void post(Chromium chromium, String path, String object)
+      throws IOException, InterruptedException {
+    String script =
+        "fetch('%s', {method: 'POST', body: JSON.stringify(%s)}).then(response => response.status)"
+            .formatted(path, object);
+    assertThat(chromium.evaluate(script).asInt()).as(path).isEqualTo(201);
   }
 
   private void startServer(TestServer fixture, int port) throws IOException, InterruptedException {
