@@ -218,7 +218,7 @@ groups:
           severity: warning
         annotations:
           summary: The {{ $labels.step }} step of erasing deleted events in cluster {{ $labels.cluster }} is {{ $value | humanizeDuration }} late.
-          description: Check the feature level and the free disk space, and look for a long backup, rebuild or transaction.
+          description: Check the free disk space, and look for a long backup, rebuild or transaction.
 
       - alert: OttlaDataCorruption
         expr: increase(ottla_scrub_damaged_ranges_total[1h]) > 0
@@ -418,7 +418,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The certificate that {{ $labels.instance }} presents to {{ $labels.shown_to }} expires in {{ $value | humanizeDuration }}.
+          summary: The certificate that {{ $labels.instance }} presents to {{ $labels.presented_to }} expires in {{ $value | humanizeDuration }}.
           description: Replace the certificate files; the server reloads them automatically. If they were already replaced, check the server log for the reason why they were not loaded.
 
       - alert: OttlaFewFileDescriptors

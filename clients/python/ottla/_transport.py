@@ -11,7 +11,7 @@ import time
 from collections.abc import Callable, Mapping
 from functools import partial
 from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnection
-from typing import Any, Literal, TypeVar
+from typing import Any, Literal, NamedTuple, TypeVar
 from urllib.parse import quote, urlencode, urlsplit
 
 from ._json import parse_json
@@ -27,9 +27,9 @@ _FAILURES_PER_WARNING = 30
 class OttlaError(Exception):
     """An error response from the server, or a client-side error with one of these codes:
 
-    - `no_answer`: the connection failed or the request timed out.
+    - `no_response`: the connection failed or the request timed out.
     - `tls_failed`: the TLS handshake failed.
-    - `bad_answer`: the response did not come from the Ottla API, for example an error page of a proxy.
+    - `bad_response`: the response did not come from the Ottla API, for example an error page of a proxy.
     """
 
     def __init__(self, code: str, detail: str = "", **problem: Any) -> None:
@@ -49,6 +49,12 @@ class OttlaError(Exception):
         self.pointer: str | None = problem.get("pointer")
 
 
+class _IdleConnection(NamedTuple):
+    connection: HTTPConnection
+    #: The `time.monotonic` value of its last use.
+    since: float
+
+
 class Transport:
     """Sends requests to one of several equivalent nodes, and switches to the next after a retriable error. Thread-safe."""
 
@@ -65,11 +71,10 @@ class Transport:
         self._cluster = cluster or None
         self._tracer = tracer
         self.retry_for = retry_for
-        self._lock = threading.RLock()  # Guards the four fields below.
+        self._lock = threading.RLock()  # Guards the three fields below.
         self._node = 0
-        self._idle: list[HTTPConnection] = []
+        self._idle: list[_IdleConnection] = []  # Oldest first.
         self._pid = os.getpid()
-        self._used_at = time.monotonic()
 
     def path(self, *segments: str, **parameters: object) -> str:
         """Returns an encoded path, whose query has the cluster and the parameters that are not None."""
@@ -101,7 +106,7 @@ class Transport:
                 if not error.retriable or time.monotonic() >= deadline:
                     raise
                 failures += 1
-                time.sleep(back_off(error, failures))
+                time.sleep(retry_delay(error, failures))
 
     def request(
         self,
@@ -127,7 +132,7 @@ class Transport:
             connection.close()
             if isinstance(raised, ssl.SSLError) and re.search("CERT|WRONG_VERSION_NUMBER", str(raised)):
                 raise OttlaError("tls_failed", f"TLS with {url.geturl()} failed: {raised}", appended=False) from None
-            error = raised if isinstance(raised, OttlaError) else OttlaError("no_answer", f"{url.netloc}: {raised}", retriable=True)
+            error = raised if isinstance(raised, OttlaError) else OttlaError("no_response", f"{url.netloc}: {raised}", retriable=True)
             with self._lock:
                 if error.retriable and self._node == node:
                     self._node = (node + 1) % len(self._urls)
@@ -138,9 +143,8 @@ class Transport:
             connection.close()
             raise
         with self._lock:
-            self._idle.append(connection)
+            self._idle.append(_IdleConnection(connection, time.monotonic()))
             self._pid = os.getpid()
-            self._used_at = time.monotonic()
             if self._node != node:
                 self.close()
         return response
@@ -149,16 +153,16 @@ class Transport:
         """Closes the idle connections. The client stays usable."""
         with self._lock:
             while self._idle:
-                self._idle.pop().close()
+                self._idle.pop().connection.close()
 
     def _connection(self) -> tuple[int, HTTPConnection]:
         with self._lock:
             # A forked process must not share its parent's sockets, and a proxy may have closed old ones.
-            if self._pid != os.getpid() or time.monotonic() - self._used_at > _MAX_IDLE_SECONDS:
+            if self._pid != os.getpid() or (self._idle and time.monotonic() - self._idle[-1].since > _MAX_IDLE_SECONDS):
                 self.close()
             url = self._urls[self._node]
             if self._idle:
-                return self._node, self._idle.pop()
+                return self._node, self._idle.pop().connection
             if url.scheme == "https":
                 return self._node, HTTPSConnection(url.netloc, context=self._tls)
             return self._node, HTTPConnection(url.netloc)
@@ -183,14 +187,8 @@ def _parse_response(response: HTTPResponse, parse: Callable[[str], Any]) -> Any:
         return parse(body.decode(errors="surrogatepass"))
     if content_type == "application/problem+json":
         raise OttlaError(**json.loads(body))
-    raise OttlaError("bad_answer", f"Non-JSON response: {status} {body[:200]!r}", status=status, retriable=status in (429, 502, 503, 504))
-
-
-def back_off(error: OttlaError, failures: int) -> float:
-    """Returns the `retry_delay`, or raises `error` if it is not retriable."""
-    if not error.retriable and error.code != "poll_superseded":
-        raise error
-    return retry_delay(error, failures)
+    detail = f"Unexpected non-JSON response: {status} {body[:200]!r}"
+    raise OttlaError("bad_response", detail, status=status, retriable=status in (429, 502, 503, 504))
 
 
 def retry_delay(error: OttlaError, failures: int) -> float:

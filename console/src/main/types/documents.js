@@ -23,7 +23,7 @@ var OfflineCluster;
 var FeaturesDocument;
 
 /**
- * @typedef {{id: number, url: string, state: string, controller: boolean, asked: boolean, voter: boolean, voter_in_sync: boolean, draining: boolean, zone: string,
+ * @typedef {{id: number, url: string, state: string, controller: boolean, self: boolean, voter: boolean, voter_in_sync: boolean, draining: boolean, zone: string,
  *   brokers: !Array<{size_bytes: number}>, unused: ?{detail: string, command: ?string}}}
  */
 var NodeDocument;
@@ -77,7 +77,7 @@ var EventDocument;
 
 /**
  * @typedef {{events: !Array<EventDocument>, cursor: (string|undefined), scanned_events: number, remaining_events: number,
- *   next_offset: number, end_offset: number, last_stable_offset: number, topic_id: (string|undefined), consumer_id: (number|undefined),
+ *   next_offset: number, end_offset: number, last_stable_offset: number, topic_id: (string|undefined),
  *   skipped: (!Array<SkippedRange>|undefined), filter_errors: (number|undefined), scan_limit_reached: (boolean|undefined)}}
  */
 var EventsResponse;
@@ -144,7 +144,7 @@ var ProducerDocument;
  */
 var ConsumerSummary;
 
-/** @typedef {{time: string, caller: string, method: string, path: string, fields: string, status: number}} */
+/** @typedef {{time: string, caller: string, method: string, path: string, fields: string, status: string}} */
 var AuditEntry;
 
 /**
@@ -169,7 +169,7 @@ var ProblemDocument;
  *   waiting: !Array<!WaitingMove>,
  *   topics: !Array<!TopicSummary>, groups: !Array<!GroupSummary>, tokens: !Array<!TokenDocument>,
  *   consumers: !Array<!ConsumerSummary>, producers: !Array<!ProducerDocument>, entries: !Array<!AuditEntry>, name: ?string,
- *   authentication: string, owner: string, rights: !Array<string>, token: string, warnings: (!Array<string>|undefined)}}
+ *   authentication: string, owner: string, permissions: !Array<string>, token: string, warnings: (!Array<string>|undefined)}}
  */
 var Lists;
 
@@ -246,9 +246,6 @@ var IncomingWebhookList;
 
 /** @typedef {{queues: !Array<QueueDocument>}} */
 var QueueList;
-
-/** @typedef {{delivery: number, reason: string}} */
-var DeadLetter;
 
 /** @typedef {{transactional_id: string, since: string, partitions: !Array<{topic: string}>}} */
 var OpenTransaction;

@@ -2,7 +2,7 @@
 
 import { get } from './api.js';
 import { memberName, time } from './format.js';
-import { useLive } from './live.js';
+import { NO_POLLING, useLive } from './live.js';
 import { h } from './preact.js';
 import { link } from './route.js';
 import { Table } from './table.js';
@@ -30,11 +30,11 @@ export function Access({ tab = '' }) {
 }
 
 function CurrentPrincipal() {
-  const live = useLive((signal) => get('/caller', {}, signal), [], 0);
+  const live = useLive((signal) => get('/caller', {}, signal), [], NO_POLLING);
   return h(Loaded, { live }, (principal) =>
     principal.authentication === 'none'
-      ? h(Notice, { kind: 'warning' }, h('strong', null, 'Authentication is off.'), ' Anyone who can reach this server has full access. Start it with ', h('kbd', null, '--tokens'), ' to require a token.')
-      : [h('p', null, 'Signed in as ', h('strong', null, principal.name), `. Permissions: ${principal.rights.join(', ')}`), h(Tokens)],
+      ? h(Notice, { tone: 'warning' }, h('strong', null, 'Authentication is off.'), ' Anyone who can reach this server has full access. Start it with ', h('kbd', null, '--tokens'), ' to require a token.')
+      : [h('p', null, 'Signed in as ', h('strong', null, principal.name), `. Permissions: ${principal.permissions.join(', ')}`), h(Tokens)],
   );
 }
 
@@ -45,7 +45,7 @@ function Consumers() {
     { name: 'group', value: (consumer) => consumer.group, show: (consumer) => h('a', { href: link(['group', consumer.cluster, consumer.group]) }, consumer.group) },
     { name: 'cluster', isMinor: true, value: (consumer) => consumer.cluster },
     { name: 'state', value: (consumer) => (consumer.active ? 'active' : 'inactive'), show: (consumer) => h(Badge, consumer.active ? { tone: 'good', text: 'active' } : { tone: 'idle', text: 'inactive' }) },
-    { name: 'seen', isMinor: true, title: 'last seen', value: (consumer) => Date.parse(consumer.last_seen_at), show: (consumer) => time(Date.parse(consumer.last_seen_at)) },
+    { name: 'seen', isMinor: true, title: 'last seen', value: (consumer) => Date.parse(consumer.last_seen_at), format: time },
     { name: 'client', isMinor: true, value: (consumer) => `${consumer.protocol === 'ottla' ? 'HTTP' : 'Kafka'} ${consumer.address ?? ''}` },
     { name: 'owner', isMinor: true, value: (consumer) => consumer.owner ?? '' },
     { name: 'partitions', isMinor: true, isNumber: true, value: (consumer) => consumer.num_partitions },
@@ -71,7 +71,7 @@ function Producers() {
     { name: 'name', value: (producer) => producer.name },
     { name: 'cluster', value: (producer) => producer.cluster },
     { name: 'owner', isMinor: true, value: (producer) => producer.owner },
-    { name: 'registered', isMinor: true, value: (producer) => producer.created_at, show: (producer) => time(Date.parse(producer.created_at)) },
+    { name: 'registered', isMinor: true, value: (producer) => producer.created_at, format: time },
   ];
   return h(AdminOnly, { live }, ({ producers }) =>
     h(Table, { label: 'Producers', columns, rows: producers, keyOf: (producer) => producer.producer_id, empty: 'No registered producers. Only idempotent producers are listed.' }),
@@ -81,11 +81,11 @@ function Producers() {
 function Audit() {
   const live = useLive((signal) => get('/audit', { max_entries: 1000 }, signal), []);
   const columns = [
-    { name: 'time', value: (entry) => entry.time, show: (entry) => time(Date.parse(entry.time)) },
+    { name: 'time', value: (entry) => entry.time, format: time },
     { name: 'caller', title: 'principal', value: (entry) => entry.caller },
     { name: 'request', value: (entry) => `${entry.method} ${entry.path}` },
     { name: 'fields', isMinor: true, value: (entry) => entry.fields },
-    { name: 'status', isNumber: true, value: (entry) => entry.status },
+    { name: 'status', value: (entry) => entry.status },
   ];
   return h(AdminOnly, { live }, ({ entries }) =>
     h(Table, { label: 'Audit log', columns, rows: entries, keyOf: (entry) => `${entry.time} ${entry.path} ${entry.status}`, defaultSort: '-time', empty: 'No changes since the server started.' }),

@@ -1,5 +1,7 @@
 /** The HTTP client for the server that serves the console. */
 
+import { parseEvents } from './json.js';
+
 /** The signed-in user's token. It is kept only in memory, and is lost when the page unloads. */
 let token = '';
 let unauthorizedListener = () => {};
@@ -56,7 +58,7 @@ function withQuery(path, parameters = {}) {
  * @param {string} method
  * @param {string} path
  * @param {{query: (Object|undefined), json: (Object|undefined), body: (string|undefined), headers: (Object|undefined),
- *   signal: (AbortSignal|undefined), keepalive: (boolean|undefined)}=} options
+ *   signal: (AbortSignal|undefined)}=} options
  * @throws {Problem} on an error status or a network failure
  */
 export async function send(method, path, options = {}) {
@@ -77,7 +79,6 @@ export async function send(method, path, options = {}) {
       headers,
       body,
       signal: options.signal,
-      keepalive: options.keepalive,
       credentials: 'same-origin',
       cache: 'no-store',
     });
@@ -109,6 +110,19 @@ export async function send(method, path, options = {}) {
 export async function get(path, query, signal) {
   const response = await send('GET', path, { query, signal });
   return response.json();
+}
+
+/**
+ * Like `get`, for a response with `events`. The `value` of each is raw JSON text.
+ *
+ * @param {string} path
+ * @param {!Object} query
+ * @param {AbortSignal=} signal
+ * @return {!Promise<?>}
+ */
+export async function getEvents(path, query, signal) {
+  const response = await send('GET', path, { query, signal });
+  return parseEvents(await response.text());
 }
 
 /**

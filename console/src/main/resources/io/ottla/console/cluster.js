@@ -2,15 +2,16 @@
 
 import { Alerts } from './alerts.js';
 import { get, pathOf, sendJson } from './api.js';
+import { DeleteSection } from './delete.js';
 import { number } from './format.js';
 import { Limits } from './limits.js';
-import { useAction, useLive } from './live.js';
+import { NO_POLLING, useAction, useLive } from './live.js';
 import { canOperate } from './permissions.js';
 import { h, useState } from './preact.js';
 import { QuarantinedDirectories } from './quarantine.js';
 import { link, navigate } from './route.js';
 import { Traffic } from './traffic.js';
-import { Badge, DeleteDialog, DeleteSection, Dialog, ErrorNotice, Loaded, Notice, Section, View } from './ui.js';
+import { Badge, Dialog, ErrorNotice, Loaded, Notice, Section, View } from './ui.js';
 
 /** Above this topic count, the broker cards omit their topic lists, which would be too long to read. */
 const MAX_TOPICS = 200;
@@ -23,7 +24,6 @@ const MAX_BACKUP_LAG_MS = 300_000;
 
 /** A cluster as a tree: its brokers, their topics, and the partitions with their leaders and followers. */
 export function Cluster({ name }) {
-  const [isDeleting, setDeleting] = useState(false);
   const live = useLive((signal) => get(pathOf('cluster', name), { view: 'summary' }, signal), [name], 2000);
   return h(
     View,
@@ -31,7 +31,7 @@ export function Cluster({ name }) {
       title: `Cluster ${name}`,
       actions: [h('a', { href: link(['topics'], { cluster: name }) }, 'Topics'), '·', h('a', { href: link(['groups'], { cluster: name }) }, 'Groups')],
     },
-    h(Alerts, { about: name }),
+    h(Alerts, { cluster: name }),
     h(Loaded, { live }, (cluster) => [
       h(Durability, { cluster }),
       h(Traffic, { query: { cluster: name } }),
@@ -39,8 +39,7 @@ export function Cluster({ name }) {
       canOperate() && h(Limits, { cluster: name }),
       h(QuarantinedDirectories, { directories: cluster.quarantined }),
     ]),
-    canOperate() && h(DeleteSection, { resource: 'cluster', onClick: () => setDeleting(true) }, 'Deleting a cluster deletes all its topics and groups.'),
-    isDeleting && h(DeleteCluster, { name, onClose: () => setDeleting(false) }),
+    canOperate() && h(DeleteCluster, { name }),
   );
 }
 
@@ -48,7 +47,7 @@ export function Cluster({ name }) {
 export function Durability({ cluster }) {
   const problem = cluster.backup && backupProblem(cluster.backup);
   return [
-    problem && h(Notice, { kind: 'warning' }, `The backup of cluster ${cluster.name} ${problem}. For details, run `, h('code', null, 'ottla backup status'), '.'),
+    problem && h(Notice, { tone: 'warning' }, `The backup of cluster ${cluster.name} ${problem}. For details, run `, h('code', null, 'ottla backup status'), '.'),
     h('p', { class: 'hint' }, h('a', { href: link(['cluster', cluster.name]) }, `Cluster ${cluster.name}`), ` ${cluster.durability}.`),
   ];
 }
@@ -71,7 +70,7 @@ function Brokers({ cluster, reload }) {
   const { name, brokers } = cluster;
   const count = useLive(async (signal) => (await get('/topic', { cluster: name, view: 'summary' }, signal)).topics.filter((topic) => !topic.internal).length, [name], 30_000).value;
   const isSmall = count !== null && count <= MAX_TOPICS;
-  const live = useLive(async (signal) => (isSmall ? (await get(pathOf('cluster', name), {}, signal)).topics : []), [name, isSmall], isSmall ? 2000 : 0);
+  const live = useLive(async (signal) => (isSmall ? (await get(pathOf('cluster', name), {}, signal)).topics : []), [name, isSmall], isSmall ? 2000 : NO_POLLING);
   const topics = (live.value ?? []).filter((topic) => topic.name !== '__consumer_offsets');
   return h(
     Section,
@@ -152,11 +151,10 @@ function StopBroker({ path, id, reload, onClose }) {
   );
 }
 
-function DeleteCluster({ name, onClose }) {
-  const [remove, state] = useAction(async () => {
-    await sendJson('DELETE', pathOf('cluster', name));
-    onClose();
-    navigate([]);
-  });
-  return h(DeleteDialog, { resource: 'cluster', name, run: remove, state, onClose }, h('p', null, 'All topics of the cluster, their events, and the offsets of all consumer groups are deleted on all brokers. They can only be restored from a backup.'));
+function DeleteCluster({ name }) {
+  return h(
+    DeleteSection,
+    { noun: 'cluster', name, path: pathOf('cluster', name), summary: 'Deleting a cluster deletes all its topics and groups.', onDeleted: () => navigate([]) },
+    h('p', null, 'All topics of the cluster, their events, and the offsets of all consumer groups are deleted on all brokers. They can only be restored from a backup.'),
+  );
 }

@@ -10,16 +10,14 @@ import { h, useEffect, useMemo, useRef, useState } from './preact.js';
 import { updateQuery, useRoute } from './route.js';
 import { exportEvents, searchPage } from './search.js';
 import { Tail } from './tail.js';
-import { Checkbox, ErrorNotice, Field, Notice } from './ui.js';
+import { ErrorNotice, Field, Notice, QueryCheckbox } from './ui.js';
 
-const FILTERS = ['key', 'text', 'filter', 'header', 'pointer', 'equals', 'partition', 'offset', 'since', 'until'];
+const FILTERS = ['key', 'text', 'filter', 'header', 'partition', 'offset', 'since', 'until'];
 const LABELS = {
   key: 'Key',
   text: 'Text in the value',
   filter: 'Filter expression',
   header: 'Header',
-  pointer: 'Field in the value',
-  equals: 'Field equals',
   partition: 'Partition',
   offset: 'From offset',
   since: 'Since',
@@ -35,24 +33,19 @@ const RANGES = [
   { value: '10080', label: 'Last 7 days' },
 ];
 
-/** Converts a field path such as `user.id` to a JSON pointer. A JSON pointer is returned unchanged. */
-function pointerOf(field) {
-  return field === '' || field.startsWith('/') ? field : `/${field.replaceAll('~', '~0').replaceAll('/', '~1').replaceAll('.', '/')}`;
-}
-
 /** The event browser. The URL parameter `tail` enables live tail, `expand` expands values, `event` opens an event, and the others are filters. */
 export function Events({ cluster, topic }) {
   const { query } = useRoute();
   const urlFilters = Object.fromEntries(FILTERS.map((name) => [name, query[name] ?? '']));
   const last = RANGES.find((range) => range.value === query.last)?.value ?? '';
   const recent = useMemo(() => last && new Date(Date.now() - Number(last) * 60_000).toISOString(), [last]);
-  const filters = { ...urlFilters, pointer: pointerOf(urlFilters.pointer), since: urlFilters.since || recent };
+  const filters = { ...urlFilters, since: urlFilters.since || recent };
   const isTail = query.tail === 'true';
-  const hasSearchFilters = ['key', 'text', 'header', 'pointer'].some((name) => filters[name]);
+  const hasSearchFilters = ['key', 'text', 'header'].some((name) => filters[name]);
   return [
     h(Volume, { cluster, topic, filters }),
-    h(Filters, { key: JSON.stringify([urlFilters, query.utc]), filters: urlFilters, last, isTail, isExpanded: query.expand === 'true' }),
-    (isTail || filters.offset) && hasSearchFilters && h(Notice, { kind: 'warning' }, `Only the partition and the filter expression apply ${isTail ? 'to new events' : 'from an offset'}.`),
+    h(Filters, { key: JSON.stringify([urlFilters, query.utc]), filters: urlFilters, last }),
+    (isTail || filters.offset) && hasSearchFilters && h(Notice, { tone: 'warning' }, `Only the partition and the filter expression apply ${isTail ? 'to new events' : 'from an offset'}.`),
     isTail
       ? h(Tail, { key: `tail ${filters.partition} ${filters.filter}`, cluster, topic, partition: filters.partition, filter: filters.filter })
       : h(SearchResults, { key: `found ${JSON.stringify(filters)}`, cluster, topic, filters }),
@@ -100,7 +93,7 @@ function Volume({ cluster, topic, filters }) {
   });
 }
 
-function Filters({ filters, last, isTail, isExpanded }) {
+function Filters({ filters, last }) {
   const local = (text) => (/T.*Z$/.test(text) && Date.parse(text) ? time(Date.parse(text)) : text);
   const [typed, setTyped] = useState({ ...filters, since: local(filters.since), until: local(filters.until) });
   const [showsMore, setShowsMore] = useState(FILTERS.slice(2).some((name) => filters[name]));
@@ -127,16 +120,14 @@ function Filters({ filters, last, isTail, isExpanded }) {
     h('button', { type: 'submit', class: 'main' }, 'Search'),
     hasFilters && h('button', { type: 'button', onClick: clear }, 'Clear'),
     h('button', { type: 'button', class: 'plain link', 'aria-expanded': showsMore, onClick: () => setShowsMore(!showsMore) }, 'More filters'),
-    h(Checkbox, { label: 'Follow new events', checked: isTail, onInput: (checked) => updateQuery({ tail: checked ? 'true' : '' }) }),
-    h(Checkbox, { label: 'Expand values', checked: isExpanded, onInput: (checked) => updateQuery({ expand: checked ? 'true' : '' }) }),
+    h(QueryCheckbox, { label: 'Follow new events', name: 'tail' }),
+    h(QueryCheckbox, { label: 'Expand values', name: 'expand' }),
     showsMore &&
       h(
         'div',
         { class: 'fields card' },
         h('div', { class: 'full' }, field('filter', { class: 'text', placeholder: 'value.total > 100 && key.startsWith("eu-")', hint: 'A CEL expression over topic, key, headers, timestamp and value.' })),
         field('header', { placeholder: 'name or name:value' }),
-        field('pointer', { placeholder: 'customer.id' }),
-        typed.pointer && field('equals'),
         field('partition', { inputMode: 'numeric' }),
         typed.partition && field('offset', { inputMode: 'numeric' }),
         field('since', { placeholder: '2026-01-31 12:00' }),
@@ -220,7 +211,7 @@ function Export({ cluster, topic, filters }) {
   };
   return [
     h('button', { type: 'button', disabled: state.isRunning, onClick: save }, state.isRunning ? `Saving, ${number(state.count)} so far…` : 'Save as NDJSON'),
-    state.isTruncated && h(Notice, { kind: 'warning' }, `Only the newest ${number(state.count)} events were saved, because the export size limit was reached. Narrow the time range, or use the CLI.`),
+    state.isTruncated && h(Notice, { tone: 'warning' }, `Only the newest ${number(state.count)} events were saved, because the export size limit was reached. Narrow the time range, or use the CLI.`),
     h(ErrorNotice, { problem: state.problem }),
   ];
 }

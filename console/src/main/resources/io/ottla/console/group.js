@@ -1,43 +1,43 @@
 /** The consumer group view: members, offsets and lag. */
 
-import { get, pathOf, sendJson } from './api.js';
-import { age, memberName, number, pluralize } from './format.js';
-import { statusOf } from './groups.js';
-import { useAction, useLive } from './live.js';
+import { get, pathOf } from './api.js';
+import { DeleteSection } from './delete.js';
+import { age, memberName, msSince, number, pluralize } from './format.js';
+import { groupStatus } from './groups.js';
+import { useLive } from './live.js';
 import { canOperate } from './permissions.js';
 import { h, useState } from './preact.js';
 import { ResetDialog } from './reset.js';
 import { link, navigate } from './route.js';
 import { Rows, Table } from './table.js';
 import { LagHistory } from './traffic.js';
-import { Badge, Checkbox, DeleteDialog, DeleteSection, Loaded, Section, Stats, View } from './ui.js';
+import { Badge, Checkbox, Loaded, Section, Stats, View } from './ui.js';
 
 /** The partition table has a search box only above this row count. */
 const SEARCH_THRESHOLD = 12;
 
 /** A group with its lag in each partition. */
 export function Group({ cluster, name }) {
-  const [dialog, setDialog] = useState('');
+  const [isResetting, setResetting] = useState(false);
   const live = useLive((signal) => get(pathOf('group', name), { cluster }, signal), [cluster, name], 2000);
   const close = () => {
-    setDialog('');
+    setResetting(false);
     live.reload();
   };
   return h(
     View,
     {
       title: `Group ${name}`,
-      actions: canOperate() && h('button', { type: 'button', disabled: !live.value, onClick: () => setDialog('reset') }, 'Reset offsets'),
+      actions: canOperate() && h('button', { type: 'button', disabled: !live.value, onClick: () => setResetting(true) }, 'Reset offsets'),
     },
     h(Loaded, { live }, (group) => [
       h(Summary, { group }),
       h(LagHistory, { cluster, group: name }),
       h(Section, { title: 'Members' }, h(Members, { group })),
       h(Section, { title: 'Partitions' }, h(Table, { label: 'Partitions', columns: columnsOf(group), rows: group.partitions, keyOf, defaultSort: '-lag', search: group.partitions.length > SEARCH_THRESHOLD ? keyOf : undefined, empty: 'This group has not consumed any events yet.' })),
-      canOperate() && h(DeleteSection, { resource: 'group', onClick: () => setDialog('delete') }, 'Deleting a group deletes its committed offsets.'),
-      dialog === 'reset' && h(ResetDialog, { cluster, group, onClose: close }),
+      canOperate() && h(DeleteGroup, { cluster, name }),
+      isResetting && h(ResetDialog, { cluster, group, onClose: close }),
     ]),
-    dialog === 'delete' && h(DeleteGroup, { cluster, name, onClose: () => setDialog('') }),
   );
 }
 
@@ -49,7 +49,7 @@ function Summary({ group }) {
   const members = group.members.filter((member) => member.active).length;
   return h(Stats, {
     stats: [
-      ['Status', h(Badge, statusOf({ members, lag: group.lag, lag_ms: group.lag_ms, recent_lags: [] }))],
+      ['Status', h(Badge, groupStatus({ members, lag: group.lag, lag_ms: group.lag_ms, recent_lags: [] }))],
       ['Lag', number(group.lag), group.lag === 1 ? 'event' : 'events'],
       ['Behind by', age(group.lag_ms)],
       ['Active members', members, group.state === 'balancing' && 'rebalancing'],
@@ -66,10 +66,10 @@ function columnsOf({ cluster, group, members }) {
     { name: 'topic', value: (each) => each.topic, show: (each) => h('a', { href: link(['topic', cluster, each.topic]) }, each.topic) },
     { name: 'partition', value: (each) => each.partition },
     { name: 'member', isMinor: true, value: (each) => owners.get(keyOf(each)) ?? '–' },
-    { name: 'position', title: 'delivered', isNumber: true, isMinor: true, value: (each) => each.position, show: (each) => number(each.position) },
-    { name: 'committed', isNumber: true, isMinor: true, value: (each) => each.committed, show: (each) => number(each.committed) },
-    { name: 'end', isNumber: true, isMinor: true, value: (each) => each.end_offset, show: (each) => number(each.end_offset) },
-    { name: 'lag', isNumber: true, value: (each) => each.lag, show: (each) => number(each.lag) },
+    { name: 'position', title: 'delivered', isNumber: true, isMinor: true, value: (each) => each.position, format: number },
+    { name: 'committed', isNumber: true, isMinor: true, value: (each) => each.committed, format: number },
+    { name: 'end', isNumber: true, isMinor: true, value: (each) => each.end_offset, format: number },
+    { name: 'lag', isNumber: true, value: (each) => each.lag, format: number },
     { name: 'next', title: 'next event', isNumber: true, value: next, show: (each) => each.lag > 0 && h('a', { href: toNext(each), 'aria-label': `Open the next event of ${keyOf(each)}` }, 'Open') },
   ];
 }
@@ -88,10 +88,10 @@ function Members({ group }) {
     { name: 'state', isMinor: true, value: (member) => h(Badge, member.active ? { tone: 'good', text: 'Active' } : { tone: 'idle', text: 'Inactive' }) },
     { name: 'partitions', isMinor: true, value: (member) => partitionsOf(member) || '–' },
     { name: 'lag', isNumber: true, value: (member) => number(member.assignment.reduce((sum, each) => sum + (lags.get(keyOf(each)) ?? 0), 0)) },
-    { name: 'last seen', isNumber: true, value: (member) => `${age(Date.now() - Date.parse(member.last_seen_at))} ago` },
+    { name: 'last seen', isNumber: true, value: (member) => `${age(msSince(member.last_seen_at))} ago` },
   ];
   return [
-    rows.length > 0 ? h(Rows, { label: 'Members', columns, rows, keyOf: (member) => member.member_id }) : h('p', { class: 'empty' }, 'This group has no active member.'),
+    h(Rows, { label: 'Members', columns, rows, keyOf: (member) => member.member_id, empty: 'This group has no active member.' }),
     inactive > 0 && h(Checkbox, { label: `Show ${pluralize(inactive, 'inactive member')}`, checked: showsAll, onInput: setShowsAll }),
   ];
 }
@@ -105,11 +105,11 @@ function partitionsOf({ assignment }) {
   return [...byTopic].map(([topic, partitions]) => `${topic} ${partitions.join(', ')}`).join('; ');
 }
 
-function DeleteGroup({ cluster, name, onClose }) {
-  const [remove, state] = useAction(async () => {
-    await sendJson('DELETE', `${pathOf('group', name)}?cluster=${encodeURIComponent(cluster)}`);
-    onClose();
-    navigate(['groups'], { cluster });
-  });
-  return h(DeleteDialog, { resource: 'group', name, run: remove, state, onClose }, h('p', null, 'Its committed offsets are deleted. A new consumer of this group begins at its configured start position.'));
+function DeleteGroup({ cluster, name }) {
+  const summary = 'Deleting a group deletes its committed offsets.';
+  return h(
+    DeleteSection,
+    { noun: 'group', name, path: pathOf('group', name), cluster, summary, onDeleted: () => navigate(['groups'], { cluster }) },
+    h('p', null, 'Its committed offsets are deleted. A new consumer of this group begins at its configured start position.'),
+  );
 }

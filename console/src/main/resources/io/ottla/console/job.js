@@ -1,11 +1,10 @@
 /** One job, which is an event as a queue or webhook sees it: its states, commands and history. */
 
-import { pathOf, send, sendJson } from './api.js';
+import { getEvents, pathOf, sendJson } from './api.js';
 import { useCommands } from './commands.js';
-import { eventRef, isTombstone, keyText, Value } from './event.js';
+import { eventRef, isTombstone, Key, Value } from './event.js';
 import { number, parseTime, timeToSecond, timeZoneHint } from './format.js';
-import { parseEvents } from './json.js';
-import { useLive } from './live.js';
+import { NO_POLLING, useLive } from './live.js';
 import { canManageQueue } from './permissions.js';
 import { h } from './preact.js';
 import { link, updateQuery } from './route.js';
@@ -40,9 +39,8 @@ export function JobLink({ job }) {
 }
 
 /** Fetches jobs from a resource of the queue, keeping their values as raw JSON text. */
-export async function fetchJobs(queue, resource, query, signal) {
-  const response = await send('GET', pathOf('queue', queue.name, resource), { query: { cluster: queue.cluster, ...query }, signal });
-  return parseEvents(await response.text(), 2);
+export function fetchJobs(queue, resource, query, signal) {
+  return getEvents(pathOf('queue', queue.name, resource), { cluster: queue.cluster, ...query }, signal);
 }
 
 /** Returns the buttons for the commands that the job's state and the user's permissions allow. */
@@ -113,7 +111,7 @@ export function JobDialog({ queue, reference, id, onChange }) {
     }
     return events;
   };
-  const live = useLive(load, [], reference ? 2000 : 0);
+  const live = useLive(load, [], reference ? 2000 : NO_POLLING);
   const commands = useCommands(() => {
     live.reload();
     onChange();
@@ -139,7 +137,7 @@ function JobChoice({ jobs }) {
 function JobDetails({ queue, job, commands }) {
   const items = [
     ['State', h(StateBadge, { job })],
-    ['Key', keyText(job) === null ? h('i', null, 'none') : h('code', { dir: 'auto' }, keyText(job))],
+    ['Key', h(Key, { event: job })],
     job.delivery > 0 && ['Attempts', `${number(job.delivery)} of ${number(queue.max_deliveries)}`],
     job.lease_expires_at && ['Lease expires', timeToSecond(job.lease_expires_at)],
     ['Event', h('a', { href: link(['topic', queue.cluster, job.topic], { event: eventRef(job) }) }, `${job.topic} ${job.partition} / ${job.offset}`)],
@@ -154,23 +152,23 @@ function JobDetails({ queue, job, commands }) {
 /** Returns the tone and the text of an entry in a job's history. */
 function describeEntry({ type, delivery }) {
   const descriptions = {
-    published: ['active', 'Published'],
-    failed: ['warning', `Attempt ${delivery} failed`],
-    dead_lettered: ['error', 'Became a dead letter'],
-    postponed: ['active', 'Postponed by a worker'],
-    rescheduled: ['active', 'Rescheduled'],
-    redriven: ['active', 'Redriven'],
-    cancelled: ['idle', 'Cancelled'],
-    accepted: ['good', `Attempt ${delivery} succeeded`],
-    due: ['idle', 'Next attempt'],
+    published: { tone: 'active', text: 'Published' },
+    failed: { tone: 'warning', text: `Attempt ${delivery} failed` },
+    dead_lettered: { tone: 'error', text: 'Became a dead letter' },
+    postponed: { tone: 'active', text: 'Postponed by a worker' },
+    rescheduled: { tone: 'active', text: 'Rescheduled' },
+    redriven: { tone: 'active', text: 'Redriven' },
+    cancelled: { tone: 'idle', text: 'Cancelled' },
+    accepted: { tone: 'good', text: `Attempt ${delivery} succeeded` },
+    due: { tone: 'idle', text: 'Next attempt' },
   };
-  return descriptions[type] ?? ['idle', type];
+  return descriptions[type] ?? { tone: 'idle', text: type };
 }
 
 function History({ job }) {
   const entries = [{ type: 'published', at: job.timestamp }, ...job.history, ...(job.due_at ? [{ type: 'due', at: job.due_at }] : [])];
   const itemOf = (entry) => {
-    const [tone, text] = describeEntry(entry);
+    const { tone, text } = describeEntry(entry);
     return h('li', { class: tone }, h('strong', null, text), ' ', h('small', null, timeToSecond(entry.at)), entry.reason && h('code', null, entry.reason));
   };
   return h('div', null, h('h3', null, 'History'), h('ol', { class: 'timeline', 'aria-label': 'History' }, entries.map(itemOf)));

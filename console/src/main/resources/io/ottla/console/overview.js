@@ -5,8 +5,8 @@ import { get, pathOf, sendJson } from './api.js';
 import { Durability } from './cluster.js';
 import { Features } from './features.js';
 import { bytes, duration, number, pluralize, rate } from './format.js';
-import { byUrgency, GROUP_COLUMNS, statusOf } from './groups.js';
-import { IncomingHealth } from './incoming.js';
+import { byUrgency, GROUP_COLUMNS, groupStatus } from './groups.js';
+import { IncomingHealth } from './incoming-webhooks.js';
 import { useAction, useLive } from './live.js';
 import { canOperate } from './permissions.js';
 import { h, useState } from './preact.js';
@@ -18,7 +18,7 @@ import { link, navigate } from './route.js';
 import { Rows } from './table.js';
 import { CreateTopic, TOPIC_COLUMNS } from './topics.js';
 import { TotalTraffic } from './traffic.js';
-import { Badge, Dialog, ErrorNotice, Field, Form, HealthStatus, LimitField, Loaded, Notice, PropertyList, Section, Stats, View } from './ui.js';
+import { Badge, Dialog, ErrorNotice, Field, Form, HealthStatus, LimitField, Loaded, Notice, PropertyCard, PropertyList, Section, Stats, useFields, View } from './ui.js';
 import { WebhookConditions } from './webhooks.js';
 
 /** The maximum number of groups, of topics and of queues listed. */
@@ -50,7 +50,7 @@ export function Overview() {
     ),
     hasSeveralNodes && h(QuorumStatus, { nodes: deployment.value.nodes, onRecovered: deployment.reload }),
     h(Loaded, { live }, ({ clusters, offline = [] }) => [
-      offline.map((cluster) => h(Notice, { kind: 'error', key: cluster.log_directory }, `The cluster ${cluster.name ?? `in ${cluster.log_directory}`} is offline (${cluster.state}). ${cluster.reason ?? ''}`)),
+      offline.map((cluster) => h(Notice, { tone: 'error', key: cluster.log_directory }, `The cluster ${cluster.name ?? `in ${cluster.log_directory}`} is offline (${cluster.state}). ${cluster.reason ?? ''}`)),
       clusters.map((cluster) => h(Durability, { key: cluster.name, cluster })),
       clusters.length > 0 && h(Loaded, { live: topics }, (all) => h(Activity, { clusters, topics: withQueueLag(all, queueHealth.value), groups, ...queueHealth.value })),
       h(
@@ -69,7 +69,7 @@ export function Overview() {
 }
 
 function GroupHealth({ groups }) {
-  const behind = groups.filter((group) => statusOf(group).tone === 'warning');
+  const behind = groups.filter((group) => groupStatus(group).tone === 'warning');
   const stopped = groups.filter((group) => group.members === 0 && group.lag > 0 && group.idle_ms < ABANDONED_MS);
   return [
     behind.length > 0 && h(HealthStatus, { tone: 'warning' }, behind.length === 1 ? `Consumer group "${behind[0].group}" is lagging.` : `${number(behind.length)} consumer groups are lagging.`),
@@ -145,7 +145,7 @@ function Nodes({ nodes, moves, waiting }) {
       'ul',
       { class: 'plain' },
       nodes.map((node) =>
-        h('li', { key: node.id }, h(Badge, { tone: node.state === 'up' ? 'good' : 'error', text: `Node ${node.id}` }), ` ${node.url} `, node.state === 'up' ? 'is up' : 'is unreachable', node.controller ? ' and is the controller' : '', node.asked ? ' (serving this page)' : '', ' · ', nodeSummary(node)),
+        h('li', { key: node.id }, h(Badge, { tone: node.state === 'up' ? 'good' : 'error', text: `Node ${node.id}` }), ` ${node.url} `, node.state === 'up' ? 'is up' : 'is unreachable', node.controller ? ' and is the controller' : '', node.self ? ' (serving this page)' : '', ' · ', nodeSummary(node)),
       ),
       moves.map(({ cluster, broker, from, to, percent }) =>
         cluster === null
@@ -154,9 +154,9 @@ function Nodes({ nodes, moves, waiting }) {
       ),
     ),
     waiting.map(({ node, cluster, broker, reason, detail }) =>
-      h(Notice, { kind: reason === 'queued' ? 'info' : 'warning', key: `${node}/${cluster}/${broker}` }, `${cluster === null ? 'The voter' : `Broker ${broker} of ${cluster}`} is waiting to leave node ${node}: ${detail}.`),
+      h(Notice, { tone: reason === 'queued' ? 'info' : 'warning', key: `${node}/${cluster}/${broker}` }, `${cluster === null ? 'The voter' : `Broker ${broker} of ${cluster}`} is waiting to leave node ${node}: ${detail}.`),
     ),
-    nodes.map(({ id, unused }) => unused && h(Notice, { kind: 'info', key: id }, `Node ${id} is unused: ${unused.detail}.`, unused.command && [' To use it, run ', h('code', null, unused.command)])),
+    nodes.map(({ id, unused }) => unused && h(Notice, { tone: 'info', key: id }, `Node ${id} is unused: ${unused.detail}.`, unused.command && [' To use it, run ', h('code', null, unused.command)])),
   );
 }
 
@@ -175,15 +175,14 @@ function Disks({ clusters }) {
       h(
         Section,
         { title: 'Disks' },
-        h('div', { class: 'card' }, h(PropertyList, { items: disks.map(({ directory, freeBytes, reserveBytes }) => [h('code', null, directory), `${bytes(freeBytes)} free. Ottla rejects new events when less than ${bytes(reserveBytes)} is free.`]) })),
+        h(PropertyCard, { items: disks.map(({ directory, freeBytes, reserveBytes }) => [h('code', null, directory), `${bytes(freeBytes)} free. Ottla rejects new events when less than ${bytes(reserveBytes)} is free.`]) }),
       ),
     h(QuarantinedDirectories, { directories: quarantined }),
   ]);
 }
 
 function CreateCluster({ onClose }) {
-  const [fields, setFields] = useState({ name: '', num_brokers: '3', partitions: '3', retention_hours: '168' });
-  const set = (name) => (value) => setFields({ ...fields, [name]: value });
+  const { fields, bind } = useFields({ name: '', num_brokers: '3', partitions: '3', retention_hours: '168' });
   const [create, state] = useAction(async () => {
     const { name, ...numbers } = fields;
     await sendJson('POST', '/cluster', { name, ...Object.fromEntries(Object.entries(numbers).map(([key, value]) => [key, Number(value)])) });
@@ -196,10 +195,10 @@ function CreateCluster({ onClose }) {
     h(
       Form,
       { submitLabel: 'Create', run: create, state },
-      h(Field, { label: 'Name', required: true, value: fields.name, onInput: set('name') }),
-      h(Field, { label: 'Brokers', type: 'number', min: 1, max: 9, required: true, hint: 'Brokers on one disk do not protect from the loss of that disk.', value: fields.num_brokers, onInput: set('num_brokers') }),
-      h(Field, { label: 'Default partitions per topic', type: 'number', min: 1, max: 1000, required: true, hint: 'Each topic can override this.', value: fields.partitions, onInput: set('partitions') }),
-      h(LimitField, { label: 'Retention in hours', unlimited: 'No time limit', step: 'any', required: true, value: fields.retention_hours, onInput: set('retention_hours') }),
+      h(Field, { label: 'Name', required: true, ...bind('name') }),
+      h(Field, { label: 'Brokers', type: 'number', min: 1, max: 9, required: true, hint: 'Brokers on one disk do not protect from the loss of that disk.', ...bind('num_brokers') }),
+      h(Field, { label: 'Default partitions per topic', type: 'number', min: 1, max: 1000, required: true, hint: 'Each topic can override this.', ...bind('partitions') }),
+      h(LimitField, { label: 'Retention in hours', unlimited: 'No time limit', step: 'any', required: true, ...bind('retention_hours') }),
     ),
   );
 }

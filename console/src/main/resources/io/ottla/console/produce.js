@@ -1,13 +1,13 @@
 /** A form that publishes events. */
 
 import { send } from './api.js';
-import { isTombstone, takeDraft } from './event.js';
-import { number, textOf } from './format.js';
+import { headersOf, isTombstone, takeDraft } from './event.js';
+import { decodeText, pluralize } from './format.js';
 import { prettyPrint } from './json.js';
 import { useAction } from './live.js';
 import { h, useState } from './preact.js';
 import { link } from './route.js';
-import { Field, Form, Notice } from './ui.js';
+import { Field, Form, Notice, useFields } from './ui.js';
 
 const KINDS = [
   { value: 'json', label: 'JSON' },
@@ -44,8 +44,8 @@ function parseHeader(line) {
 
 /** Returns the initial form values for a new event, or for an event to republish. */
 function fieldsOf(event) {
-  const headers = event?.header_list ?? Object.entries(event?.headers ?? {}).map(([name, value]) => ({ name, value }));
-  const text = event?.value_base64 === undefined ? event?.value_text : (textOf(event.value_base64) ?? undefined);
+  const headers = event ? headersOf(event) : [];
+  const text = event?.value_base64 === undefined ? event?.value_text : (decodeText(event.value_base64) ?? undefined);
   const kind = text !== undefined ? 'text' : event?.value_base64 !== undefined ? 'base64' : event && isTombstone(event) ? 'none' : 'json';
   return {
     key: event?.key ?? '',
@@ -99,9 +99,8 @@ function eventOf(fields) {
 
 /** Publishes one event, or the same one many times. */
 export function Produce({ cluster, topic }) {
-  const [fields, setFields] = useState(() => fieldsOf(takeDraft()));
+  const { fields, setFields, bind } = useFields(() => fieldsOf(takeDraft()));
   const [result, setResult] = useState(null);
-  const set = (name) => (value) => setFields({ ...fields, [name]: value });
   const jsonError = fields.kind === 'json' ? jsonErrorOf(fields.value) : null;
   const [publish, state] = useAction(async () => {
     setResult(null);
@@ -115,17 +114,17 @@ export function Produce({ cluster, topic }) {
     Form,
     { submitLabel: 'Publish', run: publish, state, isDisabled: jsonError !== null },
     fields.keyBase64
-      ? h(Field, { label: 'Key, as Base64', value: fields.keyBase64, onInput: set('keyBase64') })
+      ? h(Field, { label: 'Key, as Base64', ...bind('keyBase64') })
       : h(Field, { label: 'Key', hint: 'Events with the same key stay in order.', value: fields.key, onInput: (key) => setFields({ ...fields, key, hasKey: key !== '' }) }),
-    h(Field, { label: 'Value format', options: KINDS, value: fields.kind, onInput: set('kind') }),
-    fields.kind !== 'none' && h(Field, { label: 'Value', rows: 8, value: fields.value, onInput: set('value'), error: jsonError && `This is not valid JSON: ${jsonError}` }),
-    h(Field, { label: 'Headers', rows: 2, hint: 'One per line: “name: value”, “name:: bytes as Base64”, or only a name', value: fields.headers, onInput: set('headers') }),
+    h(Field, { label: 'Value format', options: KINDS, ...bind('kind') }),
+    fields.kind !== 'none' && h(Field, { label: 'Value', rows: 8, ...bind('value'), error: jsonError && `This is not valid JSON: ${jsonError}` }),
+    h(Field, { label: 'Headers', rows: 2, hint: 'One per line: “name: value”, “name:: bytes as Base64”, or only a name', ...bind('headers') }),
     h(
       'div',
       { class: 'fields' },
-      h(Field, { label: 'Partition', hint: 'Leave empty to partition by key.', inputMode: 'numeric', pattern: '[0-9]*', value: fields.partition, onInput: set('partition') }),
-      fields.kind === 'json' && h(Field, { label: 'Schema id', hint: 'Optional. The server encodes the JSON with this schema.', inputMode: 'numeric', pattern: '[0-9]*', value: fields.schemaId, onInput: set('schemaId') }),
-      h(Field, { label: 'Number of copies', type: 'number', min: 1, max: 10000, required: true, value: fields.count, onInput: set('count') }),
+      h(Field, { label: 'Partition', hint: 'Leave empty to partition by key.', inputMode: 'numeric', pattern: '[0-9]*', ...bind('partition') }),
+      fields.kind === 'json' && h(Field, { label: 'Schema id', hint: 'Optional. The server encodes the JSON with this schema.', inputMode: 'numeric', pattern: '[0-9]*', ...bind('schemaId') }),
+      h(Field, { label: 'Number of copies', type: 'number', min: 1, max: 10000, required: true, ...bind('count') }),
     ),
     result && h(PublishResult, { result, cluster, topic }),
   );
@@ -136,8 +135,8 @@ function PublishResult({ result, cluster, topic }) {
   const partitions = Object.entries(result.partitions ?? {});
   return h(
     Notice,
-    { kind: result.committed ? 'info' : 'error' },
-    result.committed ? `Committed: ${number(result.count)} ${result.count === 1 ? 'event' : 'events'}, ` : 'Not all events were committed: ',
+    { tone: result.committed ? 'info' : 'error' },
+    result.committed ? `Committed: ${pluralize(result.count, 'event')}, ` : 'Not all events were committed: ',
     partitions.map(([partition, { first, last, error }]) =>
       error ? `partition ${partition}: ${error.code}. ` : h('a', { key: partition, href: link(['topic', cluster, topic], { partition, event: first === last ? `${partition}-${first}` : '' }) }, `partition ${partition}, ${first === last ? `offset ${first}` : `offsets ${first} to ${last}`} `),
     ),

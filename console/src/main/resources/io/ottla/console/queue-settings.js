@@ -2,13 +2,14 @@
 
 import { get, pathOf, sendJson } from './api.js';
 import { AS_LIST, AS_SECONDS } from './commands.js';
-import { duration, number, pluralize } from './format.js';
-import { useAction, useLive } from './live.js';
+import { DeleteSection } from './delete.js';
+import { duration, labelOf, number, pluralize } from './format.js';
+import { NO_POLLING, useLive } from './live.js';
 import { canManageQueue, canOperate } from './permissions.js';
-import { h, useState } from './preact.js';
+import { h } from './preact.js';
 import { backlogOf } from './queue-health.js';
 import { link, navigate } from './route.js';
-import { DeleteDialog, DeleteSection, PropertyList, Section } from './ui.js';
+import { PropertyCard, Section } from './ui.js';
 
 const ORDERINGS = [
   { value: 'false', label: 'None' },
@@ -94,7 +95,7 @@ function settingFields(resource, queue) {
 
 /** Returns the inputs for the name of a new resource and, if there are several clusters, for its cluster. */
 export function useNameFields() {
-  const clusters = useLive((signal) => get('/cluster', {}, signal), [], 0).value?.clusters ?? [];
+  const clusters = useLive((signal) => get('/cluster', {}, signal), [], NO_POLLING).value?.clusters ?? [];
   const options = [{ value: '', label: 'The one that has the topic' }, ...clusters.map((cluster) => cluster.name)];
   return [{ name: 'name', label: 'Name', input: { required: true } }, ...(clusters.length > 1 ? [{ name: 'cluster', label: 'Cluster', input: { options } }] : [])];
 }
@@ -140,7 +141,7 @@ export function sourceProperties(queue) {
   return [
     ['Topics', queue.topics.map((topic, index) => [index > 0 && ', ', h('a', { href: link(['topic', queue.cluster, topic]) }, topic)])],
     ['Filter', queue.filter ? h('code', null, queue.filter) : 'None'],
-    ['Order', ORDERINGS.find(({ value }) => value === String(queue.ordered)).label],
+    ['Order', labelOf(ORDERINGS, String(queue.ordered))],
   ];
 }
 
@@ -157,35 +158,24 @@ function deliveryProperties(queue) {
     queue.url && ['Custom headers', Object.keys(queue.headers).join(', ') || 'None'],
     ['Forwarded headers', queue.forward_headers.join(', ') || 'None'],
     queue.url && ['Trusted CA', queue.ca_certificate ? 'A private certificate authority' : 'The default authorities'],
-    ['Allowed addresses', ADDRESS_RULES.find(({ value }) => value === String(queue.restricted)).label],
+    ['Allowed addresses', labelOf(ADDRESS_RULES, String(queue.restricted))],
   ];
 }
 
 /** The delivery settings and total counts of a queue or webhook, and its delete button. */
 export function QueueSettings({ queue }) {
+  const { cluster, name } = queue;
+  const noun = resourceOf(queue);
   const totals = [['Succeeded', queue.accepted], ['Cancelled', queue.cancelled], ['Filtered out', queue.filtered], ['Expired', queue.expired], ['Dropped', queue.dropped]];
-  const card = (title, items) => h(Section, { title }, h('div', { class: 'card' }, h(PropertyList, { items })));
+  const card = (title, items) => h(Section, { title }, h(PropertyCard, { items }));
   const loss = `${pluralize(backlogOf(queue) + queue.scheduled, 'unfinished event')} and ${pluralize(queue.dead, 'dead letter')} will not be delivered. They remain in their topics.`;
   return [
     h(
       'div',
       { class: 'columns' },
       card('Delivery', [...deliveryProperties(queue), ['Owner', queue.owner]]),
-      card('Events since creation', totals.map(([name, count]) => [name, number(count)])),
+      card('Events since creation', totals.map(([label, count]) => [label, number(count)])),
     ),
-    canManageQueue(queue) && h(DeleteResource, { resource: resourceOf(queue), cluster: queue.cluster, name: queue.name, listRoute: [`${resourceOf(queue)}s`] }, loss),
-  ];
-}
-
-/** A delete button with its confirmation. `children` describes the consequences. Afterwards, the view at `listRoute` opens. */
-export function DeleteResource({ resource, noun = resource, cluster, name, listRoute, children }) {
-  const [isDeleting, setDeleting] = useState(false);
-  const [run, state] = useAction(async () => {
-    await sendJson('DELETE', pathOf(resource, name), { cluster });
-    navigate(listRoute);
-  });
-  return [
-    h(DeleteSection, { resource: noun, onClick: () => setDeleting(true) }, children),
-    isDeleting && h(DeleteDialog, { resource: noun, name, run, state, onClose: () => setDeleting(false) }, h('p', null, children)),
+    canManageQueue(queue) && h(DeleteSection, { noun, name, path: pathOf(noun, name), cluster, summary: loss, onDeleted: () => navigate([`${noun}s`]) }),
   ];
 }

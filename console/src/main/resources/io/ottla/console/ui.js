@@ -2,7 +2,7 @@
 
 import { age, capitalize, msSince, timeToSecond } from './format.js';
 import { h, useEffect, useId, useRef, useState } from './preact.js';
-import { link } from './route.js';
+import { link, updateQuery, useRoute } from './route.js';
 
 /** True until the first view is mounted. On page load, focus stays at the top of the page instead of moving to the heading. */
 let isFirstView = true;
@@ -89,14 +89,9 @@ export function Stats({ stats }) {
   return h('dl', { class: 'stats' }, stats.map(([name, value, unit]) => h('div', { key: name }, h('dt', null, name), h('dd', null, value, unit && [' ', h('small', null, unit)]))));
 }
 
-/** The delete button, placed at the end of a view, away from routine actions. `children` describes what will be deleted. */
-export function DeleteSection({ resource, onClick, children }) {
-  return h(Section, { title: 'Danger zone' }, h('div', { class: 'card title' }, h('span', { class: 'muted' }, children), h('button', { type: 'button', class: 'danger', onClick }, `Delete this ${resource}`)));
-}
-
-/** A message. `kind` is `error`, `warning`, `idle` or `info`. */
-export function Notice({ kind = 'info', children }) {
-  return h('p', { class: `notice ${kind}`, role: kind === 'error' ? 'alert' : 'status' }, children);
+/** A message. `tone` is `error`, `warning`, `idle` or `info`. */
+export function Notice({ tone = 'info', children }) {
+  return h('p', { class: `notice ${tone}`, role: tone === 'error' ? 'alert' : 'status' }, children);
 }
 
 /** An error message with an optional retry button. Renders nothing if `problem` is null. */
@@ -105,7 +100,7 @@ export function ErrorNotice({ problem, retry }) {
     problem &&
     h(
       Notice,
-      { kind: 'error' },
+      { tone: 'error' },
       capitalize(problem.message),
       problem.code && h('code', null, problem.code),
       retry && h('button', { type: 'button', onClick: retry }, 'Try again'),
@@ -174,7 +169,7 @@ export function Field({ label, hint, error, isCompact, options, rows, value, onI
     h('label', { for: id, class: isCompact ? 'visually-hidden' : '' }, label),
     input,
     hint && h('small', { id: `${id}-hint` }, hint),
-    error && h(Notice, { kind: 'error' }, error),
+    error && h(Notice, { tone: 'error' }, error),
   );
 }
 
@@ -200,6 +195,24 @@ export function Checkbox({ label, checked, onInput, ...rest }) {
   );
 }
 
+/** A checkbox that is stored in the URL parameter `name`. */
+export function QueryCheckbox({ label, name }) {
+  const { query } = useRoute();
+  return h(Checkbox, { label, checked: query[name] === 'true', onInput: (checked) => updateQuery({ [name]: checked ? 'true' : '' }) });
+}
+
+/**
+ * Holds the texts of a form's inputs by name. `bind(name)` returns the properties that connect a `Field` to one of them.
+ *
+ * @param {!Object|function(): !Object} initial
+ * @return {{fields: ?, setFields: function(!Object): void, bind: function(string): !Object}}
+ */
+export function useFields(initial) {
+  const [fields, setFields] = useState(initial);
+  const bind = (name) => ({ value: fields[name], onInput: (value) => setFields({ ...fields, [name]: value }) });
+  return { fields, setFields, bind };
+}
+
 /**
  * A form with a submit button and an error message.
  *
@@ -220,21 +233,6 @@ export function Form({ submitLabel, run, state, isDisabled, kind = '', children 
   );
 }
 
-/** A delete confirmation that requires typing the resource's name. `children` describes what will be deleted. */
-export function DeleteDialog({ resource, name, run, state, onClose, children }) {
-  const [typed, setTyped] = useState('');
-  return h(
-    Dialog,
-    { title: `Delete ${resource} ${name}`, onClose },
-    h(
-      Form,
-      { submitLabel: `Delete ${resource}`, kind: 'danger', run, state, isDisabled: typed !== name },
-      children,
-      h(Field, { label: `Type ${name} to confirm`, value: typed, onInput: setTyped }),
-    ),
-  );
-}
-
 /** A time such as “5 min ago” or “in 3 days”, with the exact time as a tooltip. `at` is in epoch milliseconds or ISO 8601, or missing. */
 export function RelativeTime({ at }) {
   const ms = msSince(at);
@@ -252,6 +250,11 @@ export function PropertyList({ items }) {
     { class: 'facts' },
     items.filter(Boolean).map(([name, value]) => h('div', { key: name }, h('dt', null, name), h('dd', null, value))),
   );
+}
+
+/** A `PropertyList` in a card. */
+export function PropertyCard({ items }) {
+  return h('div', { class: 'card' }, h(PropertyList, { items }));
 }
 
 /** A button that copies text to the clipboard and shows a brief confirmation. */

@@ -1,10 +1,11 @@
 package io.ottla.server;
 
 import io.ottla.cluster.membership.Nodes;
-import io.ottla.content.Filter;
+import io.ottla.content.filter.Filter;
 import io.ottla.http.server.HttpServer;
 import io.ottla.http.wire.head.AllowedOrigins;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.Authenticator;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.authentication.ClientCertificates;
@@ -91,7 +92,7 @@ final class SecuritySetup implements AutoCloseable {
                 identity ->
                     new ClientCertificates(
                         identity.clientAuthorities(),
-                        configuration.find(Settings.TLS_CLIENT_RIGHTS).orElse(Map.of()),
+                        configuration.find(Settings.TLS_CLIENT_PERMISSIONS).orElse(Map.of()),
                         clock));
     boolean requiresAuthentication = !authenticators.isEmpty() || certificates.isPresent();
     security =
@@ -105,7 +106,8 @@ final class SecuritySetup implements AutoCloseable {
                 configuration.get(Settings.HOST),
                 tls.isPresent(),
                 Set.copyOf(configuration.find(Settings.ALLOWED_HOSTS).orElse(List.of())),
-                Set.copyOf(configuration.find(Settings.ALLOWED_ORIGINS).orElse(List.of()))));
+                Set.copyOf(configuration.find(Settings.ALLOWED_ORIGINS).orElse(List.of()))),
+            new AuditLog());
     for (String warning : security.warnings()) {
       LOG.warn("{}", warning);
     }
@@ -133,7 +135,7 @@ final class SecuritySetup implements AutoCloseable {
                     configuration.get(Settings.OIDC_AUDIENCE),
                     configuration.find(Settings.OIDC_KEYS),
                     configuration.get(Settings.OIDC_CLAIM),
-                    configuration.find(Settings.OIDC_RIGHTS).orElse(Map.of())));
+                    configuration.find(Settings.OIDC_PERMISSIONS).orElse(Map.of())));
   }
 
   private Optional<TlsIdentity> startTls(Configuration configuration) throws IOException {

@@ -4,8 +4,6 @@ import io.ottla.cli.backup.ProgressReporter.Step;
 import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
-import io.ottla.cli.terminal.Console;
-import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.TimestampConverter;
 import io.ottla.client.OttlaException;
 import io.ottla.client.admin.OttlaAdmin;
@@ -98,12 +96,8 @@ public final class RestoreCommand extends AdminCommand {
               + " default, they deliver only the restored events that are not due yet.")
   private boolean replayQueues;
 
-  public RestoreCommand(Console console) {
-    super(console);
-  }
-
   @Override
-  protected int run(OttlaAdmin admin) {
+  protected void run(OttlaAdmin admin) {
     if (cluster != null && cluster.contains("/")) {
       throw CommandFailure.usage(
           "expected a cluster name; use --from for the location of a backup");
@@ -124,12 +118,7 @@ public final class RestoreCommand extends AdminCommand {
           .printMessage(
               "this is a drill: the cluster is not backed up, and its webhooks are paused");
     }
-    if (json()) {
-      console().printLine(restored.json());
-    } else {
-      restored.topics().forEach(console()::printLine);
-    }
-    return ExitCode.OK;
+    print(restored.json(), () -> restored.topics().forEach(console()::printLine));
   }
 
   private Settings options() {

@@ -3,13 +3,10 @@ package io.ottla.cli.cluster;
 import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.Confirmation;
-import io.ottla.cli.terminal.Console;
-import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.Table;
 import io.ottla.client.admin.LimitsReport;
 import io.ottla.client.admin.OttlaAdmin;
 import java.time.Duration;
-import java.util.List;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -17,29 +14,25 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The subcommands of {@code ./ottla limits}. */
+@Command(
+    name = "limits",
+    description = "Shows the usage of limits, and deletes idle producers.",
+    mixinStandardHelpOptions = true,
+    subcommands = {LimitCommands.LimitList.class, LimitCommands.DeleteProducers.class})
 public final class LimitCommands {
   private LimitCommands() {}
-
-  /** Creates the subcommands, bound to the given console. */
-  public static List<Object> subcommands(Console console) {
-    return List.of(new LimitList(console), new DeleteProducers(console));
-  }
 
   @Command(name = "list", description = "Lists the usage and the largest holders of each limit.")
   static final class LimitList extends AdminCommand {
     @Mixin private ClusterOption cluster;
 
-    LimitList(Console console) {
-      super(console);
+    @Override
+    protected void run(OttlaAdmin admin) {
+      LimitsReport report = admin.describeLimits(cluster.name());
+      print(report.json(), () -> printTable(report));
     }
 
-    @Override
-    protected int run(OttlaAdmin admin) {
-      LimitsReport report = admin.describeLimits(cluster.name());
-      if (json()) {
-        console().printLine(report.json());
-        return ExitCode.OK;
-      }
+    private void printTable(LimitsReport report) {
       Table table = new Table("KIND", "GROUP", "USED", "LIMIT", "UNIT", "LARGEST HOLDERS");
       for (LimitsReport.Limit limit : report.limits()) {
         String holders =
@@ -53,7 +46,6 @@ public final class LimitCommands {
       for (int group : report.unavailableGroups()) {
         console().printLine("group " + group + " is not listed, because it has no leader");
       }
-      return ExitCode.OK;
     }
   }
 
@@ -75,15 +67,11 @@ public final class LimitCommands {
 
     @Mixin private Confirmation confirmation;
 
-    DeleteProducers(Console console) {
-      super(console);
-    }
-
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       confirm(confirmation, () -> "delete the idle producers of " + owner + "?");
       int deleted = admin.deleteProducers(cluster.name(), owner, Duration.ofMillis(idleMs));
-      return reportSuccess(
+      report(
           "deleted %s HTTP producers and any idle Kafka producers of %s".formatted(deleted, owner));
     }
   }

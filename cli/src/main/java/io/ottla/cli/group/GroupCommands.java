@@ -4,8 +4,6 @@ import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
-import io.ottla.cli.terminal.Console;
-import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.NamesOption;
 import io.ottla.cli.terminal.Table;
 import io.ottla.client.admin.GroupDescription;
@@ -19,12 +17,27 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** The subcommands of {@code ./ottla group}. */
+@Command(
+    name = "group",
+    description = "Describes and deletes consumer groups.",
+    mixinStandardHelpOptions = true,
+    subcommands = {
+      GroupCommands.GroupList.class,
+      GroupCommands.GroupDescribe.class,
+      GroupCommands.GroupDelete.class
+    })
 public final class GroupCommands {
   private GroupCommands() {}
 
-  /** Creates the subcommands, bound to the given console. */
-  public static List<Object> subcommands(Console console) {
-    return List.of(new GroupList(console), new GroupDescribe(console), new GroupDelete(console));
+  /** Base class of the subcommands that operate on one group. */
+  abstract static class GroupSubcommand extends AdminCommand {
+    @Parameters(
+        paramLabel = "GROUP",
+        completionCandidates = Completions.Groups.class,
+        description = "Group name.")
+    String name;
+
+    @Mixin ClusterOption cluster;
   }
 
   @Command(name = "list", description = "Lists the consumer groups of one or all clusters.")
@@ -33,52 +46,31 @@ public final class GroupCommands {
 
     @Mixin private ClusterOption cluster;
 
-    GroupList(Console console) {
-      super(console);
-    }
-
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       List<GroupListing> groups = admin.listGroups(cluster.name());
-      if (json()) {
-        console().printLine(jsonList("groups", groups, GroupListing::json));
-        return ExitCode.OK;
-      }
-      if (names.isSet()) {
-        groups.forEach(group -> console().printLine(group.group()));
-        return ExitCode.OK;
-      }
       Table table = new Table("GROUP", "CLUSTER", "STATE", "MEMBERS", "GENERATION");
       for (GroupListing group : groups) {
         table.addRow(
             group.group(), group.cluster(), group.state(), group.members(), group.generation());
       }
-      table.print(console());
-      return ExitCode.OK;
+      if (names.isSet() && !json()) {
+        groups.forEach(group -> console().printLine(group.group()));
+      } else {
+        print(jsonList("groups", groups, GroupListing::json), table);
+      }
     }
   }
 
   @Command(name = "describe", description = "Shows a group's members, offsets and lag.")
-  static final class GroupDescribe extends AdminCommand {
-    @Parameters(
-        paramLabel = "GROUP",
-        completionCandidates = Completions.Groups.class,
-        description = "Group name.")
-    private String name;
-
-    @Mixin private ClusterOption cluster;
-
-    GroupDescribe(Console console) {
-      super(console);
+  static final class GroupDescribe extends GroupSubcommand {
+    @Override
+    protected void run(OttlaAdmin admin) {
+      GroupDescription group = admin.describeGroup(cluster.name(), name);
+      print(group.json(), () -> printTables(group));
     }
 
-    @Override
-    protected int run(OttlaAdmin admin) {
-      GroupDescription group = admin.describeGroup(cluster.name(), name);
-      if (json()) {
-        console().printLine(group.json());
-        return ExitCode.OK;
-      }
+    private void printTables(GroupDescription group) {
       new Table("GROUP", "CLUSTER", "STATE", "GENERATION", "LAG", "OFFSETS PARTITION")
           .addRow(
               group.group(),
@@ -88,15 +80,8 @@ public final class GroupCommands {
               group.lag(),
               group.offsetsTopic() + "-" + group.offsetsPartition())
           .print(console());
-      if (!group.members().isEmpty()) {
-        console().printLine("");
-        memberTable(group).print(console());
-      }
-      if (!group.partitions().isEmpty()) {
-        console().printLine("");
-        partitionTable(group).print(console());
-      }
-      return ExitCode.OK;
+      memberTable(group).printSection(console());
+      partitionTable(group).printSection(console());
     }
 
     private static Table memberTable(GroupDescription group) {
@@ -128,26 +113,14 @@ public final class GroupCommands {
   }
 
   @Command(name = "delete", description = "Deletes an inactive group and its committed offsets.")
-  static final class GroupDelete extends AdminCommand {
-    @Parameters(
-        paramLabel = "GROUP",
-        completionCandidates = Completions.Groups.class,
-        description = "Group name.")
-    private String name;
-
-    @Mixin private ClusterOption cluster;
-
+  static final class GroupDelete extends GroupSubcommand {
     @Mixin private Confirmation confirmation;
 
-    GroupDelete(Console console) {
-      super(console);
-    }
-
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       confirm(confirmation, () -> "delete group " + name + " and its committed offsets?");
       admin.deleteGroup(cluster.name(), name);
-      return reportSuccess("deleted group " + name);
+      report("deleted group " + name);
     }
   }
 }

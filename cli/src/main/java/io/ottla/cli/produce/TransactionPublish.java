@@ -3,8 +3,8 @@ package io.ottla.cli.produce;
 import io.ottla.cli.produce.InputParser.InvalidLineException;
 import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
-import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.ExitCode;
+import io.ottla.cli.terminal.JsonObject;
 import io.ottla.cli.terminal.ServerCommand;
 import io.ottla.cli.terminal.TraceVariables;
 import io.ottla.client.OttlaException;
@@ -49,11 +49,6 @@ public final class TransactionPublish extends ServerCommand {
 
   @Mixin private ClusterOption cluster;
 
-  /** Creates the command, bound to the given console. */
-  public TransactionPublish(Console console) {
-    super(console);
-  }
-
   @Override
   public Integer call() throws IOException {
     if (idempotencyKey != null && !idempotencyKey.matches("[ -~]{1,256}")) {
@@ -64,18 +59,13 @@ public final class TransactionPublish extends ServerCommand {
       records = read(new InputSplitter(in, new byte[] {'\n'}));
     }
     boolean repeated = commit(records);
-    console()
-        .printMessage(
-            records.size() + (repeated ? " events were already committed" : " events committed"));
-    if (json()) {
-      console()
-          .printLine(
-              "{\"committed\":true,\"count\":"
-                  + records.size()
-                  + ",\"repeated\":"
-                  + repeated
-                  + "}");
-    }
+    report(
+        records.size() + (repeated ? " events were already committed" : " events committed"),
+        new JsonObject()
+            .put("committed", true)
+            .put("count", records.size())
+            .put("repeated", repeated)
+            .toString());
     return ExitCode.OK;
   }
 
@@ -116,7 +106,7 @@ public final class TransactionPublish extends ServerCommand {
     try (var producer = new OttlaProducer(config)) {
       return producer.sendTransaction(records, idempotencyKey, TraceVariables.contextOf(console()));
     } catch (OttlaException e) {
-      if (e.appended().equals(Optional.of(OttlaException.Appended.NO))) {
+      if (!e.appended().equals(Optional.of(OttlaException.Appended.UNKNOWN))) {
         throw e;
       }
       throw CommandFailure.of(ExitCode.of(e), "the transaction may or may not be committed", e);

@@ -1,10 +1,7 @@
 package io.ottla.cli.queue;
 
 import io.ottla.cli.terminal.CommandFailure;
-import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
-import io.ottla.cli.terminal.Console;
-import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.LowerCaseEnumConverter;
 import io.ottla.cli.terminal.TimestampConverter;
 import io.ottla.client.admin.ChangedJobs;
@@ -23,18 +20,19 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The subcommands of {@code ./ottla job}. */
+@Command(
+    name = "job",
+    description = "Finds and changes jobs.",
+    mixinStandardHelpOptions = true,
+    subcommands = {
+      JobCommands.JobList.class,
+      JobCommands.JobDescribe.class,
+      JobCommands.JobCancel.class,
+      JobCommands.JobRunNow.class,
+      JobCommands.JobReschedule.class
+    })
 public final class JobCommands {
   private JobCommands() {}
-
-  /** Creates the subcommands, bound to the given console. */
-  public static List<Object> subcommands(Console console) {
-    return List.of(
-        new JobList(console),
-        new JobDescribe(console),
-        new JobCancel(console),
-        new JobRunNow(console),
-        new JobReschedule(console));
-  }
 
   enum State {
     READY,
@@ -66,22 +64,13 @@ public final class JobCommands {
 
     @Mixin private LimitOption limit;
 
-    JobList(Console console) {
-      super(console);
-    }
-
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       Jobs client = admin.jobs(cluster.name());
       String stateName = state.name().toLowerCase(Locale.ROOT);
       List<JobDescription> jobs =
           limit.read(console(), (size, cursor) -> client.list(name, stateName, size, cursor));
-      if (json()) {
-        console().printLine(jsonList("events", jobs, JobDescription::json));
-      } else {
-        QueueTables.printJobs(console(), jobs);
-      }
-      return ExitCode.OK;
+      print(jsonList("events", jobs, JobDescription::json), QueueTables.jobs(jobs));
     }
   }
 
@@ -96,34 +85,22 @@ public final class JobCommands {
                 + " --offset.")
     private @Nullable String id;
 
-    @Option(
-        names = "--topic",
-        paramLabel = "TOPIC",
-        completionCandidates = Completions.Topics.class,
-        description = "The event's topic.")
-    private @Nullable String topic;
-
-    @Option(names = "--partition", paramLabel = "N", description = "The event's partition.")
-    private @Nullable Integer partition;
-
-    @Option(names = "--offset", paramLabel = "N", description = "The event's offset.")
-    private @Nullable Long offset;
-
-    JobSubcommand(Console console) {
-      super(console);
-    }
+    @Mixin private PositionOptions position;
 
     JobSelector selector() {
-      if (id != null && offset == null) {
-        return JobSelector.id(id, topic, partition);
+      if (id != null && position.offset == null) {
+        return JobSelector.id(id, position.topic, position.partition);
       }
-      if (id == null && topic != null && partition != null && offset != null) {
-        return JobSelector.at(topic, partition, offset);
+      if (id == null
+          && position.topic != null
+          && position.partition != null
+          && position.offset != null) {
+        return JobSelector.at(position.topic, position.partition, position.offset);
       }
       throw CommandFailure.usage("specify either an id, or --topic, --partition and --offset");
     }
 
-    int report(ChangedJobs result) {
+    void reportChange(ChangedJobs result) {
       String change = result.dueAt() == null ? "cancelled" : "due at " + result.dueAt();
       for (ChangedJobs.Position job : result.jobs()) {
         console()
@@ -134,26 +111,17 @@ public final class JobCommands {
       if (json()) {
         console().printLine(result.json());
       }
-      return ExitCode.OK;
     }
   }
 
   @Command(name = "describe", description = "Shows a job's state, value and history.")
   static final class JobDescribe extends JobSubcommand {
-
-    JobDescribe(Console console) {
-      super(console);
-    }
-
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       List<JobDescription> jobs = admin.jobs(cluster.name()).describe(name, selector());
-      if (json()) {
-        console().printLine(jsonList("events", jobs, JobDescription::json));
-      } else {
-        jobs.forEach(job -> QueueTables.printJob(console(), job));
-      }
-      return ExitCode.OK;
+      print(
+          jsonList("events", jobs, JobDescription::json),
+          () -> jobs.forEach(job -> QueueTables.printJob(console(), job)));
     }
   }
 
@@ -163,28 +131,19 @@ public final class JobCommands {
   static final class JobCancel extends JobSubcommand {
     @Mixin private Confirmation confirmation;
 
-    JobCancel(Console console) {
-      super(console);
-    }
-
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       JobSelector selector = selector();
       confirm(confirmation, () -> "cancel this job of queue " + name + "?");
-      return report(admin.jobs(cluster.name()).cancel(name, selector));
+      reportChange(admin.jobs(cluster.name()).cancel(name, selector));
     }
   }
 
   @Command(name = "run-now", description = "Makes a scheduled or retrying job due.")
   static final class JobRunNow extends JobSubcommand {
-
-    JobRunNow(Console console) {
-      super(console);
-    }
-
     @Override
-    protected int run(OttlaAdmin admin) {
-      return report(admin.jobs(cluster.name()).reschedule(name, selector(), Duration.ZERO));
+    protected void run(OttlaAdmin admin) {
+      reportChange(admin.jobs(cluster.name()).reschedule(name, selector(), Duration.ZERO));
     }
   }
 
@@ -200,20 +159,16 @@ public final class JobCommands {
         description = "Due time: 2026-01-31T12:00Z, or epoch milliseconds.")
     private @Nullable Long dueAtMs;
 
-    JobReschedule(Console console) {
-      super(console);
-    }
-
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       Jobs jobs = admin.jobs(cluster.name());
       if (delayMs != null && dueAtMs == null) {
-        return report(jobs.reschedule(name, selector(), Duration.ofMillis(delayMs)));
+        reportChange(jobs.reschedule(name, selector(), Duration.ofMillis(delayMs)));
+      } else if (dueAtMs != null && delayMs == null) {
+        reportChange(jobs.reschedule(name, selector(), Instant.ofEpochMilli(dueAtMs)));
+      } else {
+        throw CommandFailure.usage("specify either --delay-ms or --due-at");
       }
-      if (dueAtMs != null && delayMs == null) {
-        return report(jobs.reschedule(name, selector(), Instant.ofEpochMilli(dueAtMs)));
-      }
-      throw CommandFailure.usage("specify either --delay-ms or --due-at");
     }
   }
 }

@@ -7,15 +7,12 @@ import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
-import io.ottla.cli.terminal.Console;
-import io.ottla.cli.terminal.ExitCode;
 import io.ottla.client.admin.ClearedKey;
+import io.ottla.client.admin.Listing;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.client.admin.QueueDescription;
 import io.ottla.client.admin.Settings;
 import io.ottla.client.consumer.JsonEvent;
-import io.ottla.client.consumer.OttlaReader;
-import io.ottla.client.consumer.Page;
 import java.util.Base64;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -25,22 +22,23 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The subcommands of {@code ./ottla queue}. */
+@Command(
+    name = "queue",
+    description = "Manages job queues.",
+    mixinStandardHelpOptions = true,
+    subcommands = {
+      QueueCommands.QueueCreate.class,
+      QueueCommands.QueueList.class,
+      QueueCommands.QueueDescribe.class,
+      QueueCommands.QueueAlter.class,
+      QueueCommands.QueueDelete.class,
+      QueueCommands.QueueDeadLetters.class,
+      QueueCommands.QueueRedrive.class,
+      QueueCommands.QueueDiscard.class,
+      QueueCommands.QueueClearKey.class
+    })
 public final class QueueCommands {
   private QueueCommands() {}
-
-  /** Creates the subcommands, bound to the given console. */
-  public static List<Object> subcommands(Console console) {
-    return List.of(
-        new QueueCreate(console),
-        new QueueList(console),
-        new QueueDescribe(console),
-        new QueueAlter(console),
-        new QueueDelete(console),
-        new QueueDeadLetters(console),
-        new QueueRedrive(console),
-        new QueueDiscard(console),
-        new QueueClearKey(console));
-  }
 
   /** Base class of the subcommands that operate on one queue. */
   abstract static class QueueSubcommand extends AdminCommand {
@@ -49,17 +47,8 @@ public final class QueueCommands {
 
     @Mixin ClusterOption cluster;
 
-    QueueSubcommand(Console console) {
-      super(console);
-    }
-
-    int printQueue(QueueDescription queue) {
-      if (json()) {
-        console().printLine(queue.json());
-      } else {
-        QueueTables.printQueue(console(), queue);
-      }
-      return ExitCode.OK;
+    void printQueue(QueueDescription queue) {
+      print(queue.json(), () -> QueueTables.printQueue(console(), queue));
     }
   }
 
@@ -100,14 +89,9 @@ public final class QueueCommands {
     @Mixin private DeliveryOptions.Create delivery;
     @Mixin private LeaseOptions lease;
 
-    QueueCreate(Console console) {
-      super(console);
-    }
-
     @Override
-    protected int run(OttlaAdmin admin) {
-      return printQueue(
-          admin.createQueue(cluster.name(), name, topics, lease.addTo(delivery.settings())));
+    protected void run(OttlaAdmin admin) {
+      printQueue(admin.createQueue(cluster.name(), name, topics, lease.addTo(delivery.settings())));
     }
   }
 
@@ -115,31 +99,18 @@ public final class QueueCommands {
   static final class QueueList extends AdminCommand {
     @Mixin private ClusterOption cluster;
 
-    QueueList(Console console) {
-      super(console);
-    }
-
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       List<QueueDescription> queues = admin.listQueues(cluster.name());
-      if (json()) {
-        console().printLine(jsonList("queues", queues, QueueDescription::json));
-      } else {
-        QueueTables.printQueues(console(), queues);
-      }
-      return ExitCode.OK;
+      print(jsonList("queues", queues, QueueDescription::json), QueueTables.queues(queues));
     }
   }
 
   @Command(name = "describe", description = "Shows a queue's settings and event counts.")
   static final class QueueDescribe extends QueueSubcommand {
-    QueueDescribe(Console console) {
-      super(console);
-    }
-
     @Override
-    protected int run(OttlaAdmin admin) {
-      return printQueue(admin.describeQueue(cluster.name(), name));
+    protected void run(OttlaAdmin admin) {
+      printQueue(admin.describeQueue(cluster.name(), name));
     }
   }
 
@@ -154,17 +125,13 @@ public final class QueueCommands {
         description = "Transfer the queue, for example to token:shop. Requires the operator role.")
     private @Nullable String owner;
 
-    QueueAlter(Console console) {
-      super(console);
-    }
-
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       Settings changes = lease.addTo(delivery.settings()).with("owner", owner);
       if (changes.isEmpty()) {
         throw CommandFailure.usage("specify at least one setting to change for queue " + name);
       }
-      return printQueue(admin.alterQueue(cluster.name(), name, changes));
+      printQueue(admin.alterQueue(cluster.name(), name, changes));
     }
   }
 
@@ -172,37 +139,27 @@ public final class QueueCommands {
   static final class QueueDelete extends QueueSubcommand {
     @Mixin private Confirmation confirmation;
 
-    QueueDelete(Console console) {
-      super(console);
-    }
-
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       confirm(confirmation, () -> "delete queue " + name + " and its record of processed events?");
       admin.deleteQueue(cluster.name(), name);
-      return reportSuccess("deleted queue " + name);
+      report("deleted queue " + name);
     }
   }
 
   @Command(name = "dead", description = "Prints the dead letters as JSON, one per line.")
   static final class QueueDeadLetters extends QueueSubcommand {
-    QueueDeadLetters(Console console) {
-      super(console);
-    }
-
     @Override
-    protected int run(OttlaAdmin admin) {
-      try (OttlaReader reader = new OttlaReader(server())) {
-        String cursor = null;
-        do {
-          Page page = reader.readDeadLetters(cluster.name(), name, cursor);
-          for (JsonEvent event : page.events()) {
-            console().printLine(new String(event.json(), UTF_8).replaceAll("[\r\n]", " "));
-          }
-          cursor = page.cursor();
-        } while (cursor != null);
-      }
-      return ExitCode.OK;
+    protected void run(OttlaAdmin admin) {
+
+      String cursor = null;
+      do {
+        Listing<JsonEvent> page = admin.jobs(cluster.name()).deadLetters(name, cursor);
+        for (JsonEvent event : page.items()) {
+          console().printLine(new String(event.json(), UTF_8).replaceAll("[\r\n]", " "));
+        }
+        cursor = page.next();
+      } while (cursor != null);
     }
   }
 
@@ -221,18 +178,14 @@ public final class QueueCommands {
 
     @Mixin private Confirmation confirmation;
 
-    QueueDiscard(Console console) {
-      super(console);
-    }
-
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       String event = "offset %s of %s-%s".formatted(offset, topic, partition);
       confirm(confirmation, () -> "discard " + event + " from queue " + name + "?");
       if (!admin.jobs(cluster.name()).discard(name, topic, partition, offset)) {
-        throw CommandFailure.usage(event + " is not a dead letter and does not block the queue");
+        throw CommandFailure.notFound(event + " is not a dead letter and does not block the queue");
       }
-      return reportSuccess("discarded " + event);
+      report("discarded " + event);
     }
   }
 
@@ -255,23 +208,15 @@ public final class QueueCommands {
 
     @Mixin private Confirmation confirmation;
 
-    QueueClearKey(Console console) {
-      super(console);
-    }
-
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       byte[] keyBytes = decodeKey();
       confirm(confirmation, () -> "dead-letter the unfinished events of key " + key + "?");
       ClearedKey result = admin.jobs(cluster.name()).clearKey(name, topic, keyBytes);
-      console().printMessage("events dead-lettered so far: " + result.dead());
-      if (json()) {
-        console().printLine(result.json());
-      }
+      report("events dead-lettered so far: " + result.dead(), result.json());
       if (!result.complete()) {
         throw CommandFailure.failed("the key is not completely cleared; repeat the command later");
       }
-      return ExitCode.OK;
     }
 
     private byte[] decodeKey() {
@@ -285,13 +230,9 @@ public final class QueueCommands {
 
   @Command(name = "redrive", description = "Requeues all dead letters for delivery.")
   static final class QueueRedrive extends QueueSubcommand {
-    QueueRedrive(Console console) {
-      super(console);
-    }
-
     @Override
-    protected int run(OttlaAdmin admin) {
-      return reportSuccess("dead letters requeued: " + admin.jobs(cluster.name()).redrive(name));
+    protected void run(OttlaAdmin admin) {
+      report("dead letters requeued: " + admin.jobs(cluster.name()).redrive(name));
     }
   }
 }

@@ -4,8 +4,6 @@ import io.ottla.cli.produce.TransactionPublish;
 import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.Confirmation;
-import io.ottla.cli.terminal.Console;
-import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.Table;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.client.admin.TransactionListing;
@@ -17,33 +15,26 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The subcommands of {@code ./ottla transaction}. */
+@Command(
+    name = "transaction",
+    description = "Publishes events atomically, and manages Kafka transactions.",
+    mixinStandardHelpOptions = true,
+    subcommands = {
+      TransactionPublish.class,
+      TransactionCommands.TransactionList.class,
+      TransactionCommands.TransactionAbort.class,
+      TransactionCommands.TransactionDeleteId.class
+    })
 public final class TransactionCommands {
   private TransactionCommands() {}
-
-  /** Creates the subcommands, bound to the given console. */
-  public static List<Object> subcommands(Console console) {
-    return List.of(
-        new TransactionPublish(console),
-        new TransactionList(console),
-        new TransactionAbort(console),
-        new TransactionDeleteId(console));
-  }
 
   @Command(name = "list", description = "Lists the open transactions of Kafka producers.")
   static final class TransactionList extends AdminCommand {
     @Mixin private ClusterOption cluster;
 
-    TransactionList(Console console) {
-      super(console);
-    }
-
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       List<TransactionListing> transactions = admin.listTransactions(cluster.name());
-      if (json()) {
-        console().printLine(jsonList("transactions", transactions, TransactionListing::json));
-        return ExitCode.OK;
-      }
       Table table = new Table("TRANSACTIONAL ID", "CLUSTER", "SINCE", "PARTITIONS");
       for (TransactionListing transaction : transactions) {
         table.addRow(
@@ -52,8 +43,7 @@ public final class TransactionCommands {
             transaction.since(),
             String.join(" ", transaction.partitions()));
       }
-      table.print(console());
-      return ExitCode.OK;
+      print(jsonList("transactions", transactions, TransactionListing::json), table);
     }
   }
 
@@ -66,15 +56,11 @@ public final class TransactionCommands {
 
     @Mixin private Confirmation confirmation;
 
-    TransactionAbort(Console console) {
-      super(console);
-    }
-
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       confirm(confirmation, () -> "abort the transaction of " + id + " and fence its producer?");
       admin.abortTransaction(cluster.name(), id);
-      return reportSuccess("aborted the transaction of " + id);
+      report("aborted the transaction of " + id);
     }
   }
 
@@ -98,17 +84,13 @@ public final class TransactionCommands {
 
     @Mixin private Confirmation confirmation;
 
-    TransactionDeleteId(Console console) {
-      super(console);
-    }
-
     @Override
-    protected int run(OttlaAdmin admin) {
+    protected void run(OttlaAdmin admin) {
       String ids =
           (isPrefix ? "finished transactional ids that start with " : "transactional id ") + id;
       confirm(confirmation, () -> "delete " + ids + "?");
       admin.deleteTransactionalIds(cluster.name(), id, isPrefix, Duration.ofMillis(idleMs));
-      return reportSuccess("deleted " + ids);
+      report("deleted " + ids);
     }
   }
 }

@@ -59,7 +59,7 @@ class PackageDependenciesTest {
           allow("storage.bucket", "platform.disk"),
           allow("replication", "platform.concurrent platform.disk platform.metrics"),
           allow("replication.rpc", "platform.json security"),
-          allow("content", "platform.result storage.record"),
+          allow("content.filter", "platform.result storage.record"),
           allow("content.schema"),
           allow("state.limit", "platform.result"),
           allow("state.group", "platform.json platform.memory security.authorization state.limit"),
@@ -102,7 +102,8 @@ class PackageDependenciesTest {
                   "metadata webhook",
                   "producer",
                   "transaction",
-                  "partition"),
+                  "partition",
+                  "datagroup"),
           "cluster",
               List.of(
                   "listener",
@@ -130,7 +131,7 @@ class PackageDependenciesTest {
                   "consumer.kafka",
                   "queue",
                   "transaction",
-                  "webhook incoming",
+                  "webhook",
                   "search",
                   "admin",
                   "monitoring"),
@@ -145,7 +146,8 @@ class PackageDependenciesTest {
                   "handler.metrics",
                   "handler.event handler.upload",
                   "handler",
-                  "handler.queue handler.backup handler.page handler.console handler.incoming",
+                  "handler.queue handler.backup handler.page handler.console",
+                  "handler.webhook",
                   "handler.registry",
                   "handler.manifest",
                   "handler.audit",
@@ -290,15 +292,15 @@ class PackageDependenciesTest {
   @ParameterizedTest
   @CsvSource({
     "ch.qos.logback, server",
-    "com.github.benmanes, security state.partition state.producer state.transaction content"
-        + " cluster.api cluster.scan service",
+    "com.github.benmanes, security state.datagroup state.producer state.transaction content"
+        + " cluster.api cluster.scan service storage.record",
     "com.github.luben, storage.record http",
     "com.google.protobuf, content.schema",
     "com.google.re2j, content.schema service",
     "com.networknt, content.schema",
     "com.nimbusds, security",
     "com.squareup, content.schema",
-    "dev.cel, content",
+    "dev.cel, content.filter",
     "io.github.bucket4j, security",
     "io.prometheus, http",
     "net.jpountz, storage.record",
@@ -309,7 +311,7 @@ class PackageDependenciesTest {
     "org.pcollections, state.metadata state.schema",
     "org.eclipse.jetty, http.wire http.proxy http.server",
     "org.slf4j, platform.concurrent platform.time security storage.catalog storage.log"
-        + " storage.record storage.segment replication state.partition cluster service http"
+        + " storage.record storage.segment replication state.datagroup cluster service http"
         + " kafka server",
     "org.sqlite, storage.catalog",
     "org.xerial.snappy, storage.record",

@@ -3,7 +3,7 @@ package io.ottla.cluster.backup;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.cluster.api.PeerQueries;
-import io.ottla.cluster.archive.Manifest;
+import io.ottla.cluster.archive.BackupManifest;
 import io.ottla.cluster.archive.ObjectRef;
 import io.ottla.cluster.archive.SnapshotRef;
 import io.ottla.cluster.archive.WalObject;
@@ -14,9 +14,9 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * A request between the nodes of a cluster about its backup. All require feature level 2, and are
- * idempotent. A request with a {@code task} id starts that task once, and is repeated until the
- * response has its outcome. Immutable.
+ * A request between the nodes of a cluster about its backup. All are idempotent. A request with a
+ * {@code task} id starts that task once, and is repeated until the response has its outcome.
+ * Immutable.
  *
  * @param <R> the type of the response
  */
@@ -172,9 +172,10 @@ sealed interface BackupRequest<R extends Record> extends PeerQueries.NodeQuery<R
   /** Asks the coordinator for a restore point whose cut begins after this request. */
   @JsonTypeName("backup_now")
   record BackUpNow(UUID cluster, UUID task, boolean takesOver)
-      implements BackupRequest<Outcome<Manifest>> {
+      implements BackupRequest<Outcome<BackupManifest>> {
     @Override
-    public Outcome<Manifest> execute(BackupParticipant participant) throws InterruptedException {
+    public Outcome<BackupManifest> execute(BackupParticipant participant)
+        throws InterruptedException {
       return participant.backUpNow(this);
     }
   }

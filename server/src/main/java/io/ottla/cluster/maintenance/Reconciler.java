@@ -8,18 +8,18 @@ import io.ottla.platform.concurrent.Loop;
 import io.ottla.platform.concurrent.WakeupSignal;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
+import io.ottla.state.datagroup.DataCommand;
+import io.ottla.state.datagroup.DataCommand.OfPartition;
+import io.ottla.state.datagroup.LeaderReplica;
+import io.ottla.state.datagroup.SplitCheckpoints;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.Topic;
-import io.ottla.state.partition.DataCommand;
-import io.ottla.state.partition.DataCommand.OfPartition;
-import io.ottla.state.partition.LeaderReplica;
 import io.ottla.state.partition.PartitionConfig;
 import io.ottla.state.partition.PartitionId;
-import io.ottla.state.partition.SplitCheckpoints;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -274,12 +274,13 @@ public final class Reconciler implements AutoCloseable {
         nextSplitCommand(group.number(), leader.get().splitCheckpoints())
             .map(List::of)
             .orElse(commands);
-    if (leader.get().queues().hasElapsedDelays(cluster.clock().millis())) {
+    if (leader.get().queues().schedules().hasElapsedDelays(cluster.clock().millis())) {
       group.accumulator().submitAndAwait(List.of());
     }
     leader
         .get()
         .queues()
+        .schedules()
         .nextFreeableMs(nowMs)
         .ifPresent(
             dueMs ->

@@ -13,8 +13,8 @@ import io.ottla.replication.RaftBroker;
 import io.ottla.replication.api.ReplicaStatus;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
-import io.ottla.state.partition.DataGroupStateMachine;
-import io.ottla.state.partition.LeaderReplica;
+import io.ottla.state.datagroup.DataGroupStateMachine;
+import io.ottla.state.datagroup.LeaderReplica;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.storage.segment.BucketUnavailableException;
 import java.io.IOException;
@@ -114,9 +114,9 @@ public abstract class ClusterDataGroup implements DataGroup {
         .leadership()
         .flatMap(leader -> broker(leader.brokerId()))
         .flatMap(Broker::raft)
-        .map(raft -> raft.status(number).stalled())
-        .filter(stallReason -> !stallReason.isEmpty())
-        .map(stallReason -> " is stalled: " + stallReason);
+        .map(raft -> raft.status(number))
+        .filter(ReplicaStatus::isStalled)
+        .map(status -> " is stalled: " + String.join(", ", status.stalledOperations()));
   }
 
   /**

@@ -7,8 +7,6 @@ import io.ottla.http.codec.EventJson;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.JsonBuffer;
-import io.ottla.http.json.JsonPointerFilter;
-import io.ottla.http.json.KeyPointer;
 import io.ottla.http.json.Utf8;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
@@ -20,7 +18,6 @@ import io.ottla.service.search.EventFilter;
 import io.ottla.service.search.FoundEvent;
 import io.ottla.service.search.SearchRequest;
 import io.ottla.service.search.SearchResult;
-import io.ottla.service.search.ValuePredicate;
 import io.ottla.state.group.model.StartFrom;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -101,8 +98,6 @@ public final class SearchRoutes {
             "key",
             "text",
             "header",
-            "pointer",
-            "equals",
             "filter",
             "since",
             "until",
@@ -111,6 +106,7 @@ public final class SearchRoutes {
             "cursor");
     private static final int DEFAULT_MAX_EVENTS = 100;
     private static final int MAX_EVENTS = 1_000;
+    private static final int MAX_TEXT_BYTES = 1024;
 
     private SearchQuery() {}
 
@@ -123,12 +119,7 @@ public final class SearchRoutes {
       }
       EventFilter filter =
           new EventFilter(
-              parseBytes(fields, "key"),
-              parseBytes(fields, "text"),
-              fields.text("header"),
-              parseValueFilter(fields),
-              since,
-              until);
+              parseBytes(fields, "key"), parseText(fields), fields.text("header"), since, until);
       return new SearchRequest(
           fields.text("cluster"),
           fields.requiredText("topic"),
@@ -141,26 +132,20 @@ public final class SearchRoutes {
           request.quota());
     }
 
+    private static Optional<ByteBuffer> parseText(Fields fields) throws InvalidJsonException {
+      Optional<ByteBuffer> text = parseBytes(fields, "text");
+      if (text.isPresent() && text.get().remaining() > MAX_TEXT_BYTES) {
+        throw fields.invalid("text", "must have at most " + MAX_TEXT_BYTES + " bytes");
+      }
+      return text;
+    }
+
     private static Optional<ByteBuffer> parseBytes(Fields fields, String name)
         throws InvalidJsonException {
       Optional<String> text = fields.text(name);
       return text.isPresent()
           ? Optional.of(ByteBuffer.wrap(Utf8.encode(text.get(), name)))
           : Optional.empty();
-    }
-
-    private static Optional<ValuePredicate> parseValueFilter(Fields fields)
-        throws InvalidJsonException {
-      Optional<String> pointer = fields.text("pointer");
-      Optional<String> expected = fields.text("equals");
-      if (pointer.isEmpty()) {
-        if (expected.isPresent()) {
-          throw fields.invalid("equals", "requires a \"pointer\" to the value to compare");
-        }
-        return Optional.empty();
-      }
-      return Optional.of(
-          new JsonPointerFilter(KeyPointer.parse("pointer", pointer.get()), expected));
     }
 
     private static OptionalLong parseTimestamp(Fields fields, String name)
@@ -187,8 +172,6 @@ public final class SearchRoutes {
                   fields.text("key"),
                   fields.text("text"),
                   fields.text("header"),
-                  fields.text("pointer"),
-                  fields.text("equals"),
                   since,
                   until)
               .hashCode()

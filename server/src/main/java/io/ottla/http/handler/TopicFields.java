@@ -6,8 +6,8 @@ import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.admin.TopicRequest.ConfigChange;
 import io.ottla.service.admin.TopicSettings;
-import io.ottla.service.admin.Topics;
 import io.ottla.state.metadata.CleanupPolicy;
 import io.ottla.state.metadata.SchemaValidation;
 import io.ottla.state.metadata.TimestampType;
@@ -75,11 +75,11 @@ final class TopicFields {
    * Returns the change that a request makes to a topic's configuration. A setting may be given both
    * as a field and in {@code configs}, as in a topic's description, but the values must then agree.
    */
-  static Topics.ConfigChange configChange(Fields fields) throws InvalidJsonException {
+  static ConfigChange configChange(Fields fields) throws InvalidJsonException {
     UnaryOperator<TopicConfig> typedFields = typedFields(fields);
     Map<String, Optional<String>> configs = fields.scalars(TopicSettings.FIELD);
-    return (current, defaults) ->
-        applyConfigs(configs, current, defaults)
+    return current ->
+        applyConfigs(configs, current)
             .map(typedFields)
             .then(config -> requireOverrides(configs, config));
   }
@@ -109,7 +109,7 @@ final class TopicFields {
   }
 
   private static ServiceResult<TopicConfig> applyConfigs(
-      Map<String, Optional<String>> configs, TopicConfig current, TopicConfig defaults) {
+      Map<String, Optional<String>> configs, TopicConfig current) {
     ServiceResult<TopicConfig> result = ServiceResult.ok(current);
     for (Map.Entry<String, Optional<String>> entry : configs.entrySet()) {
       String name = entry.getKey();
@@ -119,7 +119,7 @@ final class TopicFields {
               config ->
                   value.isPresent()
                       ? TopicSettings.set(config, name, value.get())
-                      : TopicSettings.find(name).map(setting -> config.without(setting, defaults)));
+                      : TopicSettings.find(name).map(config::without));
     }
     return result;
   }

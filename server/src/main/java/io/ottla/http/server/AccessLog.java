@@ -1,9 +1,11 @@
 package io.ottla.http.server;
 
+import static io.ottla.security.audit.LogValues.UNKNOWN;
+import static io.ottla.security.audit.LogValues.sanitize;
+
 import io.ottla.http.wire.connection.MonitoredClient;
 import io.ottla.http.wire.head.RequestHead;
 import io.ottla.http.wire.head.RequestHeaders;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -17,9 +19,6 @@ public final class AccessLog {
   public static final String LOGGER = "access";
 
   private static final Logger LOG = LoggerFactory.getLogger(LOGGER);
-  private static final Pattern NOT_PRINTABLE = Pattern.compile("[^\\x21-\\x7e]");
-  private static final int MAX_CHARACTERS = 200;
-  static final String UNKNOWN = "-";
   private static final double MICROS_PER_MILLI = 1_000;
 
   private AccessLog() {}
@@ -53,14 +52,5 @@ public final class AccessLog {
   /** Returns the client's IP address. */
   static String remoteAddress(MonitoredClient client) {
     return client.connection().address().getAddress().getHostAddress();
-  }
-
-  /**
-   * Truncates client-supplied text and replaces every character other than visible ASCII with
-   * {@code ?}.
-   */
-  static String sanitize(String text) {
-    String truncated = text.length() > MAX_CHARACTERS ? text.substring(0, MAX_CHARACTERS) : text;
-    return NOT_PRINTABLE.matcher(truncated).replaceAll("?");
   }
 }

@@ -6,7 +6,7 @@ import io.ottla.cluster.listener.ExtraListener;
 import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.membership.Membership;
 import io.ottla.cluster.membership.NodeConfig;
-import io.ottla.content.Filter;
+import io.ottla.content.filter.Filter;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Grant;
 import io.ottla.storage.bucket.BucketUrl;
@@ -138,7 +138,7 @@ final class ConfigurationValidator {
           configuration.errorMessage(configured, "requires " + missing.key() + " to be set"));
     }
     checkRequires(configuration, Settings.TLS_CLIENT_CA, Settings.TLS_CERT, errors);
-    checkRequires(configuration, Settings.TLS_CLIENT_RIGHTS, Settings.TLS_CLIENT_CA, errors);
+    checkRequires(configuration, Settings.TLS_CLIENT_PERMISSIONS, Settings.TLS_CLIENT_CA, errors);
   }
 
   /**
@@ -221,7 +221,7 @@ final class ConfigurationValidator {
                     Settings.FILTERS, "entry " + name + ": " + error.detail()));
           }
         });
-    for (var setting : List.of(Settings.OIDC_RIGHTS, Settings.TLS_CLIENT_RIGHTS)) {
+    for (var setting : List.of(Settings.OIDC_PERMISSIONS, Settings.TLS_CLIENT_PERMISSIONS)) {
       configuration.find(setting).orElse(Map.of()).values().stream()
           .flatMap(permissions -> permissions.filterNames().stream())
           .filter(name -> !filters.containsKey(name))

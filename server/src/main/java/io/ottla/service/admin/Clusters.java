@@ -5,6 +5,7 @@ import io.ottla.cluster.membership.BrokerControl.BrokerAction;
 import io.ottla.cluster.runtime.Broker;
 import io.ottla.cluster.runtime.BrokerState;
 import io.ottla.cluster.runtime.Cluster;
+import io.ottla.cluster.runtime.ClusterSpec;
 import io.ottla.cluster.runtime.DefaultCluster;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.platform.result.Done;
@@ -13,7 +14,6 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.admin.ClusterDescription.BrokerDescription;
 import io.ottla.state.metadata.Names;
-import io.ottla.state.metadata.TopicConfig;
 import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.OptionalInt;
@@ -43,17 +43,7 @@ public final class Clusters {
       Optional<String> logDirectory,
       OptionalInt partitions,
       OptionalDouble retentionHours,
-      OptionalInt kafkaPort) {
-    /** Creates a request that does not specify a Kafka port. */
-    public NewCluster(
-        String name,
-        OptionalInt numBrokers,
-        Optional<String> logDirectory,
-        OptionalInt partitions,
-        OptionalDouble retentionHours) {
-      this(name, numBrokers, logDirectory, partitions, retentionHours, OptionalInt.empty());
-    }
-  }
+      OptionalInt kafkaPort) {}
 
   /** Creates a cluster atomically, and waits for its Kafka ports to open. */
   public ServiceResult<ClusterDescription> create(NewCluster request) {
@@ -84,13 +74,13 @@ public final class Clusters {
     }
     Optional<ServiceError> topicDefaultsError =
         TopicRules.validatePartitions(partitions, maxPartitions)
-            .or(() -> TopicRules.validateConfig(TopicConfig.defaults(retentionHours)));
+            .or(() -> TopicRules.validateRetention(retentionHours));
     if (topicDefaultsError.isPresent()) {
       return ServiceResult.rejected(topicDefaultsError.get());
     }
     String logDirectory = request.logDirectory().orElse(request.name());
     return deployment.createCluster(
-        new Deployment.ClusterSpec(
+        new ClusterSpec(
             request.name(),
             brokers,
             logDirectory,
@@ -170,14 +160,15 @@ public final class Clusters {
       String cluster, int brokerId, BrokerAction action) {
     return findBroker(cluster, brokerId)
         .then(
-            resolved -> {
-              String error = resolved.cluster.locator().startOrStop(resolved.broker, action);
-              return error.isEmpty()
-                  ? ServiceResult.ok(
-                      ClusterDescriptions.describeBroker(
-                          resolved.cluster, resolved.broker, stateAfter(resolved, action)))
-                  : ServiceResult.rejected(ErrorCode.BROKER_FAILED, error);
-            });
+            resolved ->
+                resolved
+                    .cluster
+                    .locator()
+                    .startOrStop(resolved.broker, action)
+                    .map(
+                        _ ->
+                            ClusterDescriptions.describeBroker(
+                                resolved.cluster, resolved.broker, stateAfter(resolved, action))));
   }
 
   /**

@@ -17,10 +17,10 @@ import io.ottla.service.monitoring.ClusterStats.GroupStats;
 import io.ottla.service.monitoring.ClusterStats.Lag;
 import io.ottla.service.monitoring.ClusterStats.ReplicaStats;
 import io.ottla.service.monitoring.ClusterStats.TopicStats;
+import io.ottla.state.datagroup.DataGroupStateMachine;
+import io.ottla.state.datagroup.PartitionReplica;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.metadata.Topic;
-import io.ottla.state.partition.DataGroupStateMachine;
-import io.ottla.state.partition.PartitionReplica;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -145,7 +145,7 @@ public final class DeploymentStatsCollector {
               status.commitIndex(),
               status.appliedIndex(),
               Math.max(0, maxCommitIndex - status.appliedIndex()),
-              !status.stalled().isEmpty(),
+              status.isStalled(),
               broker.raft().map(raft -> raft.checkpointAge(group)).orElse(Duration.ZERO)));
     }
     return replicas;

@@ -13,12 +13,12 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.produce.ProduceEvents.ProduceResult.EventResult;
 import io.ottla.service.produce.TransactionEvents.TopicEvent;
+import io.ottla.state.datagroup.CommandResult;
+import io.ottla.state.datagroup.CommandResult.Appended;
+import io.ottla.state.datagroup.CommandResult.SequenceExists;
+import io.ottla.state.datagroup.CommandResult.Unknown;
 import io.ottla.state.metadata.SchemaValidation;
 import io.ottla.state.metadata.Topic;
-import io.ottla.state.partition.CommandResult;
-import io.ottla.state.partition.CommandResult.Appended;
-import io.ottla.state.partition.CommandResult.SequenceExists;
-import io.ottla.state.partition.CommandResult.Unknown;
 import io.ottla.state.producer.IdWindow;
 import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceDedupToken.Mark;
@@ -66,8 +66,8 @@ public final class ProduceEvents {
    * Returns a view of this service that resolves and authorizes topics through another resolver.
    * All other state is shared.
    */
-  public ProduceEvents withDirectory(TopicResolver newDirectory) {
-    return new ProduceEvents(newDirectory, clock, partitioner, metrics);
+  public ProduceEvents withResolver(TopicResolver newResolver) {
+    return new ProduceEvents(newResolver, clock, partitioner, metrics);
   }
 
   /** Returns the produce metrics of this service and all its views. */
@@ -189,11 +189,11 @@ public final class ProduceEvents {
   private static Optional<ServiceError> validateEvents(TopicRef topicRef, ProduceRequest request) {
     List<Event> events = request.events();
     for (int i = 0; i < events.size(); i++) {
-      ServiceError error =
+      Optional<ServiceError> error =
           EventRules.validateEvent(
               topicRef.topic(), events.get(i), request.producer(), topicRef.cluster().clock());
-      if (error != null) {
-        return Optional.of(error.atIndex(i));
+      if (error.isPresent()) {
+        return Optional.of(error.get().atIndex(i));
       }
     }
     return Optional.empty();

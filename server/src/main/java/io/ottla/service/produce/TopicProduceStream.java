@@ -11,12 +11,12 @@ import io.ottla.service.produce.ProduceEvents.ProduceMetrics;
 import io.ottla.service.produce.ProduceEvents.ProduceResult;
 import io.ottla.service.produce.ProduceEvents.ProduceResult.EventResult;
 import io.ottla.service.produce.ProduceEvents.StreamRequest;
+import io.ottla.state.datagroup.CommandResult;
+import io.ottla.state.datagroup.CommandResult.Appended;
+import io.ottla.state.datagroup.CommandResult.SequenceExists;
+import io.ottla.state.datagroup.CommandResult.Unknown;
 import io.ottla.state.metadata.Producer;
 import io.ottla.state.metadata.Topic;
-import io.ottla.state.partition.CommandResult;
-import io.ottla.state.partition.CommandResult.Appended;
-import io.ottla.state.partition.CommandResult.SequenceExists;
-import io.ottla.state.partition.CommandResult.Unknown;
 import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import java.time.InstantSource;
@@ -76,10 +76,10 @@ final class TopicProduceStream implements ProduceStream {
 
   @Override
   public ServiceResult<Event> validate(Event event) {
-    ServiceError error =
+    Optional<ServiceError> error =
         EventRules.validateEvent(
             topicRef.topic(), event, request.producer(), topicRef.cluster().clock());
-    return error == null ? ServiceResult.ok(event) : ServiceResult.rejected(error);
+    return error.isEmpty() ? ServiceResult.ok(event) : ServiceResult.rejected(error.get());
   }
 
   @Override

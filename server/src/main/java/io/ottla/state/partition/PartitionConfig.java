@@ -53,7 +53,7 @@ public record PartitionConfig(
       return of(
           config
               .withCleanupPolicy(CleanupPolicy.DELETE)
-              .withRetentionHours(-1)
+              .withRetentionMs(-1)
               .withRetentionBytes(-1));
     }
     long retentionMs = config.retentionMs();
@@ -98,7 +98,7 @@ public record PartitionConfig(
     this(segmentBytes, segmentMs, retentionMs, retentionBytes, compacted, !compacted);
   }
 
-  LogConfig logConfig() {
+  public LogConfig logConfig() {
     return new LogConfig(segmentBytes, segmentMs, INDEX_INTERVAL_BYTES);
   }
 }

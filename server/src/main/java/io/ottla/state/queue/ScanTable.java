@@ -3,7 +3,7 @@ package io.ottla.state.queue;
 import static io.ottla.state.queue.QueueState.NEVER;
 
 import io.ottla.platform.memory.HeapLimit;
-import io.ottla.state.queue.QueueState.AckAndTakeResult;
+import io.ottla.state.queue.QueueResult.ClearKeyResult;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.state.queue.Scan.QueueMatches;
 import java.io.DataInputStream;
@@ -39,8 +39,6 @@ import org.jspecify.annotations.Nullable;
  * Otherwise positions only advance, so a late or repeated scan has no gap before it.
  *
  * <h2>Checkpoint format</h2>
- *
- * Nothing if no queue has needed scans, so that older builds can read the checkpoint. Otherwise:
  *
  * <pre>{@code
  * int count | count × (key | long nextOffset, revision, lastAttachRevision)
@@ -386,7 +384,7 @@ public final class ScanTable {
   }
 
   /** Applies a {@link QueueCommand.ClearKey}. Returns empty if the queue is not open. */
-  Optional<AckAndTakeResult> clearKey(QueueKey key, long keyHash, long endOffset, long nowMs) {
+  Optional<QueueResult> clearKey(QueueKey key, long keyHash, long endOffset, long nowMs) {
     QueueScan queue = find(key);
     if (queue == null) {
       return Optional.empty();
@@ -397,8 +395,7 @@ public final class ScanTable {
     memory.charge(key, queue.state);
     memory.enforceLimit();
     onChange(queue.state);
-    long unexamined = queue.isCleared(keyHash, endOffset) ? 0 : 1;
-    return Optional.of(new AckAndTakeResult(List.of(count, unexamined), List.of(), List.of()));
+    return Optional.of(new ClearKeyResult(count, queue.isCleared(keyHash, endOffset)));
   }
 
   /** Advances the shared position, after the partition's queues have been trimmed. */
@@ -424,9 +421,6 @@ public final class ScanTable {
   }
 
   void writeTo(DataOutputStream out) throws IOException {
-    if (isEmpty()) {
-      return;
-    }
     out.writeInt(partitions.size());
     for (var entry : partitions.entrySet()) {
       QueueCodec.writeKey(entry.getKey(), out);
@@ -444,9 +438,7 @@ public final class ScanTable {
 
   /** Reads the rest of a checkpoint whose queue states have been loaded. */
   void readFrom(DataInputStream in) throws IOException {
-    if (in.available() == 0) {
-      return;
-    }
+
     for (int remaining = HeapLimit.readCount(in, QueueState.EMPTY_BYTES);
         remaining > 0;
         remaining--) {

@@ -6,9 +6,10 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.append.Event;
 import io.ottla.cluster.runtime.Cluster;
-import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.runtime.DeploymentConfig;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.time.GuardedClock.TimeSource;
+import io.ottla.service.admin.TopicRequest;
 import io.ottla.service.admin.Topics;
 import io.ottla.service.produce.AppendBatches;
 import io.ottla.service.produce.ProduceEvents;
@@ -68,9 +69,9 @@ class ClockJumpTest {
 
   private final TimeSource time = new SkewedTime();
 
-  private Deployment.Config config() {
-    Deployment.Config defaults = TestDeployment.config(data);
-    return new Deployment.Config(
+  private DeploymentConfig config() {
+    DeploymentConfig defaults = TestDeployment.config(data);
+    return new DeploymentConfig(
         defaults.dataDirectories(),
         defaults.address(),
         defaults.disk(),
@@ -117,7 +118,7 @@ class ClockJumpTest {
   /** Runs several retention sweeps and asserts that no event was deleted. */
   private static void assertAllRetained(TestDeployment deployment) {
     Cluster cluster = deployment.deployment().onlineClusters().getFirst();
-    var sweeper = new RetentionSweeper(cluster, cluster.clock(), cluster.holds());
+    var sweeper = new RetentionSweeper(cluster, cluster.clock());
     for (int i = 0; i < 3; i++) {
       sweeper.sweep();
     }
@@ -157,7 +158,7 @@ class ClockJumpTest {
     try (var deployment = open()) {
       deployment.createCluster("c1", 1);
       var topicRequest =
-          new Topics.TopicRequest(
+          TopicRequest.of(
               Optional.empty(),
               "t",
               OptionalInt.of(1),

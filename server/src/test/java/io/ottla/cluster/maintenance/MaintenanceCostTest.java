@@ -10,8 +10,8 @@ import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.replication.api.ErasureDeadline;
-import io.ottla.state.partition.DataCommand;
-import io.ottla.state.partition.LeaderReplica;
+import io.ottla.state.datagroup.DataCommand;
+import io.ottla.state.datagroup.LeaderReplica;
 import io.ottla.state.partition.PartitionConfig;
 import io.ottla.storage.log.Logs;
 import java.io.IOException;
@@ -81,26 +81,19 @@ class MaintenanceCostTest {
 
   @Test
   void retentionReadsOnlyChangedPartitions() {
-    awaitReadsPerAppend(new RetentionSweeper(counting, cluster.clock(), cluster.holds())::sweep, 1);
+    awaitReadsPerAppend(new RetentionSweeper(counting, cluster.clock())::sweep, 1);
   }
 
   @Test
   void erasureReadsOnlyChangedPartitions() {
-    awaitReadsPerAppend(
-        new ErasureSweeper(counting, cluster.holds(), ErasureDeadline.DEFAULT)::sweep, 1);
+    awaitReadsPerAppend(new ErasureSweeper(counting, ErasureDeadline.DEFAULT)::sweep, 1);
   }
 
   @Test
   void compactionReadsOnlyChangedPartitions() {
     try (var compactor =
         new Compactor(
-            counting,
-            cluster.clock(),
-            cluster.holds(),
-            DAY,
-            DAY,
-            ErasureDeadline.DEFAULT,
-            new IdleTracker())) {
+            counting, cluster.clock(), DAY, DAY, ErasureDeadline.DEFAULT, new IdleTracker())) {
       awaitReadsPerAppend(compactor::sweep, 1);
     }
   }

@@ -59,7 +59,7 @@ public final class ClientHeap {
     Path directory = Path.of(arguments[1]).toAbsolutePath();
     long startNanos = System.nanoTime();
     var config =
-        new Deployment.Config(
+        new DeploymentConfig(
             List.of(directory),
             "127.0.0.1",
             8080,
@@ -143,7 +143,8 @@ public final class ClientHeap {
           new Consumers.NewConsumer(
               Optional.empty(),
               Optional.empty(),
-              new ConsumerSettings(List.of("t"), new StartFrom.Earliest(), 45_000, true),
+              new ConsumerSettings(
+                  List.of("t"), new StartFrom.Earliest(), 45_000, true, Optional.empty()),
               MemberClient.UNKNOWN);
       long startNanos = System.nanoTime();
       runConcurrently(numbers, _ -> consumerService.create(request));

@@ -8,13 +8,14 @@ import static org.awaitility.Awaitility.await;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.append.Event;
 import io.ottla.platform.disk.SystemDisk;
-import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.api.TestReplicationSettings;
+import io.ottla.service.admin.TopicRequest;
 import io.ottla.service.admin.Topics;
 import io.ottla.service.produce.ProduceEvents;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
+import io.ottla.state.datagroup.LeaderReplica;
 import io.ottla.state.metadata.CleanupPolicy;
 import io.ottla.state.metadata.Topic;
-import io.ottla.state.partition.LeaderReplica;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatchBuilder;
@@ -151,15 +152,15 @@ class CompactionWithoutCodecTest {
     }
   }
 
-  private static Deployment.Config config(Path data) {
-    return new Deployment.Config(
+  private static DeploymentConfig config(Path data) {
+    return new DeploymentConfig(
         List.of(data),
         "127.0.0.1",
         8080,
         new SystemDisk(),
         InstantSource.system(),
         new BrokerSettings(
-            ReplicationSettings.forTests(),
+            TestReplicationSettings.create(),
             100,
             50,
             Duration.ofMillis(50),
@@ -172,7 +173,7 @@ class CompactionWithoutCodecTest {
     value(
         new Topics(deployment.deployment())
             .create(
-                new Topics.TopicRequest(
+                TopicRequest.of(
                     Optional.empty(),
                     codec.configName(),
                     OptionalInt.of(GROUPS),

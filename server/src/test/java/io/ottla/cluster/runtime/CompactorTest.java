@@ -8,29 +8,32 @@ import io.ottla.cluster.append.Event;
 import io.ottla.cluster.maintenance.Compactor;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ServiceResult;
-import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.api.TestReplicationSettings;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Clusters.StopMode;
 import io.ottla.service.admin.TopicDescription;
+import io.ottla.service.admin.TopicRequest;
 import io.ottla.service.admin.Topics;
 import io.ottla.service.fetch.FetchEvents;
 import io.ottla.service.fetch.FetchRequest;
 import io.ottla.service.fetch.FetchResult;
 import io.ottla.service.fetch.ReadResolver;
 import io.ottla.service.fetch.reader.BatchReader;
+import io.ottla.service.fetch.reader.FilteredScans;
 import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.service.produce.ProduceEvents;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
 import io.ottla.service.produce.ProduceEvents.ProduceResult;
+import io.ottla.state.datagroup.PartitionReplica;
 import io.ottla.state.metadata.CleanupPolicy;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.PartitionRead;
 import io.ottla.state.partition.PartitionReader;
-import io.ottla.state.partition.PartitionReplica;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
+import io.ottla.storage.record.TestRecords;
 import io.ottla.storage.segment.SegmentSummary;
 import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
@@ -76,7 +79,7 @@ class CompactorTest {
   /** The latest acknowledged value of each key that has not been deleted. */
   private final Map<String, String> expectedTable = new TreeMap<>();
 
-  private Deployment.Config config;
+  private DeploymentConfig config;
   private int counter;
 
   @BeforeEach
@@ -85,7 +88,7 @@ class CompactorTest {
     Duration never = Duration.ofHours(1);
     var settings =
         new BrokerSettings(
-            ReplicationSettings.forTests(),
+            TestReplicationSettings.create(),
             100,
             50,
             Duration.ofMillis(50),
@@ -142,7 +145,9 @@ class CompactorTest {
       TestDeployment.repeatUntil(
           compactor(deployment)::sweep, () -> topicSizeBytes(deployment) < bytesBefore / 2);
       var fetcher =
-          new FetchEvents(new ReadResolver(deployment.deployment(), Map.of()), new BatchReader());
+          new FetchEvents(
+              new ReadResolver(deployment.deployment(), Map.of()),
+              new BatchReader(new FilteredScans(FilteredScans.DEFAULT_TIME_LIMIT)));
 
       List<Long> retained = fetchOffsets(fetcher, 0, 1_000);
 
@@ -191,7 +196,9 @@ class CompactorTest {
       createTopic(deployment, CleanupPolicy.DELETE);
       publish(deployment, 150);
       var fetcher =
-          new FetchEvents(new ReadResolver(deployment.deployment(), Map.of()), new BatchReader());
+          new FetchEvents(
+              new ReadResolver(deployment.deployment(), Map.of()),
+              new BatchReader(new FilteredScans(FilteredScans.DEFAULT_TIME_LIMIT)));
       List<Long> originalOffsets = fetchOffsets(fetcher, 0, 1_000);
       long bytesBefore = topicSizeBytes(deployment);
       value(alter(deployment, CleanupPolicy.COMPACT));
@@ -200,7 +207,9 @@ class CompactorTest {
           compactor(deployment)::sweep, () -> topicSizeBytes(deployment) < bytesBefore / 2);
 
       var newFetcher =
-          new FetchEvents(new ReadResolver(deployment.deployment(), Map.of()), new BatchReader());
+          new FetchEvents(
+              new ReadResolver(deployment.deployment(), Map.of()),
+              new BatchReader(new FilteredScans(FilteredScans.DEFAULT_TIME_LIMIT)));
       assertThat(fetchOffsets(fetcher, 0, 1_000))
           .isNotEqualTo(originalOffsets)
           .isEqualTo(fetchOffsets(newFetcher, 0, 1_000));
@@ -285,7 +294,7 @@ class CompactorTest {
     value(
         new Topics(deployment.deployment())
             .create(
-                new Topics.TopicRequest(
+                TopicRequest.of(
                     Optional.empty(),
                     "t",
                     OptionalInt.of(3),
@@ -300,7 +309,7 @@ class CompactorTest {
       TestDeployment deployment, CleanupPolicy policy) {
     return new Topics(deployment.deployment())
         .alter(
-            new Topics.TopicRequest(
+            TopicRequest.of(
                 Optional.empty(),
                 "t",
                 OptionalInt.empty(),
@@ -450,7 +459,7 @@ class CompactorTest {
           break;
         }
         for (RecordBatch batch : RecordBatches.iterate(read.bytes())) {
-          for (StoredRecord record : batch.records()) {
+          for (StoredRecord record : TestRecords.of(batch)) {
             if (record.value() == null) {
               result.remove(text(record.key()));
             } else {

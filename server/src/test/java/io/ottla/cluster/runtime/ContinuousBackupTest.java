@@ -6,29 +6,24 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.append.Event;
+import io.ottla.cluster.archive.BackupManifest;
 import io.ottla.cluster.archive.ClusterArchive;
-import io.ottla.cluster.archive.Manifest;
 import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.Snapshot;
 import io.ottla.cluster.archive.Snapshot.StoredFile;
 import io.ottla.cluster.archive.SnapshotDownload;
 import io.ottla.cluster.backup.BackupNames;
-import io.ottla.cluster.backup.BackupStatus;
-import io.ottla.cluster.directory.identity.ClusterFiles;
-import io.ottla.cluster.directory.identity.DeploymentFiles;
-import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.DiskFile;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.replication.api.Checkpoint;
-import io.ottla.service.admin.AdministerFeatures;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.produce.ProduceEvents;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
+import io.ottla.state.datagroup.DataGroupStateMachine;
+import io.ottla.state.datagroup.PartitionDirectories;
 import io.ottla.state.metadata.BackupWriters;
-import io.ottla.state.partition.DataGroupStateMachine;
-import io.ottla.state.partition.PartitionDirectories;
 import io.ottla.state.partition.PartitionListener;
 import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.DirectoryStore;
@@ -63,10 +58,10 @@ class ContinuousBackupTest {
   @TempDir Path directory;
 
   private TestDeployment open(String name) throws IOException {
-    Deployment.Config base = TestDeployment.config(directory.resolve(name));
+    DeploymentConfig base = TestDeployment.config(directory.resolve(name));
     BucketSettings bucket = BucketSettings.of(store).withBackupInterval(Duration.ofHours(1));
     return TestDeployment.open(
-        new Deployment.Config(
+        new DeploymentConfig(
             base.dataDirectories(),
             base.address(),
             base.disk(),
@@ -87,7 +82,7 @@ class ContinuousBackupTest {
   }
 
   /** Replays the data group from the store alone, and compares its segment with the broker's. */
-  private void assertRestorable(ObjectStore source, Cluster cluster, Manifest manifest)
+  private void assertRestorable(ObjectStore source, Cluster cluster, BackupManifest manifest)
       throws IOException {
     ClusterArchive archive = ClusterArchive.of(source, cluster.identity());
     Snapshot snapshot = archive.snapshot(manifest.groups().get(1));
@@ -109,8 +104,8 @@ class ContinuousBackupTest {
         .hasSameBinaryContentAs(segmentIn(cluster.brokers().getFirst().directory()));
   }
 
-  private static StoredFile storedSegment(ObjectStore source, Cluster cluster, Manifest manifest)
-      throws IOException {
+  private static StoredFile storedSegment(
+      ObjectStore source, Cluster cluster, BackupManifest manifest) throws IOException {
     int group = cluster.view().topic("t").orElseThrow().groupOfPartition().getFirst();
     return ClusterArchive.of(source, cluster.identity())
         .snapshot(manifest.groups().get(group))
@@ -145,7 +140,7 @@ class ContinuousBackupTest {
   void journalIsRetainedDuringAnOutageButOnlyUpToItsLimit() throws IOException {
     try (TestDeployment server = open("data")) {
       Cluster cluster = createCluster(server);
-      Manifest first = value(cluster.backup().backUpNow(false));
+      BackupManifest first = value(cluster.backup().backUpNow(false));
 
       store.inject(Fault.STALL);
       var stalled =
@@ -155,7 +150,7 @@ class ContinuousBackupTest {
       publishLarge(server, cluster, 8);
       store.heal();
       value(stalled.join());
-      Manifest continued = value(cluster.backup().backUpNow(false));
+      BackupManifest continued = value(cluster.backup().backUpNow(false));
       assertThat(continued.groups().get(1).snapshot()).isEqualTo(first.groups().get(1).snapshot());
       assertRestorable(objects, cluster, continued);
 
@@ -164,7 +159,7 @@ class ContinuousBackupTest {
       assertThat(error(cluster.backup().backUpNow(false)).code())
           .isEqualTo(ErrorCode.BUCKET_UNAVAILABLE);
       store.heal();
-      Manifest resumed = value(cluster.backup().backUpNow(false));
+      BackupManifest resumed = value(cluster.backup().backUpNow(false));
       assertThat(resumed.groups().get(1).snapshot()).isNotEqualTo(first.groups().get(1).snapshot());
       assertRestorable(objects, cluster, resumed);
     }
@@ -173,7 +168,7 @@ class ContinuousBackupTest {
   @Test
   @Tag("soak")
   void backupContinuesAfterARestartAndReservesItsNameUntilTheClusterIsDeleted() throws IOException {
-    Manifest first;
+    BackupManifest first;
     try (TestDeployment server = open("data")) {
       first = value(createCluster(server).backup().backUpNow(false));
       events.publish(server, 1);
@@ -183,7 +178,7 @@ class ContinuousBackupTest {
         TestDeployment empty = open("empty")) {
       server.awaitReady();
       Cluster cluster = server.deployment().find("c").orElseThrow();
-      Manifest next = value(cluster.backup().backUpNow(false));
+      BackupManifest next = value(cluster.backup().backUpNow(false));
       assertThat(next.groups().get(1).snapshot()).isEqualTo(first.groups().get(1).snapshot());
       assertRestorable(objects, cluster, next);
       assertThat(
@@ -206,7 +201,7 @@ class ContinuousBackupTest {
     try (TestDeployment server = TestDeployment.open(directory.resolve("data"));
         ObjectStore source = new DirectoryStore(target)) {
       Cluster cluster = createCluster(server);
-      Supplier<Manifest> backUp = () -> value(cluster.backup().backUpTo(target.toString()));
+      Supplier<BackupManifest> backUp = () -> value(cluster.backup().backUpTo(target.toString()));
       StoredFile first = storedSegment(source, cluster, backUp.get());
       assertThat(storedSegment(source, cluster, backUp.get())).isEqualTo(first);
 
@@ -251,26 +246,6 @@ class ContinuousBackupTest {
         objects, cluster, ClusterArchive.of(objects, cluster.identity()).newest().orElseThrow());
   }
 
-  @Test
-  @Tag("soak")
-  void backupFailsVisiblyAtFeatureLevelOneAndStartsAfterTheUpgrade() throws IOException {
-    Disk disk = new SystemDisk();
-    List<Path> data = List.of(Files.createDirectory(directory.resolve("data")));
-    DeploymentFiles.open(disk, data, new ClusterFiles(disk, data))
-        .setFeatureLevel(FeatureLevel.V1_0);
-    try (TestDeployment server = open("data")) {
-      Cluster cluster = createCluster(server);
-      assertThat(error(cluster.backup().backUpNow(false)).detail()).contains("feature upgrade");
-      assertThat(cluster.backup().status().state()).isEqualTo(BackupStatus.State.FAILING);
-      assertThat(cluster.backup().retainedIndex(1)).isEqualTo(Long.MAX_VALUE);
-      assertThat(ClusterArchive.list(objects)).isEmpty();
-
-      value(new AdministerFeatures(server.deployment()).upgrade(FeatureLevel.BUCKET));
-
-      await().until(() -> cluster.backup().status().state() == BackupStatus.State.ACTIVE);
-    }
-  }
-
   private static void corruptLastBytes(Path path) throws IOException {
     try (DiskFile file = new SystemDisk().open(path, Disk.OpenMode.READ_WRITE)) {
       file.write(ByteBuffer.wrap(new byte[] {-1, -1}), file.sizeBytes() - 4);
@@ -299,7 +274,7 @@ class ContinuousBackupTest {
       }
       corruptLastBytes(segment);
 
-      Manifest manifest = value(cluster.backup().backUpTo(target.toString()));
+      BackupManifest manifest = value(cluster.backup().backUpTo(target.toString()));
 
       StoredFile stored = storedSegment(source, cluster, manifest);
       assertThat(stored.isCorrupt()).isFalse();
@@ -317,7 +292,7 @@ class ContinuousBackupTest {
       Cluster cluster = createCluster(server);
       corruptLastBytes(segmentIn(cluster.brokers().getFirst().directory()));
 
-      Manifest manifest = value(cluster.backup().backUpTo(target.toString()));
+      BackupManifest manifest = value(cluster.backup().backUpTo(target.toString()));
 
       assertThat(storedSegment(source, cluster, manifest).isCorrupt()).isTrue();
     }

@@ -10,16 +10,17 @@ import io.ottla.platform.disk.Disk;
 import io.ottla.replication.StartupSimulator;
 import io.ottla.replication.StartupSimulator.RecoveredReplica;
 import io.ottla.replication.api.Entry;
+import io.ottla.state.datagroup.DataGroupStateMachine;
+import io.ottla.state.datagroup.PartitionDirectories;
 import io.ottla.state.metadata.Topic;
-import io.ottla.state.partition.DataGroupStateMachine;
 import io.ottla.state.partition.LogOffsets;
-import io.ottla.state.partition.PartitionDirectories;
 import io.ottla.state.partition.PartitionListener;
 import io.ottla.state.partition.PartitionRead;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
+import io.ottla.storage.record.TestRecords;
 import io.ottla.storage.segment.OpenFileCache;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -217,7 +218,7 @@ final class DurabilityVerifier {
         return records;
       }
       for (RecordBatch batch : RecordBatches.iterate(batches.bytes())) {
-        for (StoredRecord record : batch.records()) {
+        for (StoredRecord record : TestRecords.of(batch)) {
           records.put(record.offset(), record);
         }
         offset = batch.nextOffset();

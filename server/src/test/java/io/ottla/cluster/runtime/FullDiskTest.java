@@ -22,6 +22,7 @@ import io.ottla.service.admin.ClusterDescription;
 import io.ottla.service.admin.ClusterDescriptions;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Readiness;
+import io.ottla.service.admin.TopicRequest;
 import io.ottla.service.admin.Topics;
 import io.ottla.service.produce.ProduceEvents;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
@@ -31,6 +32,7 @@ import io.ottla.state.partition.PartitionRead;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
+import io.ottla.storage.record.TestRecords;
 import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.Seeds;
 import java.io.IOException;
@@ -319,7 +321,7 @@ class FullDiskTest {
     return ClusterDescriptions.of(cluster(deployment)).brokers().get(broker - 1);
   }
 
-  private static Topics.TopicRequest topicRequest(String name) {
+  private static TopicRequest topicRequest(String name) {
     return TestDeployment.topicRequest(name, 1);
   }
 
@@ -367,7 +369,7 @@ class FullDiskTest {
           break;
         }
         for (RecordBatch batch : RecordBatches.iterate(batches.bytes())) {
-          for (StoredRecord record : batch.records()) {
+          for (StoredRecord record : TestRecords.of(batch)) {
             assertThat(record.offset()).isEqualTo(nextOffset);
             nextOffset++;
             events.put(

@@ -13,9 +13,10 @@ import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.JournalMirror;
 import io.ottla.replication.RaftBroker;
 import io.ottla.replication.api.GroupSpec;
-import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.api.TestReplicationSettings;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Clusters.StopMode;
+import io.ottla.service.admin.TopicRequest;
 import io.ottla.service.admin.Topics;
 import io.ottla.service.produce.ProduceEvents;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
@@ -90,16 +91,16 @@ final class PowerFailureWorkload {
   }
 
   /** Returns a configuration with short maintenance intervals. */
-  static Deployment.Config config(Disk disk, Path root) {
-    Deployment.Config defaults = TestDeployment.config(disk, root);
-    return new Deployment.Config(
+  static DeploymentConfig config(Disk disk, Path root) {
+    DeploymentConfig defaults = TestDeployment.config(disk, root);
+    return new DeploymentConfig(
         defaults.dataDirectories(),
         defaults.address().host(),
         defaults.address().port(),
         disk,
         InstantSource.system(),
         new BrokerSettings(
-            ReplicationSettings.forTests(),
+            TestReplicationSettings.create(),
             100,
             50,
             Duration.ofMillis(100),
@@ -169,7 +170,7 @@ final class PowerFailureWorkload {
     value(
         new Topics(deployment.deployment())
             .create(
-                new Topics.TopicRequest(
+                TopicRequest.of(
                     Optional.of(CLUSTER),
                     name,
                     OptionalInt.of(3),

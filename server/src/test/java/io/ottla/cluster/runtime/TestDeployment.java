@@ -11,12 +11,14 @@ import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.api.TestReplicationSettings;
 import io.ottla.service.admin.ClusterDescription;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Readiness;
 import io.ottla.service.admin.TopicDescription;
+import io.ottla.service.admin.TopicRequest;
 import io.ottla.service.admin.Topics;
-import io.ottla.state.partition.LeaderReplica;
+import io.ottla.state.datagroup.LeaderReplica;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
@@ -54,15 +56,15 @@ public final class TestDeployment implements AutoCloseable {
     return open(config(new SystemDisk(), clock, settings(), dataDirectories));
   }
 
-  public static TestDeployment open(Deployment.Config config) throws IOException {
+  public static TestDeployment open(DeploymentConfig config) throws IOException {
     return new TestDeployment(Deployment.open(config));
   }
 
-  public static Deployment.Config config(Path... dataDirectories) {
+  public static DeploymentConfig config(Path... dataDirectories) {
     return config(new SystemDisk(), dataDirectories);
   }
 
-  public static Deployment.Config config(Disk disk, Path... dataDirectories) {
+  public static DeploymentConfig config(Disk disk, Path... dataDirectories) {
     return config(disk, InstantSource.system(), settings(), dataDirectories);
   }
 
@@ -70,9 +72,9 @@ public final class TestDeployment implements AutoCloseable {
    * Returns a configuration without a disk reserve. Its brokers write no ballast files, and accept
    * writes however full the machine's disk is.
    */
-  public static Deployment.Config config(
+  public static DeploymentConfig config(
       Disk disk, InstantSource clock, BrokerSettings settings, Path... dataDirectories) {
-    return new Deployment.Config(
+    return new DeploymentConfig(
         List.of(dataDirectories),
         new ServerAddress("127.0.0.1", 8080, KafkaAddress.withoutDefaultPort("127.0.0.1")),
         disk,
@@ -85,15 +87,15 @@ public final class TestDeployment implements AutoCloseable {
    * Returns the configuration for tests of full disks: with the default reserve, and with frequent
    * writes to the catalog.
    */
-  static Deployment.Config configWithReserve(Disk disk, Path... dataDirectories) {
-    return new Deployment.Config(
+  static DeploymentConfig configWithReserve(Disk disk, Path... dataDirectories) {
+    return new DeploymentConfig(
         List.of(dataDirectories),
         "127.0.0.1",
         8080,
         disk,
         InstantSource.system(),
         new BrokerSettings(
-            ReplicationSettings.forTests(), 100, 50, SHORT_INTERVAL, SHORT_INTERVAL));
+            TestReplicationSettings.create(), 100, 50, SHORT_INTERVAL, SHORT_INTERVAL));
   }
 
   /**
@@ -101,7 +103,7 @@ public final class TestDeployment implements AutoCloseable {
    * not written.
    */
   public static BrokerSettings settings() {
-    return settings(ReplicationSettings.forTests());
+    return settings(TestReplicationSettings.create());
   }
 
   /** Like {@link #settings()}, with the given replication settings. */
@@ -114,8 +116,8 @@ public final class TestDeployment implements AutoCloseable {
     return open(configWithoutCheckpoints(data));
   }
 
-  static Deployment.Config configWithoutCheckpoints(Path data) {
-    ReplicationSettings defaults = ReplicationSettings.forTests();
+  static DeploymentConfig configWithoutCheckpoints(Path data) {
+    ReplicationSettings defaults = TestReplicationSettings.create();
     return config(
         new SystemDisk(),
         InstantSource.system(),
@@ -213,9 +215,8 @@ public final class TestDeployment implements AutoCloseable {
     return value(new Topics(deployment).create(topicRequest(name, partitions)));
   }
 
-  public static Topics.TopicRequest topicRequest(String name, int partitions) {
-    return new Topics.TopicRequest(
-        Optional.empty(), name, OptionalInt.of(partitions), config -> config);
+  public static TopicRequest topicRequest(String name, int partitions) {
+    return TopicRequest.of(Optional.empty(), name, OptionalInt.of(partitions), config -> config);
   }
 
   /** Asserts that the result is a success and returns its value. */

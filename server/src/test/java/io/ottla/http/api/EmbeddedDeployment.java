@@ -6,13 +6,14 @@ import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.listener.ServerAddress;
 import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Deployment;
-import io.ottla.content.Filter;
-import io.ottla.http.handler.metrics.KafkaStats;
+import io.ottla.cluster.runtime.DeploymentConfig;
+import io.ottla.content.filter.Filter;
 import io.ottla.http.server.HttpServer;
 import io.ottla.http.wire.head.AllowedOrigins;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SystemDisk;
-import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.api.TestReplicationSettings;
+import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.token.TokenFile;
 import io.ottla.security.token.Tokens;
@@ -54,7 +55,7 @@ final class EmbeddedDeployment implements AutoCloseable {
   static Services startServices(
       Deployment deployment, InstantSource clock, Map<String, Filter> namedFilters) {
     var webhookClient =
-        new WebhookClient(new EndpointPolicy(true, List.of()), HangTimeout.DURATION);
+        new WebhookClient(new EndpointPolicy(true, List.of(), List.of()), HangTimeout.DURATION);
     return Services.of(deployment, clock, webhookClient, namedFilters, HangTimeout.DURATION);
   }
 
@@ -75,7 +76,8 @@ final class EmbeddedDeployment implements AutoCloseable {
                     AuthenticatorChain.OPEN,
                     Optional.of(new Tokens(tokens, InstantSource.system())),
                     Optional.empty(),
-                    AllowedOrigins.of("127.0.0.1"))));
+                    AllowedOrigins.of("127.0.0.1"),
+                    new AuditLog())));
   }
 
   /** Opens a deployment on the given disk, without token routes. */
@@ -131,7 +133,7 @@ final class EmbeddedDeployment implements AutoCloseable {
       throws IOException {
     return new EmbeddedDeployment(
         Deployment.open(
-            new Deployment.Config(
+            new DeploymentConfig(
                 List.of(dataDirectory),
                 new ServerAddress("127.0.0.1", 8080, KafkaAddress.withoutDefaultPort("127.0.0.1")),
                 disk,
@@ -153,7 +155,7 @@ final class EmbeddedDeployment implements AutoCloseable {
 
   private static BrokerSettings settings(Duration retentionInterval) {
     return new BrokerSettings(
-        ReplicationSettings.forTests(), 100, 50, retentionInterval, CATALOG_INTERVAL);
+        TestReplicationSettings.create(), 100, 50, retentionInterval, CATALOG_INTERVAL);
   }
 
   /** Returns the filters that the read grants of a secured deployment can refer to. */
@@ -185,11 +187,6 @@ final class EmbeddedDeployment implements AutoCloseable {
     deployment
         .onlineClusters()
         .forEach(cluster -> cluster.locator().ports().reconfigure(KafkaPorts.NONE));
-  }
-
-  /** Sets the Kafka protocol statistics that the server exports as metrics. */
-  void setKafkaStats(KafkaStats stats) {
-    server.registerKafkaStats(() -> stats);
   }
 
   void setPeerCertificateExpiry(Instant expiry) {

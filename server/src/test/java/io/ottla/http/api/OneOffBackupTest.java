@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.security.authorization.Permissions;
-import io.ottla.service.admin.Topics;
+import io.ottla.service.admin.TopicRequest;
 import io.ottla.service.consumer.kafka.GroupOffsets;
 import io.ottla.state.group.classic.ClassicRequest.NamedTopicPartition;
 import io.ottla.state.group.classic.ClassicRequest.RequestingMember;
@@ -105,7 +105,8 @@ class OneOffBackupTest {
   @Test
   void deletedTopicGetsItsDataGroupsAndSettingsBack() throws IOException {
     TopicConfig config =
-        TopicConfig.defaults(1)
+        TopicConfig.defaults(168)
+            .withRetentionHours(1)
             .with(TopicSetting.CLEANUP_POLICY, "")
             .with(TopicSetting.MAX_MESSAGE_BYTES, "10485760")
             .withDeclaredReplicas(1);
@@ -113,9 +114,7 @@ class OneOffBackupTest {
         server
             .services()
             .topics()
-            .create(
-                new Topics.TopicRequest(
-                    Optional.empty(), "deleted", OptionalInt.of(1), _ -> config)));
+            .create(TopicRequest.of(Optional.empty(), "deleted", OptionalInt.of(1), _ -> config)));
     createTopic("neighbor");
     Topic original = cluster().view().topic("deleted").orElseThrow();
     TestBackup backup = TestBackup.create(api, "c1", directory);

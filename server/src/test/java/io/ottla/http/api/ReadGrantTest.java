@@ -14,11 +14,12 @@ import com.nimbusds.jose.jwk.JWKSet;
 import com.nimbusds.jose.jwk.gen.ECKeyGenerator;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
-import io.ottla.content.Filter.Verdict;
-import io.ottla.content.ReadFilter;
+import io.ottla.content.filter.Filter.Verdict;
+import io.ottla.content.filter.ReadFilter;
 import io.ottla.http.server.HttpServer;
 import io.ottla.http.wire.head.AllowedOrigins;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.authentication.QuotaTracker;
 import io.ottla.security.authentication.RateLimits;
@@ -61,7 +62,7 @@ import tools.jackson.databind.JsonNode;
 /** Tests what the browser of an end user can see with a JWT that has read grants. */
 class ReadGrantTest {
   private static final String ISSUER = "https://app.example.org";
-  private static final Map<String, String> RIGHTS =
+  private static final Map<String, String> PERMISSIONS =
       Map.of(
           "admin",
           "admin",
@@ -88,11 +89,12 @@ class ReadGrantTest {
   static void start(@TempDir Path directory) throws Exception {
     key = new ECKeyGenerator(Curve.P_256).generate();
     Path keys = Files.writeString(directory.resolve("keys.json"), new JWKSet(key).toString());
-    Map<String, Permissions> rights = new HashMap<>();
-    RIGHTS.forEach((name, text) -> rights.put(name, Permissions.parse(text)));
+    Map<String, Permissions> permissions = new HashMap<>();
+    PERMISSIONS.forEach((name, text) -> permissions.put(name, Permissions.parse(text)));
     var provider =
         new IdentityProvider(
-            new ProviderConfig(ISSUER, "ottla", Optional.of(keys.toString()), "groups", rights),
+            new ProviderConfig(
+                ISSUER, "ottla", Optional.of(keys.toString()), "groups", permissions),
             () -> now);
     var tokens =
         new Tokens(
@@ -114,10 +116,11 @@ class ReadGrantTest {
         EmbeddedDeployment.open(
             directory.resolve("data"),
             new HttpServer.Security(
-                AuthenticatorChain.of(List.of(registry, provider)),
+                AuthenticatorChain.of(List.of(registry, provider), Optional.empty()),
                 Optional.of(tokens),
                 Optional.empty(),
-                AllowedOrigins.of("127.0.0.1")));
+                AllowedOrigins.of("127.0.0.1"),
+                new AuditLog()));
     api = server.api();
 
     post("/cluster", "{'name':'c1','num_brokers':1}").ok(201);

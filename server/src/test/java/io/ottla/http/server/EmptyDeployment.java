@@ -2,14 +2,16 @@ package io.ottla.http.server;
 
 import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Deployment;
-import io.ottla.http.handler.audit.AuditEntries;
+import io.ottla.cluster.runtime.DeploymentConfig;
 import io.ottla.http.handler.metrics.ServerCounts;
 import io.ottla.http.routing.Route;
 import io.ottla.platform.disk.SystemDisk;
-import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.api.TestReplicationSettings;
+import io.ottla.security.audit.AuditLog;
 import io.ottla.security.token.TokenFile;
 import io.ottla.security.token.Tokens;
 import io.ottla.service.Services;
+import io.ottla.service.TestServices;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -29,17 +31,21 @@ public final class EmptyDeployment implements AutoCloseable {
   public EmptyDeployment(Path directory) throws IOException {
     BrokerSettings settings =
         new BrokerSettings(
-            ReplicationSettings.forTests(), 100, 50, Duration.ofMillis(50), Duration.ofMillis(50));
+            TestReplicationSettings.create(),
+            100,
+            50,
+            Duration.ofMillis(50),
+            Duration.ofMillis(50));
     deployment =
         Deployment.open(
-            new Deployment.Config(
+            new DeploymentConfig(
                 List.of(directory),
                 "127.0.0.1",
                 8080,
                 new SystemDisk(),
                 InstantSource.system(),
                 settings));
-    services = Services.of(deployment, InstantSource.system());
+    services = TestServices.start(deployment);
     tokens =
         new Tokens(
             new TokenFile(new SystemDisk(), directory.resolve("tokens.json")),
@@ -48,7 +54,7 @@ public final class EmptyDeployment implements AutoCloseable {
 
   public List<Route> routes() {
     return Routes.of(
-            services, new ServerCounts(), new AuditEntries(), Optional.of(tokens), List.of(), "")
+            services, new ServerCounts(), new AuditLog(), Optional.of(tokens), List.of(), "")
         .routes();
   }
 

@@ -24,6 +24,7 @@ import io.ottla.http.wire.response.SlowClientMonitor;
 import io.ottla.http.wire.response.StreamBody;
 import io.ottla.http.wire.response.StreamOutput;
 import io.ottla.platform.memory.MemoryBudget;
+import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.tls.CertificateAuthority;
 import io.ottla.security.tls.TestCertificates;
@@ -123,7 +124,8 @@ class Http2Test {
                     AuthenticatorChain.OPEN,
                     Optional.empty(),
                     Optional.of(identity),
-                    new AllowedOrigins("127.0.0.1", true, Set.of(), Set.of()))),
+                    new AllowedOrigins("127.0.0.1", true, Set.of(), Set.of()),
+                    new AuditLog())),
             routes(),
             SlowClientMonitor.start(
                 new SlowClientMonitor.HttpTimeouts(HOUR, HOUR, HOUR, MEMORY.responseBytes()),

@@ -19,6 +19,7 @@ import io.ottla.http.wire.response.ForwardedResponse;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.rpc.PeerConnection;
+import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.tls.TestCertificates;
 import io.ottla.security.tls.TlsFiles;
@@ -132,7 +133,8 @@ class RequestForwardingTest {
             AuthenticatorChain.OPEN,
             Optional.empty(),
             tls,
-            new AllowedOrigins("127.0.0.1", tls.isPresent(), Set.of(), Set.of())));
+            new AllowedOrigins("127.0.0.1", tls.isPresent(), Set.of(), Set.of()),
+            new AuditLog()));
   }
 
   private Nodes open(String address, List<String> joinAddresses)

@@ -9,6 +9,7 @@ import io.ottla.cluster.listener.KafkaAddress;
 import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.listener.ServerAddress;
 import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.runtime.DeploymentConfig;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ErrorCode;
@@ -16,6 +17,7 @@ import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
+import io.ottla.service.TestServices;
 import io.ottla.service.admin.ClusterDescription;
 import io.ottla.service.admin.ClusterDescription.BrokerDescription;
 import io.ottla.service.admin.Clusters;
@@ -80,7 +82,7 @@ class BrokerPortsTest {
   private void startWithoutPorts() throws IOException {
     deployment =
         Deployment.open(
-            new Deployment.Config(
+            new DeploymentConfig(
                 List.of(directory),
                 new ServerAddress(
                     "127.0.0.1",
@@ -91,8 +93,8 @@ class BrokerPortsTest {
                 InstantSource.system(),
                 TestDeployment.settings(ReplicationSettings.production()),
                 TestDeployment.NO_RESERVE));
-    services = Services.of(deployment, InstantSource.system());
-    server = KafkaServer.start(new KafkaServer.Config("127.0.0.1", "http://127.0.0.1:1"), services);
+    services = TestServices.start(deployment);
+    server = TestKafkaServers.start(services, /* autoCreateTopics= */ false);
   }
 
   private void stopServer() throws IOException {

@@ -112,7 +112,7 @@ class KafkaAuthenticationTest {
   /** Connections of the previous test may still be closing. */
   @BeforeEach
   void awaitNoConnections() {
-    Awaitility.await().until(() -> fixture.server().openConnections() == 0);
+    Awaitility.await().until(() -> fixture.metrics.connections() == 0);
   }
 
   private static String createToken(String name) {
@@ -314,7 +314,8 @@ class KafkaAuthenticationTest {
   private static String saltOf(String name) throws InterruptedException {
     var session =
         new SaslSession(
-            AuthenticatorChain.of(List.of(tokenRegistry)), InetAddress.getLoopbackAddress());
+            AuthenticatorChain.of(List.of(tokenRegistry), Optional.empty()),
+            InetAddress.getLoopbackAddress());
     session.handshake(new SaslHandshakeRequestData().setMechanism("SCRAM-SHA-256"));
     byte[] clientFirst = ("n,,n=" + name + ",r=nonce").getBytes(UTF_8);
     var response =
@@ -326,7 +327,7 @@ class KafkaAuthenticationTest {
   void revokingTokenClosesItsConnections() throws Exception {
     try (Admin admin = Admin.create(saslConfig("PLAIN", "", createToken("revoked")))) {
       admin.describeCluster().clusterId().get();
-      assertThat(fixture.server().openConnections()).isPositive();
+      assertThat(fixture.metrics.connections()).isPositive();
 
       tokens.revoke("revoked");
 

@@ -2,12 +2,12 @@ package io.ottla.kafka.server;
 
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.TestDeployment;
-import io.ottla.content.Filter;
+import io.ottla.content.filter.Filter;
 import io.ottla.kafka.request.ListenerBroker;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.Services;
 import io.ottla.service.admin.Clusters;
-import io.ottla.service.admin.Topics;
+import io.ottla.service.admin.TopicRequest;
 import io.ottla.service.webhook.EndpointPolicy;
 import io.ottla.service.webhook.WebhookClient;
 import io.ottla.storage.record.Compression;
@@ -36,7 +36,7 @@ final class KafkaClusterFixture implements AutoCloseable {
         Services.of(
             deployment,
             InstantSource.system(),
-            new WebhookClient(new EndpointPolicy(true, List.of())),
+            new WebhookClient(new EndpointPolicy(true, List.of(), List.of())),
             Map.of("mine", Filter.compileForGrant("key == auth.sub").toOptional().orElseThrow()));
     unwrap(
         services
@@ -53,7 +53,7 @@ final class KafkaClusterFixture implements AutoCloseable {
         services
             .topics()
             .create(
-                new Topics.TopicRequest(
+                TopicRequest.of(
                     Optional.empty(),
                     TOPIC,
                     OptionalInt.of(3),

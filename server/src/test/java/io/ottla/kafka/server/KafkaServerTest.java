@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Response;
+import io.ottla.kafka.wire.ClientRecords;
 import io.ottla.kafka.wire.Records;
 import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
@@ -120,7 +121,7 @@ class KafkaServerTest {
         Socket client = connect(fixture.listen())) {
       client.getOutputStream().write(messages.request(ApiKeys.FETCH, (short) 12, 1));
 
-      Awaitility.await().until(() -> fixture.server().openConnections() == 0);
+      Awaitility.await().until(() -> fixture.metrics.connections() == 0);
       assertThat(written.getCount()).isZero();
     }
   }
@@ -158,7 +159,7 @@ class KafkaServerTest {
       var parsed = new FetchResponseData(in, (short) 12);
       assertThat(parsed.responses().getFirst().partitions())
           .hasSize(3)
-          .allSatisfy(p -> assertThat(Records.of(p)).isEqualTo(ByteBuffer.wrap(stored)));
+          .allSatisfy(p -> assertThat(ClientRecords.of(p)).isEqualTo(ByteBuffer.wrap(stored)));
     }
   }
 
@@ -182,7 +183,7 @@ class KafkaServerTest {
       KafkaListener listener = fixture.listen();
       try (Socket client = connect(listener);
           Socket other = connect(fixture.listen())) {
-        Awaitility.await().until(() -> fixture.server().openConnections() == 2);
+        Awaitility.await().until(() -> fixture.metrics.connections() == 2);
 
         listener.close();
 

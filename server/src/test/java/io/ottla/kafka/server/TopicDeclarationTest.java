@@ -8,11 +8,13 @@ import io.ottla.cluster.listener.AdvertisedAddress;
 import io.ottla.cluster.listener.KafkaAddress;
 import io.ottla.cluster.listener.ServerAddress;
 import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.runtime.DeploymentConfig;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.kafka.server.TerraformTopic.Plan;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.service.Services;
+import io.ottla.service.TestServices;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Clusters.StopMode;
 import io.ottla.testkit.FreePorts;
@@ -73,15 +75,15 @@ class TopicDeclarationTest {
     var kafka = new KafkaAddress("127.0.0.1", List.of(advertised), OptionalInt.of(port));
     deployment =
         Deployment.open(
-            new Deployment.Config(
+            new DeploymentConfig(
                 List.of(Files.createTempDirectory(directory, "data")),
                 new ServerAddress("127.0.0.1", 8080, kafka),
                 new SystemDisk(),
                 InstantSource.system(),
                 TestDeployment.settings(ReplicationSettings.production()),
                 TestDeployment.NO_RESERVE));
-    services = Services.of(deployment, InstantSource.system());
-    server = KafkaServer.start(new KafkaServer.Config("127.0.0.1", "http://127.0.0.1:1"), services);
+    services = TestServices.start(deployment);
+    server = TestKafkaServers.start(services, /* autoCreateTopics= */ false);
     ports = BrokerPorts.start(deployment, server::listen);
     var cluster =
         new Clusters.NewCluster(

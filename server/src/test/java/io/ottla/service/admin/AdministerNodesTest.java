@@ -23,17 +23,10 @@ class AdministerNodesTest {
     Topology topology = Topology.INITIAL.apply(move, 1);
     var view =
         new DeploymentView(
-            1,
-            0,
-            List.of(),
-            List.of(),
-            List.of(),
-            "",
-            Optional.of(topology),
-            DeploymentView.EMPTY.history());
+            1, 0, List.of(), List.of(), List.of(), "", topology, DeploymentView.EMPTY.history());
 
     assertThat(AdministerNodes.describeMoves(view, Map.of()))
         .containsExactly(
-            new ReassignmentDescription(Optional.empty(), Optional.empty(), 2, 4, "handing", 0));
+            new ReassignmentDescription(Optional.empty(), Optional.empty(), 2, 4, "handover", 0));
   }
 }

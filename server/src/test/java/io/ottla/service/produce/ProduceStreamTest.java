@@ -14,7 +14,6 @@ import io.ottla.service.produce.ProduceEvents.StreamRequest;
 import io.ottla.service.produce.ProduceStream.CommittedRange;
 import io.ottla.service.produce.ProduceStream.NumberedEvent;
 import io.ottla.service.produce.ProduceStream.Progress;
-import io.ottla.state.metadata.CleanupPolicy;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataResult;
 import io.ottla.state.metadata.TopicConfig;
@@ -28,6 +27,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -51,7 +51,10 @@ class ProduceStreamTest {
       cluster.createTopic(
           "liked",
           PARTITIONS,
-          new TopicConfig(-1, -1, 1 << 20, Compression.LZ4, CleanupPolicy.DELETE, 1000));
+          TopicConfig.defaults(-1)
+              .withSegmentBytes(1 << 20)
+              .withCompression(Compression.LZ4)
+              .withMaxRecordBytes(1000));
   private final long producerId =
       ((MetadataResult.ProducerRegistered)
               cluster.applyCommand(new MetadataCommand.RegisterProducer("web-1", Owner.ANONYMOUS)))
@@ -369,7 +372,7 @@ class ProduceStreamTest {
                 log.indexOf(values.getFirst()), log.indexOf(values.getLast()), values.size()));
       }
     }
-    return new Progress(lines, ranges);
+    return new Progress(lines, ranges, 0, OptionalLong.empty());
   }
 
   private int totalEvents() {

@@ -11,21 +11,21 @@ import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
+import io.ottla.service.TestServices;
 import io.ottla.service.consumer.poll.WaitingClient;
 import io.ottla.service.fetch.reader.ReadLimits;
-import io.ottla.service.queue.TakeEvents.LeaseScope;
 import io.ottla.service.queue.TakeEvents.TakeRequest;
+import io.ottla.state.datagroup.DataCommand;
 import io.ottla.state.metadata.Queue.QueueSettings;
-import io.ottla.state.partition.DataCommand;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckType;
+import io.ottla.state.queue.QueueCommand.TakeMode;
 import io.ottla.state.queue.RetryPolicy;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.DueTime;
 import io.ottla.storage.record.RecordBatchBuilder;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -39,7 +39,7 @@ class TakeEventsTest {
   @Test
   void defersScheduledEventThatIsMissingFromTheIndex(@TempDir Path dataDir) throws Exception {
     try (var deployment = TestDeployment.open(dataDir);
-        var services = Services.of(deployment.deployment(), InstantSource.system())) {
+        var services = TestServices.start(deployment.deployment())) {
       deployment.createCluster("c1", 1);
       deployment.createTopic("t", 1);
       ServedQueue unordered = createQueue(services, false);
@@ -66,7 +66,7 @@ class TakeEventsTest {
   @Test
   void failedAttemptKeepsTheLeaseOfItsRetry(@TempDir Path dataDir) throws Exception {
     try (var deployment = TestDeployment.open(dataDir);
-        var services = Services.of(deployment.deployment(), InstantSource.system())) {
+        var services = TestServices.start(deployment.deployment())) {
       deployment.createCluster("c1", 1);
       deployment.createTopic("t", 1);
       ServedQueue queue = createQueue(services, false);
@@ -84,7 +84,7 @@ class TakeEventsTest {
       assertThat(take(services, queue, 7, 1)).containsExactly(0L);
 
       var accept = new Ack(AckType.ACCEPT, 7, 0, 2);
-      assertThat(value(partition.ack(List.of(accept))).settledCounts()).containsExactly(2L);
+      assertThat(value(partition.ack(List.of(accept))).settledEvents()).isEqualTo(2L);
     }
   }
 
@@ -95,7 +95,7 @@ class TakeEventsTest {
     var waiters = new PartitionWaiters();
     var queries = new AtomicInteger();
     try (var deployment = TestDeployment.open(dataDir);
-        var services = Services.of(deployment.deployment(), InstantSource.system())) {
+        var services = TestServices.start(deployment.deployment())) {
       deployment.createCluster("c1", 1);
       deployment.createTopic("t", 1);
       ServedQueue created = createQueue(services, false);
@@ -141,7 +141,7 @@ class TakeEventsTest {
     var limits = new ReadLimits(10, maxBytes, Duration.ZERO);
     var request =
         new TakeRequest(
-            lease, LeaseScope.REQUEST, Map.of(), limits, WaitingClient.ALWAYS_CONNECTED);
+            lease, TakeMode.WORKER_RETRY, Map.of(), limits, WaitingClient.ALWAYS_CONNECTED);
     return services.takeEvents().take(queue, request).events().stream()
         .map(QueueEvent::offset)
         .toList();

@@ -222,7 +222,7 @@ class SingleMemberGroupTest {
     context.poll(manualCommit(pollRequest("shared", "10", "liked")), 3);
     context.nowMs += 60_000;
     context.applyNow(context.tick());
-    context.nowMs += HttpGroupCoordinator.UNUSED_RETENTION_MS + 1;
+    context.nowMs += HttpGroupSweeper.UNUSED_RETENTION_MS + 1;
 
     var expired = context.applyNow(context.tick());
     context.nowMs += 60_000;
@@ -243,7 +243,7 @@ class SingleMemberGroupTest {
     context.poll(pollRequest(GROUP, MEMBER, "liked"), 3);
     context.nowMs += 60_000;
     context.applyNow(context.tick());
-    context.nowMs += HttpGroupCoordinator.RETENTION_MS + 1;
+    context.nowMs += HttpGroupSweeper.RETENTION_MS + 1;
 
     var expired = context.applyNow(context.tick());
 
@@ -378,10 +378,7 @@ class SingleMemberGroupTest {
     assertThat(context.table.group(GROUP).orElseThrow().hasActiveMembers()).isFalse();
   }
 
-  /**
-   * Earlier builds allowed an offset reset to create a consumer's implicit group before the
-   * consumer existed.
-   */
+  /** No consumer can join such a group. */
   @Test
   void removesImplicitGroupWithoutConsumer() {
     var reset =

@@ -7,7 +7,7 @@ import io.ottla.state.queue.JobPage.JobRange;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.QueueRules;
-import io.ottla.state.queue.QueueState.AckAndTakeResult;
+import io.ottla.state.queue.QueueResult.AckAndTakeResult;
 import io.ottla.state.queue.QueueState.QueueCounts;
 import io.ottla.testkit.Seeds;
 import java.util.ArrayList;
@@ -205,7 +205,7 @@ class JobModelTest {
       } else if (action == 2) {
         queue.rules =
             new QueueRules(
-                1000, queue.rules.retry(), random.nextInt(3) == 0, 1000 * random.nextInt(2), true);
+                1000, queue.rules.retry(), random.nextInt(3) == 0, 1000 * random.nextInt(2));
       } else {
         queue.open(new ScanRules(random.nextInt(3) == 0 ? "true" : "", false));
       }

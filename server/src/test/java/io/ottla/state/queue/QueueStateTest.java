@@ -8,8 +8,7 @@ import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckAndTake;
 import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.QueueRules;
-import io.ottla.state.queue.QueueCommand.TakeMode;
-import io.ottla.state.queue.QueueState.AckAndTakeResult;
+import io.ottla.state.queue.QueueResult.AckAndTakeResult;
 import io.ottla.state.queue.QueueState.QueueCounts;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.storage.record.Delay;
@@ -32,7 +31,7 @@ class QueueStateTest {
 
   private StateLimits limits = StateLimits.UNLIMITED.with(StateKind.QUEUE_STATE, 2 << 20);
   private final QueueTable table = new QueueTable(() -> limits, () -> 10);
-  private QueueRules rules = new QueueRules(1000, RetryPolicy.DEFAULT, false);
+  private QueueRules rules = new QueueRules(1000, RetryPolicy.DEFAULT, false, 0);
   private long nowMs = 1_800_000_000_000L;
   private long endOffset;
   private long lastLease;
@@ -41,7 +40,7 @@ class QueueStateTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void consecutivePoisonEventsAreDeadLetteredAfterExactlyMaxDeliveries(boolean ordered) {
-    rules = new QueueRules(1000, new RetryPolicy(5, 1000, 60_000), ordered);
+    rules = new QueueRules(1000, new RetryPolicy(5, 1000, 60_000), ordered, 0);
     endOffset = 50;
 
     for (int hour = 0; hour < 100; hour++) {
@@ -83,7 +82,7 @@ class QueueStateTest {
   @ParameterizedTest
   @CsvSource({"false, 5", "true, 5", "false, 80", "true, 80"})
   void deadLettersOnlyThePoisonEventOfFailingBatch(boolean ordered, int maxDeliveries) {
-    rules = new QueueRules(1000, new RetryPolicy(maxDeliveries, 1000, 3_600_000), ordered);
+    rules = new QueueRules(1000, new RetryPolicy(maxDeliveries, 1000, 3_600_000), ordered, 0);
     endOffset = 200;
 
     for (int day = 0; day < maxDeliveries + 2; day++) {
@@ -97,13 +96,12 @@ class QueueStateTest {
 
   @Test
   void takeThatTheServerProposesTwiceUsesOneAttempt() {
-    rules = new QueueRules(1000, new RetryPolicy(1, 0, 0), false);
+    rules = new QueueRules(1000, new RetryPolicy(1, 0, 0), false, 0);
     endOffset = 10;
-    List<DeliveryRange> first = worker.take(3);
+    AckAndTake take = Takes.of(rules, 1, 3, List.of());
+    List<DeliveryRange> first = worker.apply(take).delivered();
 
-    var retry = new AckAndTake(rules, lastLease, 3, TakeMode.SERVER_RETRY, false, List.of());
-
-    assertThat(worker.apply(retry).delivered()).isEqualTo(first);
+    assertThat(worker.apply(take).delivered()).isEqualTo(first);
     assertThat(worker.counts())
         .isEqualTo(new QueueCounts(7, 3, 0, 0, 0, 0, 0, 0, 0, 0, 0, Optional.empty()));
   }
@@ -114,7 +112,7 @@ class QueueStateTest {
     worker.process(1, _ -> AckType.RELEASE);
     advance(HOUR_MS);
 
-    rules = new QueueRules(1000, new RetryPolicy(1, 0, 0), false);
+    rules = new QueueRules(1000, new RetryPolicy(1, 0, 0), false, 0);
 
     assertThat(worker.take(1)).isEmpty();
     assertThat(worker.counts().dead()).isOne();
@@ -123,8 +121,8 @@ class QueueStateTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void takeStopsAtLastStableOffsetBeforeScheduledEvent(boolean ordered) {
-    rules = new QueueRules(1000, RetryPolicy.DEFAULT, ordered);
-    table.schedule(TOPIC, 0, 5, List.of(new Delay(0, 1, nowMs + 1)));
+    rules = new QueueRules(1000, RetryPolicy.DEFAULT, ordered, 0);
+    table.schedules().schedule(TOPIC, 0, 5, List.of(new Delay(0, 1, nowMs + 1)));
     endOffset = 2;
 
     assertThat(worker.take(10)).extracting(DeliveryRange::end).containsExactly(2L);
@@ -161,11 +159,11 @@ class QueueStateTest {
     }
     schedule(2 * DAY_MS);
     assertThat(worker.take(1)).isEmpty();
-    assertThat(table.checkSchedule(TOPIC, 100)).isPresent();
+    assertThat(table.schedules().checkSchedule(TOPIC, 100)).isPresent();
 
     advance(DAY_MS);
 
-    assertThat(table.checkSchedule(TOPIC, 100)).isEmpty();
+    assertThat(table.schedules().checkSchedule(TOPIC, 100)).isEmpty();
     worker.process(10, _ -> AckType.ACCEPT);
     assertThat(worker.counts())
         .isEqualTo(new QueueCounts(0, 0, 1, 0, 0, 100, 0, 0, 0, 0, 0, Optional.empty()));
@@ -183,20 +181,22 @@ class QueueStateTest {
     }
 
     assertThat(table.heapBytes()).isEqualTo(DueIndex.ENTRY_BYTES);
-    assertThat(table.nextFreeableMs(nowMs)).isEmpty();
+    assertThat(table.schedules().nextFreeableMs(nowMs)).isEmpty();
     worker.process(10, _ -> AckType.ACCEPT);
     assertThat(worker.counts().accepted()).isEqualTo(101);
-    assertThat(table.nextFreeableMs(nowMs)).isPresent();
-    assertThat(table.hasElapsedDelays(nowMs + HOUR_MS)).isTrue();
+    assertThat(table.schedules().nextFreeableMs(nowMs)).isPresent();
+    assertThat(table.schedules().hasElapsedDelays(nowMs + HOUR_MS)).isTrue();
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void queueThatStartsAfterRestoredEventsReceivesTheScheduledOnes(boolean ordered) {
-    rules = new QueueRules(1000, RetryPolicy.DEFAULT, ordered);
+    rules = new QueueRules(1000, RetryPolicy.DEFAULT, ordered, 0);
     var open = new QueueCommand.Open(10, true, nowMs, 1);
-    table.scheduleRestored(
-        TOPIC, 0, 0, List.of(new Delay(2, 3, nowMs + 1), new Delay(5, 6, nowMs + DAY_MS)));
+    table
+        .schedules()
+        .scheduleRestored(
+            TOPIC, 0, 0, List.of(new Delay(2, 3, nowMs + 1), new Delay(5, 6, nowMs + DAY_MS)));
     endOffset = 10;
     advance(HOUR_MS);
 
@@ -352,13 +352,13 @@ class QueueStateTest {
 
     for (int i = 0; i < 9; i++) {
       UUID other = new UUID(9, i);
-      for (int offset = 0; table.checkSchedule(other, 1).isEmpty(); offset++) {
-        table.schedule(other, 0, offset, List.of(new Delay(0, 1, nowMs + HOUR_MS)));
+      for (int offset = 0; table.schedules().checkSchedule(other, 1).isEmpty(); offset++) {
+        table.schedules().schedule(other, 0, offset, List.of(new Delay(0, 1, nowMs + HOUR_MS)));
       }
     }
 
-    assertThat(table.checkSchedule(TOPIC, 10)).isEmpty();
-    assertThat(table.checkSchedule(TOPIC, 11)).isPresent();
+    assertThat(table.schedules().checkSchedule(TOPIC, 10)).isEmpty();
+    assertThat(table.schedules().checkSchedule(TOPIC, 11)).isPresent();
   }
 
   @Test
@@ -422,7 +422,7 @@ class QueueStateTest {
   }
 
   private void schedule(long delayMs) {
-    table.schedule(TOPIC, 0, endOffset++, List.of(new Delay(0, 1, nowMs + delayMs)));
+    table.schedules().schedule(TOPIC, 0, endOffset++, List.of(new Delay(0, 1, nowMs + delayMs)));
   }
 
   /** The only worker of a queue that starts at offset 0. */
@@ -452,15 +452,15 @@ class QueueStateTest {
     }
 
     List<DeliveryRange> take(int maxEvents) {
-      return apply(new AckAndTake(rules, ++lastLease, maxEvents, false, List.of())).delivered();
+      return apply(Takes.of(rules, ++lastLease, maxEvents, List.of())).delivered();
     }
 
     void ack(Ack ack) {
-      apply(new AckAndTake(rules, 0, 0, false, List.of(ack)));
+      apply(AckAndTake.ofAcks(rules, List.of(ack)));
     }
 
     AckAndTakeResult apply(AckAndTake command) {
-      return table.apply(key, command, 0, endOffset).orElseThrow();
+      return (AckAndTakeResult) table.apply(key, command, 0, endOffset).orElseThrow();
     }
 
     QueueCounts counts() {

@@ -42,7 +42,7 @@ public record IncomingWebhookDescription(
   public record Rejection(Instant at, int status, String code, String detail) {
     static Rejection of(Fields fields) {
       return new Rejection(
-          Instant.parse(fields.text("at")),
+          fields.instant("at"),
           fields.integer("status"),
           fields.text("code"),
           fields.text("detail"));
@@ -56,9 +56,9 @@ public record IncomingWebhookDescription(
         fields.text("topic"),
         fields.text("path"),
         fields.text("verification"),
-        fields.count("accepted"),
-        fields.count("repeated"),
-        fields.count("rejected"),
+        fields.number("accepted"),
+        fields.number("repeated"),
+        fields.number("rejected"),
         fields.objects("recent_rejections", Rejection::of),
         fields.json());
   }

@@ -3,7 +3,6 @@ package io.ottla.client.admin;
 import io.ottla.client.wire.Fields;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param timestampType {@code create_time} or {@code log_append_time}
  * @param replicationFactor the replication factor that was declared for Kafka clients, or null if
  *     there is none
- * @param configs the settings that were given under their Kafka names, sorted by name
+ * @param configs the settings that were given, sorted by their Kafka names
  * @param createdAt the creation time, in ISO 8601
  * @param queues the names of the queues and webhooks that consume the topic
  * @param partitions the partitions, sorted by number
@@ -48,11 +47,6 @@ public record TopicDescription(
     List<PartitionDescription> partitions,
     String json) {
 
-  /** {@return how new values are validated: {@code off}, {@code framed} or {@code plain}} */
-  public String schemaValidation() {
-    return configs.getOrDefault("schema.validation", "off");
-  }
-
   static TopicDescription of(Fields fields) {
     return new TopicDescription(
         fields.text("topic_id"),
@@ -65,7 +59,7 @@ public record TopicDescription(
         fields.text("compression"),
         fields.text("cleanup_policy"),
         fields.integer("max_record_bytes"),
-        Objects.requireNonNullElse(fields.optionalText("timestamp_type"), "create_time"),
+        fields.text("timestamp_type"),
         fields.optionalNumber("replication_factor"),
         fields.textMap("configs"),
         fields.text("created_at"),

@@ -2,9 +2,9 @@ package io.ottla.torture.seeded;
 
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.service.consumer.poll.PollEvents.PollResult;
+import io.ottla.state.datagroup.CommandResult;
 import io.ottla.state.group.cursor.Cursor;
 import io.ottla.state.group.model.GroupTable;
-import io.ottla.state.partition.CommandResult;
 import io.ottla.storage.record.Header;
 import io.ottla.storage.record.StoredRecord;
 import io.ottla.storage.segment.ReadResult;
@@ -89,10 +89,10 @@ final class Advices {
 
   static final class NeverReject {
     @Advice.OnMethodExit
-    static void exit(@Advice.Return(readOnly = false, typing = Typing.DYNAMIC) Object error) {
-      if (error != null) {
+    static void exit(@Advice.Return(readOnly = false, typing = Typing.DYNAMIC) Optional<?> error) {
+      if (error.isPresent()) {
         Mutations.markFired();
-        error = null;
+        error = Optional.empty();
       }
     }
   }

@@ -1,6 +1,5 @@
 package io.ottla.cluster.directory.identity;
 
-import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.state.metadata.ClusterIdentity;
@@ -85,8 +84,7 @@ public record ClusterFile(
       @JsonProperty("generation") long generation,
       @JsonProperty("starting") boolean starting,
       @JsonProperty("data_directory") String dataDirectory,
-      @JsonProperty("assignment_state") @JsonInclude(JsonInclude.Include.NON_ABSENT)
-          Optional<AssignmentState> assignmentState) {
+      @JsonProperty("assignment_state") Optional<AssignmentState> assignmentState) {
     BrokerEntry {
       Objects.requireNonNull(incarnation, "incarnation");
       Objects.requireNonNull(dataDirectory, "dataDirectory");
@@ -156,7 +154,7 @@ public record ClusterFile(
   /** Returns the file of a new cluster, which {@code deployment.json} does not list yet. */
   public static ClusterFile creating(ClusterIdentity identity, int kafkaPort) {
     return new ClusterFile(
-        ChecksummedJson.VERSION,
+        FormatVersion.CURRENT,
         0,
         ClusterStage.CREATING,
         identity,
@@ -176,13 +174,7 @@ public record ClusterFile(
 
   ClusterFile nextRevision(ClusterStage newState, List<BrokerEntry> entries) {
     return new ClusterFile(
-        ChecksummedJson.VERSION,
-        revision + 1,
-        newState,
-        identity,
-        entries,
-        kafkaPort,
-        recoveryState);
+        FormatVersion.CURRENT, revision + 1, newState, identity, entries, kafkaPort, recoveryState);
   }
 
   /**

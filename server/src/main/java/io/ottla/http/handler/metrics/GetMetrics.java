@@ -6,7 +6,7 @@ import io.ottla.cluster.membership.Nodes;
 import io.ottla.cluster.membership.PlacementReport;
 import io.ottla.cluster.placement.Topology;
 import io.ottla.cluster.placement.WaitReason;
-import io.ottla.content.Filter.Verdict;
+import io.ottla.content.filter.Filter.Verdict;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KnownFields;
 import io.ottla.http.routing.Request;
@@ -17,14 +17,15 @@ import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
 import io.ottla.service.admin.AdministerFeatures;
-import io.ottla.service.incoming.RequestSummary;
 import io.ottla.service.monitoring.ClusterStats;
+import io.ottla.service.monitoring.KafkaRequestMetrics;
 import io.ottla.service.queue.ServedQueue;
 import io.ottla.service.webhook.Webhooks;
+import io.ottla.service.webhook.incoming.RequestSummary;
+import io.ottla.state.datagroup.LeaderReplica;
 import io.ottla.state.metadata.IncomingWebhook;
 import io.ottla.state.metadata.SchemaValidation;
 import io.ottla.state.metadata.Topic;
-import io.ottla.state.partition.LeaderReplica;
 import io.ottla.state.schema.SchemaRegistry;
 import io.ottla.state.schema.SubjectVersion;
 import io.ottla.state.transaction.TransactionalId;
@@ -138,7 +139,7 @@ public final class GetMetrics implements RequestHandler {
             (labels, count) ->
                 scrape.add(Metric.TRANSACTIONS, count.sum(), labels.toArray(String[]::new)));
     scrape.set(Metric.TRANSACTION_TIME, services.transactionCounts().httpLatencyNanos());
-    counts.kafka().ifPresent(stats -> addKafka(scrape, stats));
+    addKafka(scrape, services.kafkaMetrics());
     services.statsCollector().nodes().ifPresent(nodes -> addNodes(scrape, nodes));
     scrape.set(
         Metric.PRODUCE_TIME, services.produceEvents(Permissions.ALL).metrics().latencyNanos());
@@ -298,16 +299,18 @@ public final class GetMetrics implements RequestHandler {
     scrape.add(Metric.OUTBOX_OLDEST, (nowMs - pendingSinceMs) / 1e3, cluster.name());
   }
 
-  private static void addKafka(Scrape scrape, KafkaStats stats) {
-    scrape.add(Metric.KAFKA_CONNECTIONS, stats.connections());
-    scrape.add(Metric.KAFKA_REJECTED, stats.rejectedConnections());
-    for (KafkaStats.ApiStats api : stats.apis()) {
-      scrape.set(Metric.KAFKA_TIME, api.latencyNanos(), api.name());
-      scrape.add(Metric.KAFKA_FAILURES, api.failures(), api.name());
-      scrape.add(Metric.KAFKA_RECEIVED, api.receivedBytes(), api.name());
-      scrape.add(Metric.KAFKA_SENT, api.sentBytes(), api.name());
+  private static void addKafka(Scrape scrape, KafkaRequestMetrics metrics) {
+    scrape.add(Metric.KAFKA_CONNECTIONS, metrics.connections());
+    scrape.add(Metric.KAFKA_REJECTED, metrics.rejectedConnections());
+    for (var entry : metrics.apis().entrySet()) {
+      String name = entry.getKey();
+      KafkaRequestMetrics.ApiMetrics api = entry.getValue();
+      scrape.set(Metric.KAFKA_TIME, api.latencyNanos(), name);
+      scrape.add(Metric.KAFKA_FAILURES, api.failures().sum(), name);
+      scrape.add(Metric.KAFKA_RECEIVED, api.receivedBytes().sum(), name);
+      scrape.add(Metric.KAFKA_SENT, api.sentBytes().sum(), name);
       api.errors()
-          .forEach((error, count) -> scrape.add(Metric.KAFKA_ERRORS, count, api.name(), error));
+          .forEach((error, count) -> scrape.add(Metric.KAFKA_ERRORS, count.sum(), name, error));
     }
   }
 

@@ -6,7 +6,6 @@ import io.ottla.http.wire.response.Reply;
 import java.time.Instant;
 import java.util.IdentityHashMap;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
@@ -24,9 +23,6 @@ public final class ServerCounts {
   private final KeyedCounts<String> problems = new KeyedCounts<>();
   private final ForwardedRequestCounter forwarded = new ForwardedRequestCounter();
   private final Map<String, Supplier<Instant>> certificates = new ConcurrentHashMap<>();
-
-  /** Supplies the Kafka statistics; null until a Kafka server is registered. */
-  private volatile @Nullable Supplier<KafkaStats> kafka;
 
   /** Responses to requests that matched no route, by status. */
   private final KeyedCounts<Integer> unrouted = new KeyedCounts<>();
@@ -98,15 +94,10 @@ public final class ServerCounts {
     return forwarded;
   }
 
-  /** Includes the Kafka statistics in subsequent scrapes. */
-  public void registerKafkaStats(Supplier<KafkaStats> stats) {
-    kafka = stats;
-  }
-
   /**
    * Includes a certificate's expiry time in subsequent scrapes.
    *
-   * @param audience the value of the {@code shown_to} label: {@code clients} or {@code peers}
+   * @param audience the value of the {@code presented_to} label: {@code clients} or {@code peers}
    */
   public void registerCertificate(String audience, Supplier<Instant> expiry) {
     certificates.put(audience, expiry);
@@ -114,10 +105,6 @@ public final class ServerCounts {
 
   Map<String, Supplier<Instant>> certificates() {
     return certificates;
-  }
-
-  Optional<KafkaStats> kafka() {
-    return Optional.ofNullable(kafka).map(Supplier::get);
   }
 
   public int connections() {

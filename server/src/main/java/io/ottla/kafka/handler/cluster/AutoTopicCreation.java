@@ -10,7 +10,7 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Action;
 import io.ottla.service.admin.TopicDescription;
-import io.ottla.service.admin.Topics;
+import io.ottla.service.admin.TopicRequest;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -44,11 +44,6 @@ public final class AutoTopicCreation {
   public AutoTopicCreation(boolean enabled, BiConsumer<Client, String> onCreated) {
     this.enabled = enabled;
     this.onCreated = onCreated;
-  }
-
-  /** Returns a policy that never creates topics. */
-  public static AutoTopicCreation disabled() {
-    return new AutoTopicCreation(false, (_, _) -> {});
   }
 
   /** Returns whether missing topics are created on first use. */
@@ -89,7 +84,7 @@ public final class AutoTopicCreation {
       return Errors.TOPIC_AUTHORIZATION_FAILED;
     }
     String cluster = call.broker().cluster().name();
-    var request = Topics.TopicRequest.of(Optional.of(cluster), topic);
+    var request = TopicRequest.of(Optional.of(cluster), topic);
     return switch (call.services().topics().create(request)) {
       case ServiceResult.Ok<TopicDescription> _ -> {
         LOG.info(

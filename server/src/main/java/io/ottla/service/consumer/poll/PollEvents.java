@@ -56,7 +56,7 @@ public final class PollEvents {
    * Returns a view of this service that resolves and authorizes topics through another resolver.
    * All other state is shared.
    */
-  public PollEvents withDirectory(TopicResolver resolver) {
+  public PollEvents withResolver(TopicResolver resolver) {
     return new PollEvents(resolver, coordinators, batchReader, latencyNanos);
   }
 
@@ -65,11 +65,6 @@ public final class PollEvents {
    */
   public Histogram latencyNanos() {
     return latencyNanos;
-  }
-
-  /** Polls for events without disconnect detection. */
-  public ServiceResult<PollResult> poll(PollRequest request) {
-    return poll(request, WaitingClient.ALWAYS_CONNECTED);
   }
 
   /**

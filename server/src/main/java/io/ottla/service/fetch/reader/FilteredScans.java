@@ -1,7 +1,7 @@
 package io.ottla.service.fetch.reader;
 
-import io.ottla.content.Filter.Verdict;
-import io.ottla.content.ReadFilter;
+import io.ottla.content.filter.Filter.Verdict;
+import io.ottla.content.filter.ReadFilter;
 import io.ottla.security.authentication.QuotaTracker;
 import io.ottla.security.authorization.EndUserPermits;
 import io.ottla.security.authorization.Permissions;
@@ -33,11 +33,6 @@ public final class FilteredScans {
   private final EndUserPermits endUserPermits = new EndUserPermits();
   private final AtomicLong nextEmptyPassNanos = new AtomicLong(System.nanoTime());
   private final Map<Verdict, LongAdder> evaluations = new EnumMap<>(Verdict.class);
-
-  /** Creates an instance with the default time limit. */
-  public FilteredScans() {
-    this(DEFAULT_TIME_LIMIT);
-  }
 
   /** Creates an instance whose scans may run for the given time per response. */
   public FilteredScans(Duration timeLimit) {

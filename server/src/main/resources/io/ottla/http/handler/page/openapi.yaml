@@ -866,12 +866,6 @@ paths:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [offset_beyond_end, partition_out_of_range, topic_compacted]
-        '429':
-          description: '`backup_running`: a backup is reading the partition'
-          content:
-            application/problem+json:
-              schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [backup_running]
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
@@ -1619,20 +1613,10 @@ paths:
         - name: text
           in: query
           description: Matches events whose value contains this text, as UTF-8 or with JSON escape sequences for its special characters
-          schema: {type: string}
+          schema: {type: string, maxLength: 1024, description: 'At most 1,024 bytes in UTF-8'}
         - name: header
           in: query
           description: Matches events that have this header. Use `name:value` to match its value too.
-          schema: {type: string}
-        - name: pointer
-          in: query
-          description: Matches JSON values in which this JSON pointer, such as `/user/id`, resolves
-          schema: {type: string, pattern: '^(/([^~]|~[01])*)?$'}
-        - name: equals
-          in: query
-          description: |
-            The value expected at `pointer`: the content of a string, or any other value as JSON. Requires `pointer`. Numbers are compared
-            as text, so `1.5` does not match `1.50`.
           schema: {type: string}
         - name: since
           in: query
@@ -1653,7 +1637,7 @@ paths:
           schema: {type: string}
       x-example-queries:
         - {topic: liked, key: u42}
-        - {topic: liked, pointer: /post, equals: 99, since: '2026-01-31'}
+        - {topic: liked, filter: 'value.post == 99', since: '2026-01-31'}
       responses:
         '200':
           description: The matching events and the progress of the search
@@ -3130,7 +3114,7 @@ paths:
       operationId: listWebhookAttempts
       tags: [Webhooks]
       summary: Search the attempt log
-      description: The log is replicated and bounded, so an old attempt may have been evicted. Requires feature level 2.
+      description: The log is replicated and bounded, so an old attempt may have been evicted.
       parameters:
         - name: outcome
           in: query
@@ -3184,7 +3168,7 @@ paths:
       summary: Send one event or a time range again
       description: |
         Returns the selected events that match the webhook's filter to its queue, with a new delivery count and the same `webhook-id`.
-        A request handles up to 1,000 events. While `next` is not null, repeat it with that value as `after`. Requires feature level 2.
+        A request handles up to 1,000 events. While `next` is not null, repeat it with that value as `after`.
       requestBody:
         required: true
         content:
@@ -3235,7 +3219,7 @@ paths:
       operationId: createIncomingWebhook
       tags: [Incoming webhooks]
       summary: Create an incoming webhook
-      description: Requires the operator role and feature level 2.
+      description: Requires the operator role.
       requestBody:
         required: true
         content:
@@ -4693,7 +4677,7 @@ paths:
             application/json:
               schema:
                 type: object
-                required: [name, authentication, rights, owner]
+                required: [name, authentication, permissions, owner]
                 properties:
                   name: {description: The name of the token or certificate; `anybody` if authentication is disabled, type: string}
                   owner: {$ref: '#/components/schemas/Owner'}
@@ -4705,11 +4689,11 @@ paths:
                       - `certificate`: a client certificate.
                     type: string
                     enum: [none, token, provider, certificate]
-                  rights:
+                  permissions:
                     description: 'The permissions: a role, grants such as `produce:orders-*`, or both. May be empty.'
                     type: array
                     items: {type: string}
-              example: {name: web, authentication: token, rights: ['produce:orders-*'], owner: 'token:web'}
+              example: {name: web, authentication: token, permissions: ['produce:orders-*'], owner: 'token:web'}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         default: {$ref: '#/components/responses/GenericError'}
@@ -4745,17 +4729,18 @@ paths:
                     type: array
                     items:
                       type: object
-                      required: [time, outcome, caller, credential, remote, method, path, fields, status]
+                      required: [time, outcome, caller, credential, remote, protocol, method, path, fields, status]
                       properties:
                         time: {type: string, format: date-time}
                         outcome: {$ref: '#/components/schemas/AuditOutcome'}
                         caller: {description: The name of the principal; `-` if unknown, type: string}
                         credential: {description: The non-secret part of the credential; `-` if the principal is unknown, type: string}
                         remote: {description: The address of the client, type: string}
-                        method: {type: string}
-                        path: {type: string}
-                        fields: {description: 'The first 200 characters of the JSON of a change, with spaces replaced by `?`', type: string}
-                        status: {description: The HTTP status of the response, type: integer}
+                        protocol: {type: string, enum: [http, kafka]}
+                        method: {description: The HTTP method or the name of the Kafka API, type: string}
+                        path: {description: The HTTP path; empty for Kafka, type: string}
+                        fields: {description: 'The first 200 characters of the request of a change, without spaces; JSON for HTTP', type: string}
+                        status: {description: 'The HTTP status code, or the name of the Kafka error, which is `NONE` on success', type: string}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -5599,14 +5584,14 @@ components:
           type: array
           items:
             type: object
-            required: [id, url, version, state, controller, asked, voter, voter_in_sync, draining, zone, brokers, unused]
+            required: [id, url, version, state, controller, self, voter, voter_in_sync, draining, zone, brokers, unused]
             properties:
               id: {description: The node id, type: integer}
               url: {description: The node's client URL; empty while the node is unreachable, type: string}
               version: {description: The node's version of Ottla; empty while the node is unreachable, type: string}
               state: {type: string, enum: [up, unreachable]}
               controller: {description: Whether this node is the controller, type: boolean}
-              asked: {description: Whether this node served the request, type: boolean}
+              self: {description: Whether this node served the request, type: boolean}
               voter: {description: Whether this node is one of the three voters of the controller quorum or is handing one over, type: boolean}
               voter_in_sync: {description: Whether this node runs a voter that has been level with the controller in the last ten seconds, type: boolean}
               draining: {type: boolean}
@@ -5640,10 +5625,10 @@ components:
               to: {type: integer}
               step:
                 description: |
-                  The reassignment phase. The broker keeps running during `copying`, and is stopped during the final handover (`handing`).
-                  During `rebuilding`, a lost or failed broker is copied from the other replicas. A voter is always `handing`, at 0 percent.
+                  The reassignment phase. The broker keeps running during `copying`, and is stopped during the final `handover`.
+                  During `rebuilding`, a lost or failed broker is copied from the other replicas. A voter is always in `handover`, at 0 percent.
                 type: string
-                enum: [copying, handing, rebuilding]
+                enum: [copying, handover, rebuilding]
               percent: {type: integer}
         waiting:
           description: The brokers and voters that should leave their node but cannot be moved now; at most 1,000
@@ -5772,7 +5757,9 @@ components:
           enum: [delete, compact, 'compact,delete', 'delete,compact', none]
           default: delete
         max_record_bytes:
-          description: Maximum combined size of an event's key, value and headers, in bytes
+          description: |
+            Maximum combined size of an event's key, value and headers, in bytes. It is the setting `max.message.bytes`, which limits
+            each compressed batch of a Kafka client.
           type: integer
           minimum: 1
           maximum: 3145728
@@ -5815,7 +5802,7 @@ components:
           type: string
           enum: [delete, compact, 'compact,delete', 'delete,compact', none]
         max_record_bytes:
-          description: "Maximum combined size of an event's key, value and headers, in bytes"
+          description: See `NewTopic`
           type: integer
           minimum: 1
           maximum: 3145728
@@ -5899,7 +5886,7 @@ components:
         schema_validation: {$ref: '#/components/schemas/SchemaValidation'}
         replication_factor: {description: 'The factor that was declared for Kafka clients, if any', type: [integer, 'null']}
         configs:
-          description: The settings that were given under their Kafka names, as given. The other fields show effective values.
+          description: The settings that were given, under their Kafka names and in Kafka's notation. The other fields show effective values.
           type: object
           additionalProperties: {type: string}
         created_at: {type: string, format: date-time}

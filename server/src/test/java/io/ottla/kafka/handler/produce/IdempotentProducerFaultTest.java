@@ -9,20 +9,24 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.listener.KafkaAddress;
 import io.ottla.cluster.listener.ServerAddress;
 import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.runtime.DeploymentConfig;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.kafka.server.BrokerPorts;
 import io.ottla.kafka.server.KafkaServer;
+import io.ottla.kafka.server.TestKafkaServers;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.Services;
+import io.ottla.service.TestServices;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Clusters.StopMode;
-import io.ottla.service.admin.Topics;
+import io.ottla.service.admin.TopicRequest;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.PartitionRead;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
+import io.ottla.storage.record.TestRecords;
 import io.ottla.testkit.DisconnectingProxy;
 import io.ottla.testkit.Loopback;
 import io.ottla.testkit.Seeds;
@@ -80,7 +84,7 @@ class IdempotentProducerFaultTest {
   void writesEachValueExactlyOnceAndInOrder() throws Exception {
     assumeTrue(Loopback.canBind(PROXY_HOST), "the proxies need the loopback address " + PROXY_HOST);
     Deployment deployment = closeAfterTest(Deployment.open(config()));
-    Services services = closeAfterTest(Services.of(deployment, InstantSource.system()));
+    Services services = closeAfterTest(TestServices.start(deployment));
     ServingCluster cluster = startCluster(deployment, services);
     Topic topic = cluster.view().topic("survives").orElseThrow();
     List<List<Future<RecordMetadata>>> futures = new ArrayList<>();
@@ -117,8 +121,8 @@ class IdempotentProducerFaultTest {
     return closeable;
   }
 
-  private Deployment.Config config() {
-    return new Deployment.Config(
+  private DeploymentConfig config() {
+    return new DeploymentConfig(
         List.of(directory),
         new ServerAddress(
             "127.0.0.1", 8080, new KafkaAddress("127.0.0.1", PROXY_HOST, OptionalInt.empty())),
@@ -133,8 +137,7 @@ class IdempotentProducerFaultTest {
    */
   private ServingCluster startCluster(Deployment deployment, Services services) throws IOException {
     KafkaServer server =
-        closeAfterTest(
-            KafkaServer.start(new KafkaServer.Config("127.0.0.1", "http://127.0.0.1"), services));
+        closeAfterTest(TestKafkaServers.start(services, /* autoCreateTopics= */ false));
     closeAfterTest(BrokerPorts.start(deployment, server::listen));
     unwrap(
         services
@@ -151,7 +154,7 @@ class IdempotentProducerFaultTest {
         services
             .topics()
             .create(
-                new Topics.TopicRequest(
+                TopicRequest.of(
                     Optional.empty(), "survives", OptionalInt.of(BROKERS), config -> config)));
     ServingCluster cluster = unwrap(deployment.cluster(Optional.of("c1")));
     for (BrokerEndpoint endpoint : awaitEndpoints(cluster)) {
@@ -240,7 +243,7 @@ class IdempotentProducerFaultTest {
         return values;
       }
       for (RecordBatch batch : RecordBatches.iterate(read.bytes())) {
-        for (StoredRecord record : batch.records()) {
+        for (StoredRecord record : TestRecords.of(batch)) {
           values.add(StandardCharsets.UTF_8.decode(record.value().duplicate()).toString());
         }
       }

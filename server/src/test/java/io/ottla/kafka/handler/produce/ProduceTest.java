@@ -6,7 +6,7 @@ import io.ottla.kafka.handler.fetch.SingleBrokerFixture;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.ListenerBroker;
 import io.ottla.kafka.request.Response;
-import io.ottla.kafka.wire.Records;
+import io.ottla.kafka.wire.ClientRecords;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Owner;
 import io.ottla.security.authorization.Permissions;
@@ -21,6 +21,7 @@ import io.ottla.state.partition.PartitionRead;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
+import io.ottla.storage.record.TestRecords;
 import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -308,7 +309,7 @@ class ProduceTest {
     assertThat(timeMs).isBetween(beforeMs, broker.cluster().clock().millis());
     assertThat(send(9, topic, idempotentBatch(id, 0, 0, "a", "b")).logAppendTimeMs())
         .isEqualTo(timeMs);
-    assertThat(storedBatches(topic).getFirst().records())
+    assertThat(TestRecords.of(storedBatches(topic).getFirst()))
         .extracting(StoredRecord::timestampMs)
         .containsExactly(timeMs, timeMs);
     assertThat(storedValues(topic)).containsExactly("a", "b");
@@ -421,15 +422,7 @@ class ProduceTest {
         .cluster()
         .submit(
             new MetadataCommand.AlterTopic(
-                topic.id(),
-                new TopicConfig(
-                    config.retentionHours(),
-                    config.retentionBytes(),
-                    config.segmentBytes(),
-                    config.compression(),
-                    CleanupPolicy.COMPACT,
-                    config.maxRecordBytes()),
-                1),
+                topic.id(), config.withCleanupPolicy(CleanupPolicy.COMPACT), 1),
             HangTimeout.DURATION);
     byte[] bytes = {1};
 
@@ -584,7 +577,7 @@ class ProduceTest {
   static ProduceRequestData request(int version, short acks, Topic topic, ByteBuffer batch) {
     PartitionProduceData partition = new PartitionProduceData().setIndex(0);
     if (batch != null) {
-      Records.put(batch, partition);
+      ClientRecords.put(batch, partition);
     }
     TopicProduceData data =
         new TopicProduceData().setPartitionData(new ArrayList<>(List.of(partition)));
@@ -651,7 +644,7 @@ class ProduceTest {
     List<String> values = new ArrayList<>();
     for (RecordBatch batch : storedBatches(topic)) {
       batch.verifyChecksum();
-      for (StoredRecord record : batch.records()) {
+      for (StoredRecord record : TestRecords.of(batch)) {
         values.add(StandardCharsets.UTF_8.decode(record.value().duplicate()).toString());
       }
     }

@@ -5,18 +5,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.api.LaggingSchemas;
 import io.ottla.cluster.api.TestSchemas;
-import io.ottla.content.EventContent;
-import io.ottla.content.Filter;
-import io.ottla.content.ReadFilter;
+import io.ottla.content.filter.EventContent;
+import io.ottla.content.filter.Filter;
+import io.ottla.content.filter.ReadFilter;
 import io.ottla.security.authentication.QuotaTracker;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
-import io.ottla.state.partition.KafkaBatches;
+import io.ottla.state.datagroup.KafkaBatches;
 import io.ottla.state.schema.SchemaChange;
-import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.DecodedValue;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.StoredRecord;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -69,7 +69,8 @@ class DecodingTest {
     schemas.isPartitioned = true;
     ReadFilter filter = ReadFilter.of(Filter.compile("key == 'other'").toOptional());
     FilteredScan scan =
-        new FilteredScans().start(filter, _ -> "t", Permissions.ALL, QuotaTracker.UNLIMITED);
+        new FilteredScans(FilteredScans.DEFAULT_TIME_LIMIT)
+            .start(filter, _ -> "t", Permissions.ALL, QuotaTracker.UNLIMITED);
     var collector = new RecordCollector(schemas, limits(10, 1000), scan);
 
     scan.resume(UUID.randomUUID());
@@ -201,8 +202,8 @@ class DecodingTest {
     return "\0\0\0\0" + (char) schemaId + (char) (2 * number);
   }
 
-  private static DecodedBatch batchOf(String... values) throws CorruptBatchException {
-    return DecodedBatch.of(RecordBatch.wrap(KafkaBatches.batch(1, 0, 0, values)), 0);
+  private static DecodedBatch batchOf(String... values) throws IOException {
+    return DecodedBatch.of(RecordBatch.wrap(KafkaBatches.batch(1, 0, 0, values)), 0, 0);
   }
 
   private static String describe(StoredRecord record) {
