@@ -303,7 +303,6 @@ class PackageDependenciesTest {
     "com.squareup, content.schema",
     "dev.cel, content.filter",
     "io.github.bucket4j, security",
-    "io.helidon, http",
     "io.prometheus, http",
     "net.jpountz, storage.record",
     "net.logstash, server",
@@ -311,6 +310,7 @@ class PackageDependenciesTest {
     "org.apache.kafka, kafka benchmarks torture",
     "org.apache.ratis, replication",
     "org.pcollections, state.metadata state.schema",
+    "org.eclipse.jetty, http.wire http.proxy http.server",
     "org.slf4j, platform.concurrent platform.time security storage.catalog storage.log"
         + " storage.record storage.segment replication state.datagroup cluster service http"
         + " kafka server",

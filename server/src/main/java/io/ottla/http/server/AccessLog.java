@@ -3,13 +3,9 @@ package io.ottla.http.server;
 import static io.ottla.security.audit.LogValues.UNKNOWN;
 import static io.ottla.security.audit.LogValues.sanitize;
 
-import io.helidon.http.HeaderName;
-import io.helidon.http.HeaderNames;
+import io.ottla.http.wire.connection.MonitoredClient;
 import io.ottla.http.wire.head.RequestHead;
 import io.ottla.http.wire.head.RequestHeaders;
-import io.ottla.http.wire.response.SlowClientMonitor.MonitoredClient;
-import io.ottla.security.audit.LogValues;
-import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,7 +19,6 @@ public final class AccessLog {
   public static final String LOGGER = "access";
 
   private static final Logger LOG = LoggerFactory.getLogger(LOGGER);
-  private static final HeaderName REQUEST_ID = HeaderNames.create(RequestHeaders.REQUEST_ID);
   private static final double MICROS_PER_MILLI = 1_000;
 
   private AccessLog() {}
@@ -38,7 +33,9 @@ public final class AccessLog {
       String method = request == null ? UNKNOWN : sanitize(request.method());
       String path = request == null ? UNKNOWN : sanitize(request.target().path());
       String requestId =
-          request == null ? UNKNOWN : sanitize(request.headers().first(REQUEST_ID).orElse(UNKNOWN));
+          request == null
+              ? UNKNOWN
+              : sanitize(request.headers().first(RequestHeaders.REQUEST_ID).orElse(UNKNOWN));
       long micros = (System.nanoTime() - client.startNanos()) / 1_000;
       LOG.atInfo()
           .addKeyValue("method", method)
@@ -52,10 +49,8 @@ public final class AccessLog {
     }
   }
 
-  /** Returns the client's IP address, or {@link LogValues#UNKNOWN}. */
+  /** Returns the client's IP address. */
   static String remoteAddress(MonitoredClient client) {
-    return client.connection().remotePeer().address() instanceof InetSocketAddress address
-        ? address.getAddress().getHostAddress()
-        : UNKNOWN;
+    return client.connection().address().getAddress().getHostAddress();
   }
 }
