@@ -1,5 +1,6 @@
 package io.ottla.service.webhook;
 
+import io.ottla.platform.disk.Descriptors;
 import io.ottla.service.webhook.EndpointConnection.Route;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -16,7 +17,8 @@ import java.util.function.LongSupplier;
  * recently used one is closed. Thread-safe; all mutable fields are guarded by {@code this}.
  */
 final class IdleConnections {
-  static final int MAX_CONNECTIONS = 256;
+  /** With a low limit on open files, the logs and the clients need nearly all of them. */
+  static final int MAX_CONNECTIONS = Math.min(256, Descriptors.limit() / 64);
 
   /** Shorter than the time after which firewalls and NAT gateways silently drop a connection. */
   static final Duration MAX_IDLE_TIME = Duration.ofSeconds(30);
