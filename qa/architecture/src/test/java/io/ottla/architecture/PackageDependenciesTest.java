@@ -72,7 +72,8 @@ class PackageDependenciesTest {
               "platform.json security.authorization storage.record replication.api state.queue"),
           allow(
               "http",
-              "platform.concurrent platform.memory platform.metrics platform.result platform.yaml",
+              "platform.concurrent platform.http platform.memory platform.metrics platform.result",
+              "platform.yaml",
               "security storage.bucket storage.record replication.rpc state content cluster"
                   + " service"),
           allow(

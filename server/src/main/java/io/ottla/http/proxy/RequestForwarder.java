@@ -164,6 +164,7 @@ public final class RequestForwarder implements AutoCloseable {
             isReusable =
                 response.get().copyTo(writer)
                     && body.isComplete()
+                    && upstream.isRequestSent()
                     && current.getAndSet(null) != null;
             return;
           }
@@ -227,14 +228,10 @@ public final class RequestForwarder implements AutoCloseable {
       byte @Nullable [] bufferedBody,
       Upstream upstream)
       throws IOException {
-    upstream.sendHeaders(head, bufferedBody == null ? body.contentLength() : bufferedBody.length);
-    if (bufferedBody == null) {
-      body.readAsync(() -> streamBody(body, upstream));
-    } else {
-      upstream.send(bufferedBody, bufferedBody.length);
-      upstream.flush();
-    }
-    ForwardedResponse response = new ForwardedResponse(upstream.in(), head.isHead());
+    ForwardedResponse response =
+        bufferedBody == null
+            ? upstream.exchange(head, body)
+            : upstream.exchange(head, bufferedBody);
     return response.isNotLeader() && bufferedBody != null
         ? Optional.empty()
         : Optional.of(response);
@@ -277,31 +274,6 @@ public final class RequestForwarder implements AutoCloseable {
       length += Math.max(0, body.read(buffer, length, buffer.length - length));
     }
     return Arrays.copyOf(buffer, length);
-  }
-
-  private static void streamBody(StreamingRequestBody body, Upstream upstream) {
-    byte[] buffer = new byte[16 * 1024];
-    boolean isChunked = body.contentLength() < 0;
-    try {
-      int read = body.read(buffer, 0, buffer.length);
-      while (read >= 0) {
-        if (read > 0 && isChunked) {
-          upstream.sendChunk(buffer, read);
-        } else {
-          upstream.send(buffer, read);
-        }
-        upstream.flush();
-        read = body.read(buffer, 0, buffer.length);
-      }
-      if (isChunked) {
-        upstream.sendChunk(buffer, 0);
-        upstream.flush();
-      }
-    } catch (IOException e) {
-      LOG.debug("upstream node stopped accepting the request body", e);
-    } catch (ProblemException e) {
-      upstream.close(); // the client disconnected or sent a malformed body
-    }
   }
 
   /** Returns a connection to the target node, waiting for one to become available if necessary. */

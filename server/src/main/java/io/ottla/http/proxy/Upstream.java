@@ -1,14 +1,14 @@
 package io.ottla.http.proxy;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-
 import io.ottla.cluster.membership.PeerTransport;
+import io.ottla.http.problem.ProblemException;
+import io.ottla.http.wire.body.StreamingRequestBody;
 import io.ottla.http.wire.head.RequestHead;
+import io.ottla.http.wire.response.ForwardedResponse;
+import io.ottla.platform.http.OutboundConnection;
 import io.ottla.replication.rpc.PeerConnection;
-import java.io.BufferedInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.EnumSet;
 import java.util.Optional;
@@ -17,14 +17,23 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.hc.core5.http.ClassicHttpRequest;
+import org.apache.hc.core5.http.HttpEntity;
+import org.apache.hc.core5.http.io.entity.ByteArrayEntity;
+import org.apache.hc.core5.http.io.entity.EntityTemplate;
+import org.apache.hc.core5.http.message.BasicClassicHttpRequest;
 import org.eclipse.jetty.http.HttpField;
 import org.eclipse.jetty.http.HttpHeader;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * An HTTP/1.1 connection to another node that carries the forwarded requests of one client
  * connection. Used by the request that has acquired it; any thread may close it.
  */
 final class Upstream implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(Upstream.class);
+
   /** The headers that describe the client's connection or framing, and not its request. */
   private static final Set<HttpHeader> STRIPPED_HEADERS =
       EnumSet.of(
@@ -35,16 +44,17 @@ final class Upstream implements AutoCloseable {
           HttpHeader.CONTENT_LENGTH,
           HttpHeader.TRANSFER_ENCODING);
 
+  private static final int BUFFER_BYTES = 16 * 1024;
   private static final long GRACE_NANOS = TimeUnit.MILLISECONDS.toNanos(700);
   private static final long PROBE_AFTER_IDLE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final int node;
   private final PeerConnection connection;
-  private final InputStream in;
-  private final OutputStream out;
+  private final OutboundConnection http;
   private final AtomicBoolean inUse = new AtomicBoolean(true);
   private long lastUsedNanos = System.nanoTime();
   private volatile boolean closed;
+  private volatile boolean isSending;
   private volatile ForwardingTarget target =
       new ForwardingTarget(OptionalInt::empty, Optional.empty(), OptionalLong.empty());
 
@@ -57,9 +67,8 @@ final class Upstream implements AutoCloseable {
   private Upstream(int node, PeerConnection connection, ClientInfo client) throws IOException {
     this.node = node;
     this.connection = connection;
-    this.in = new BufferedInputStream(connection.socket().getInputStream());
-    this.out = connection.socket().getOutputStream();
-    DataOutputStream preamble = new DataOutputStream(out);
+    this.http = new OutboundConnection(connection.socket());
+    DataOutputStream preamble = new DataOutputStream(connection.socket().getOutputStream());
     client.write(preamble);
     preamble.flush();
   }
@@ -96,10 +105,6 @@ final class Upstream implements AutoCloseable {
     return node;
   }
 
-  InputStream in() {
-    return in;
-  }
-
   /**
    * Returns whether the connection is usable. A close by the peer is only detected by reading, so
    * an idle connection is probed. That is safe because the peer sends nothing between requests.
@@ -109,54 +114,78 @@ final class Upstream implements AutoCloseable {
         && (System.nanoTime() - lastUsedNanos < PROBE_AFTER_IDLE_NANOS || connection.isAlive());
   }
 
+  /** Sends a request whose body has been read, and blocks for the headers of the response. */
+  ForwardedResponse exchange(RequestHead head, byte[] body) throws IOException {
+    ClassicHttpRequest request = requestOf(head, new ByteArrayEntity(body, null));
+    http.send(request);
+    return new ForwardedResponse(http, request);
+  }
+
   /**
-   * Sends the request line and headers. The caller must then send the body, if any.
-   *
-   * @param contentLength the size of the body, or -1 if it will be sent in chunks
+   * Sends a request from its body's reader thread, and blocks for the headers of the response. The
+   * response to an upload begins long before its body ends.
    */
-  void sendHeaders(RequestHead head, long contentLength) throws IOException {
-    lastUsedNanos = System.nanoTime();
-    StringBuilder text = new StringBuilder(512);
-    text.append(head.method()).append(' ').append(head.target().path());
-    if (!head.target().query().isEmpty()) {
-      text.append('?').append(head.target().query());
+  ForwardedResponse exchange(RequestHead head, StreamingRequestBody body) throws IOException {
+    ClassicHttpRequest request =
+        requestOf(
+            head, new EntityTemplate(body.contentLength(), null, null, out -> copy(body, out)));
+    isSending = true;
+    body.readAsync(
+        () -> {
+          try {
+            http.send(request);
+            isSending = false;
+          } catch (IOException e) {
+            LOG.debug("upstream node stopped accepting the request body", e);
+          }
+        });
+    return new ForwardedResponse(http, request);
+  }
+
+  private void copy(StreamingRequestBody body, OutputStream out) throws IOException {
+    byte[] buffer = new byte[BUFFER_BYTES];
+    try {
+      for (int bytesRead = 0; bytesRead >= 0; bytesRead = body.read(buffer, 0, buffer.length)) {
+        out.write(buffer, 0, bytesRead);
+        out.flush(); // The first pass sends only the headers.
+      }
+    } catch (ProblemException e) {
+      // HttpCore would otherwise send the last chunk, and the node would see a complete body.
+      close();
+      throw new IOException("the client disconnected or sent a malformed body", e);
+    } catch (RuntimeException | Error e) {
+      close();
+      throw e;
     }
-    text.append(" HTTP/1.1\r\nHost: ").append(head.host().isEmpty() ? "localhost" : head.host());
-    text.append(
-        contentLength < 0
-            ? "\r\nTransfer-Encoding: chunked"
-            : "\r\nContent-Length: " + contentLength);
-    text.append("\r\n");
+  }
+
+  private ClassicHttpRequest requestOf(RequestHead head, HttpEntity body) {
+    String query = head.target().query().isEmpty() ? "" : "?" + head.target().query();
+    var request =
+        new BasicClassicHttpRequest(head.method(), null, null, head.target().path() + query);
+    request.setEntity(body);
+    request.addHeader("Host", head.host().isEmpty() ? "localhost" : head.host());
+    if (body.getContentLength() < 0) {
+      request.addHeader("Transfer-Encoding", "chunked");
+    } else {
+      request.addHeader("Content-Length", body.getContentLength());
+    }
     for (HttpField header : head.headers().all()) {
       boolean isDecoded =
           target.body().isPresent() && header.getHeader() == HttpHeader.CONTENT_ENCODING;
       if (!isDecoded
           && !STRIPPED_HEADERS.contains(header.getHeader())
           && !header.is(ForwardingTarget.CONSUMER_HEADER)) {
-        text.append(header.getName()).append(": ").append(header.getValue()).append("\r\n");
+        request.addHeader(header.getName(), header.getValue());
       }
     }
-    target
-        .consumerId()
-        .ifPresent(
-            id -> text.append(ForwardingTarget.CONSUMER_HEADER + ": ").append(id).append("\r\n"));
-    out.write(text.append("\r\n").toString().getBytes(ISO_8859_1));
+    target.consumerId().ifPresent(id -> request.addHeader(ForwardingTarget.CONSUMER_HEADER, id));
+    return request;
   }
 
-  void send(byte[] bytes, int length) throws IOException {
-    out.write(bytes, 0, length);
-  }
-
-  /** Sends one chunk in chunked transfer encoding. A length of 0 ends the body. */
-  void sendChunk(byte[] bytes, int length) throws IOException {
-    out.write((Integer.toHexString(length) + "\r\n").getBytes(ISO_8859_1));
-    out.write(bytes, 0, length);
-    out.write('\r');
-    out.write('\n');
-  }
-
-  void flush() throws IOException {
-    out.flush();
+  /** Returns whether the whole of the latest request has been written. */
+  boolean isRequestSent() {
+    return !isSending;
   }
 
   /** Takes the connection for one request. Returns false if another request is using it. */

@@ -7,6 +7,7 @@ import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.Socket;
+import java.nio.charset.CodingErrorAction;
 import org.apache.hc.core5.http.ClassicHttpRequest;
 import org.apache.hc.core5.http.ClassicHttpResponse;
 import org.apache.hc.core5.http.HttpException;
@@ -61,7 +62,7 @@ public final class OutboundConnection {
           }
         };
     // Without an encoder, HttpCore would replace the bytes 0x80 to 0x9F in headers.
-    var encoder = ISO_8859_1.newEncoder();
+    var encoder = ISO_8859_1.newEncoder().onUnmappableCharacter(CodingErrorAction.REPLACE);
     connection =
         new DefaultBHttpClientConnection(
             CONFIG, null, encoder, null, null, null, _ -> this::parse) {
@@ -79,7 +80,8 @@ public final class OutboundConnection {
   }
 
   /**
-   * Writes a request, and blocks until the socket has taken all of it.
+   * Writes a request, and blocks until the socket has taken all of it. If its entity fails, that
+   * must close the socket first, because a chunked body is always terminated.
    *
    * @param request has a {@code Host} header, and the header that frames its body
    */

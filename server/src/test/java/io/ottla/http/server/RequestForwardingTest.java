@@ -173,6 +173,7 @@ class RequestForwardingTest {
                   concurrentRequests.await();
                   return Reply.text("bytes=" + request.bodyLengthBytes());
                 }),
+            Route.of("POST", "/size", request -> Reply.text("bytes=" + request.bodyLengthBytes())),
             Route.of("GET", "/events", _ -> dropResponse(node)).withSideEffects(),
             Route.of("GET", "/slow", _ -> handleAfterLosingLeadership(node)),
             Route.of(
@@ -262,6 +263,44 @@ class RequestForwardingTest {
         assertThat(body.text()).isEqualTo("bytes=" + body.stream());
       }
     }
+  }
+
+  @Test
+  void streamedAndBufferedBodiesFollowEachOtherOnOneConnection() throws IOException {
+    String head = "POST /size HTTP/1.1\r\nHost: localhost\r\n";
+    Map<String, Integer> sizes =
+        Map.of(
+            "Transfer-Encoding: chunked\r\n\r\n2\r\nab\r\n1\r\nc\r\n0\r\n\r\n",
+            3,
+            "Content-Length: 50000\r\n\r\n" + "x".repeat(50_000),
+            50_000,
+            "Content-Length: 2\r\n\r\nab",
+            2);
+    try (RawHttp http = new RawHttp(servers.get(followerId() - 1).port())) {
+      for (int round = 0; round < 10; round++) {
+        for (Map.Entry<String, Integer> request : sizes.entrySet()) {
+          RawHttp.Response response = http.send(head + request.getKey()).readUntilIdle().only();
+
+          assertThat(response.body()).isEqualTo("bytes=" + request.getValue());
+        }
+      }
+    }
+  }
+
+  @Test
+  void bodyThatBreaksOffDoesNotReachTheOtherNodeAsComplete() throws IOException {
+    String request =
+        "POST /size HTTP/1.1\r\n"
+            + "Host: localhost\r\n"
+            + "Transfer-Encoding: chunked\r\n\r\n"
+            + "2\r\n"
+            + "ab\r\n"
+            + "junk\r\n";
+
+    RawHttp.Response response =
+        RawHttp.exchange(servers.get(followerId() - 1).port(), request).only();
+
+    assertThat(response.status()).isEqualTo(503);
   }
 
   @Test

@@ -1,19 +1,17 @@
 package io.ottla.http.wire.response;
 
-import java.io.EOFException;
+import io.ottla.platform.http.OutboundConnection;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.EnumSet;
 import java.util.Set;
-import org.eclipse.jetty.http.HttpException;
+import org.apache.hc.core5.http.ClassicHttpRequest;
+import org.apache.hc.core5.http.ClassicHttpResponse;
+import org.apache.hc.core5.http.Header;
 import org.eclipse.jetty.http.HttpField;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpHeader;
-import org.eclipse.jetty.http.HttpHeaderValue;
-import org.eclipse.jetty.http.HttpParser;
-import org.eclipse.jetty.http.HttpVersion;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Another node's HTTP/1.1 response to a forwarded request, copied to the client as it arrives. Used
@@ -36,45 +34,22 @@ public final class ForwardedResponse {
   private static final Set<HttpHeader> OWN_HEADERS =
       EnumSet.of(HttpHeader.CONNECTION, HttpHeader.TRANSFER_ENCODING, HttpHeader.DATE);
 
-  private final InputStream in;
-  private final HttpParser parser = new HttpParser(new Events(), MAX_HEADER_BYTES);
-  private final byte[] buffer = new byte[BUFFER_BYTES];
-  private final ByteBuffer received = ByteBuffer.wrap(buffer, 0, 0);
+  private final OutboundConnection connection;
+  private final ClassicHttpRequest request;
+  private final ClassicHttpResponse response;
   private final HttpFields.Mutable headers = HttpFields.build();
-  private int status;
-  private boolean closesConnection;
-  private boolean hasHeaders;
-  private boolean complete;
-  private @Nullable ByteBuffer part;
-  private @Nullable IOException failure;
 
-  /**
-   * Blocks until the status line and headers have been read.
-   *
-   * @param isHead whether the request was a HEAD, whose response has no body
-   */
-  public ForwardedResponse(InputStream in, boolean isHead) throws IOException {
-    this.in = in;
-    parser.setHeaderCacheSize(0);
-    parser.setHeaderCacheCaseSensitive(true);
-    parser.setHeadResponse(isHead);
-    while (!hasHeaders) {
-      parseNext();
-    }
-  }
-
-  /** Parses up to the next event, or else blocks until more bytes have arrived. */
-  private void parseNext() throws IOException {
-    boolean hasEvent = parser.parseNext(received);
-    if (failure != null) {
-      throw failure;
-    }
-    if (!hasEvent && !received.hasRemaining()) {
-      int bytesRead = in.read(buffer);
-      if (bytesRead < 0) {
-        throw new EOFException("upstream node closed the connection before the response ended");
+  /** Blocks until the status line and headers of the response to a request have been read. */
+  public ForwardedResponse(OutboundConnection connection, ClassicHttpRequest request)
+      throws IOException {
+    this.connection = connection;
+    this.request = request;
+    this.response = connection.receiveHead(MAX_HEADER_BYTES);
+    for (Header header : response.getHeaders()) {
+      var field = new HttpField(header.getName(), header.getValue());
+      if (!OWN_HEADERS.contains(field.getHeader())) {
+        headers.add(field);
       }
-      received.limit(bytesRead).position(0);
     }
   }
 
@@ -99,80 +74,35 @@ public final class ForwardedResponse {
    * @return whether the connection to the node can carry another request
    */
   public boolean copyTo(ReplyWriter writer) {
-    boolean isStream = parser.isChunking();
-    writer.setHeaders(status, headers);
+    boolean isStream = response.containsHeader(HttpHeader.TRANSFER_ENCODING.asString());
+    writer.setHeaders(response.getCode(), headers);
     if (isStream) {
       writer.beginStream();
     } else if (!headers.contains(HttpHeader.CONTENT_LENGTH)) {
       writer.sendHeaders();
     }
-    try {
-      while (!complete) {
-        parseNext();
-        if (part != null) {
-          writer.write(part, false);
-          part = null;
-        }
-      }
-    } catch (IOException e) {
-      // A node ends an unbounded stream by closing the connection.
-    }
+    boolean isComplete = copyBody(writer);
     if (isStream) {
-      writer.endStream(complete);
-    } else if (complete) {
+      writer.endStream(isComplete);
+    } else if (isComplete) {
       writer.write(ByteBuffer.allocate(0), true);
     }
-    return complete && !closesConnection;
+    return isComplete && OutboundConnection.isPersistent(request, response);
   }
 
-  /** Receives what the parser finds. Returning true makes the parser pause. */
-  private final class Events implements HttpParser.ResponseHandler {
-    @Override
-    public void startResponse(HttpVersion version, int responseStatus, String reason) {
-      status = responseStatus;
-    }
-
-    @Override
-    public void parsedHeader(HttpField field) {
-      if (field.getHeader() == HttpHeader.CONNECTION) {
-        closesConnection |= field.contains(HttpHeaderValue.CLOSE.asString());
+  /** Writes each part as it arrives, and returns whether the body is complete. */
+  private boolean copyBody(ReplyWriter writer) {
+    long lengthBytes = headers.getLongField(HttpHeader.CONTENT_LENGTH);
+    byte[] buffer =
+        new byte[lengthBytes < 0 ? BUFFER_BYTES : Math.clamp(lengthBytes, 1, BUFFER_BYTES)];
+    try {
+      InputStream body = connection.openBody(request, response, Long.MAX_VALUE);
+      for (int bytesRead = body.read(buffer); bytesRead >= 0; bytesRead = body.read(buffer)) {
+        writer.write(ByteBuffer.wrap(buffer, 0, bytesRead), false);
       }
-      if (!OWN_HEADERS.contains(field.getHeader())) {
-        headers.add(field);
-      }
-    }
-
-    @Override
-    public boolean headerComplete() {
-      hasHeaders = true;
       return true;
-    }
-
-    @Override
-    public boolean content(ByteBuffer content) {
-      part = content;
-      return true;
-    }
-
-    @Override
-    public boolean contentComplete() {
-      return false;
-    }
-
-    @Override
-    public boolean messageComplete() {
-      complete = true;
-      return true;
-    }
-
-    @Override
-    public void earlyEOF() {
-      failure = new EOFException("upstream response is truncated");
-    }
-
-    @Override
-    public void badMessage(HttpException cause) {
-      failure = new IOException("invalid upstream response: " + cause.getReason());
+    } catch (IOException e) {
+      return false; // A node ends an unbounded stream by closing the connection.
     }
   }
 }
