@@ -144,8 +144,14 @@ final class Upstream implements AutoCloseable {
 
   private void copy(StreamingRequestBody body, OutputStream out) throws IOException {
     byte[] buffer = new byte[BUFFER_BYTES];
+    long copiedBytes = 0;
     try {
       for (int bytesRead = 0; bytesRead >= 0; bytesRead = body.read(buffer, 0, buffer.length)) {
+        copiedBytes += bytesRead;
+        if (copiedBytes == body.contentLength()) {
+          // Find the end before the node can respond, or the client's connection would be closed.
+          var _ = body.read(new byte[1], 0, 1);
+        }
         out.write(buffer, 0, bytesRead);
         out.flush(); // The first pass sends only the headers.
       }

@@ -282,6 +282,7 @@ class RequestForwardingTest {
           RawHttp.Response response = http.send(head + request.getKey()).readUntilIdle().only();
 
           assertThat(response.body()).isEqualTo("bytes=" + request.getValue());
+          assertThat(response.head()).doesNotContainIgnoringCase("Connection: close");
         }
       }
     }
