@@ -104,6 +104,7 @@ final class RawHttp implements AutoCloseable {
 
   RawHttp send(byte[] bytes) throws IOException {
     try {
+      socket.setSoTimeout(HangTimeout.MILLIS); // an earlier response has left the idle timeout
       socket.getOutputStream().write(bytes);
       socket.getOutputStream().flush();
     } catch (IOException e) {
