@@ -29,10 +29,11 @@
     <maven.compiler.release>25</maven.compiler.release>
     <!-- Dependency and plugin versions are declared only in this file. -->
     <ratis.version>3.3.0</ratis.version>
-    <helidon.version>4.5.0</helidon.version>
+    <jetty.version>12.1.16</jetty.version>
     <jackson.version>3.1.0</jackson.version>
     <re2j.version>1.8</re2j.version>
     <aws-sdk.version>2.59.7</aws-sdk.version>
+    <httpcore.version>5.4.3</httpcore.version>
     <cel.version>0.15.0</cel.version>
     <avro.version>1.12.2</avro.version>
     <jackson2.version>2.21.7</jackson2.version>
@@ -128,7 +129,7 @@
       <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-metrics-default</artifactId><version>${ratis.version}</version></dependency>
       <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-thirdparty-misc</artifactId><version>1.1.0</version></dependency>
 
-      <dependency><groupId>io.helidon</groupId><artifactId>helidon-bom</artifactId><version>${helidon.version}</version><type>pom</type><scope>import</scope></dependency>
+      <dependency><groupId>org.eclipse.jetty</groupId><artifactId>jetty-bom</artifactId><version>${jetty.version}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>tools.jackson</groupId><artifactId>jackson-bom</artifactId><version>${jackson.version}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>org.junit</groupId><artifactId>junit-bom</artifactId><version>${junit.version}</version><type>pom</type><scope>import</scope></dependency>
 
@@ -155,6 +156,7 @@
       <dependency><groupId>org.pcollections</groupId><artifactId>pcollections</artifactId><version>${pcollections.version}</version></dependency>
       <dependency><groupId>com.github.ben-manes.caffeine</groupId><artifactId>caffeine</artifactId><version>${caffeine.version}</version></dependency>
       <dependency><groupId>com.bucket4j</groupId><artifactId>bucket4j_jdk17-core</artifactId><version>${bucket4j.version}</version></dependency>
+      <dependency><groupId>org.apache.httpcomponents.core5</groupId><artifactId>httpcore5</artifactId><version>${httpcore.version}</version></dependency>
       <dependency><groupId>software.amazon.awssdk</groupId><artifactId>apache5-client</artifactId><version>${aws-sdk.version}</version></dependency>
       <dependency><groupId>software.amazon.awssdk</groupId><artifactId>auth</artifactId><version>${aws-sdk.version}</version></dependency>
       <dependency><groupId>software.amazon.awssdk</groupId><artifactId>aws-core</artifactId><version>${aws-sdk.version}</version></dependency>

@@ -43,6 +43,7 @@ class PackageDependenciesTest {
   private static final Map<String, List<String>> ALLOWED_IMPORTS =
       Map.ofEntries(
           allow("platform.concurrent"),
+          allow("platform.http"),
           allow("platform.json", "platform.memory"),
           allow("platform.memory"),
           allow("platform.metrics"),
@@ -71,7 +72,8 @@ class PackageDependenciesTest {
               "platform.json security.authorization storage.record replication.api state.queue"),
           allow(
               "http",
-              "platform.concurrent platform.memory platform.metrics platform.result platform.yaml",
+              "platform.concurrent platform.http platform.memory platform.metrics platform.result",
+              "platform.yaml",
               "security storage.bucket storage.record replication.rpc state content cluster"
                   + " service"),
           allow(
@@ -89,7 +91,7 @@ class PackageDependenciesTest {
               "client platform.disk platform.result security storage.bucket cluster.restore"),
           allow("testkit"),
           allow("demo", "testkit"),
-          allow("benchmarks", "testkit client"),
+          allow("benchmarks", "testkit client platform.disk security.tls"),
           allow("torture", "testkit platform.disk security"));
 
   /** The order within a layer. A package may not import one from a later element of its list. */
@@ -302,7 +304,6 @@ class PackageDependenciesTest {
     "com.squareup, content.schema",
     "dev.cel, content.filter",
     "io.github.bucket4j, security",
-    "io.helidon, http",
     "io.prometheus, http",
     "net.jpountz, storage.record",
     "net.logstash, server",
@@ -310,6 +311,7 @@ class PackageDependenciesTest {
     "org.apache.kafka, kafka benchmarks torture",
     "org.apache.ratis, replication",
     "org.pcollections, state.metadata state.schema",
+    "org.eclipse.jetty, http.wire http.proxy http.server",
     "org.slf4j, platform.concurrent platform.time security storage.catalog storage.log"
         + " storage.record storage.segment replication state.datagroup cluster service http"
         + " kafka server",

@@ -1,42 +1,60 @@
 package io.ottla.http.proxy;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-
-import io.helidon.http.Header;
 import io.ottla.cluster.membership.PeerTransport;
+import io.ottla.http.problem.ProblemException;
+import io.ottla.http.wire.body.StreamingRequestBody;
 import io.ottla.http.wire.head.RequestHead;
+import io.ottla.http.wire.response.ForwardedResponse;
+import io.ottla.platform.http.OutboundConnection;
 import io.ottla.replication.rpc.PeerConnection;
-import java.io.BufferedInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.OutputStream;
-import java.nio.ByteBuffer;
-import java.util.List;
+import java.util.EnumSet;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.hc.core5.http.ClassicHttpRequest;
+import org.apache.hc.core5.http.HttpEntity;
+import org.apache.hc.core5.http.io.entity.ByteArrayEntity;
+import org.apache.hc.core5.http.io.entity.EntityTemplate;
+import org.apache.hc.core5.http.message.BasicClassicHttpRequest;
+import org.eclipse.jetty.http.HttpField;
+import org.eclipse.jetty.http.HttpHeader;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * A connection to another node that carries the forwarded requests of one client connection. Used
- * by that connection's thread; any thread may close it.
+ * An HTTP/1.1 connection to another node that carries the forwarded requests of one client
+ * connection. Used by the request that has acquired it; any thread may close it.
  */
 final class Upstream implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(Upstream.class);
 
-  private static final List<String> STRIPPED_HEADERS =
-      List.of("Expect", ForwardingTarget.CONSUMER_HEADER);
-  private static final List<String> BODY_HEADERS =
-      List.of("Content-Length", "Content-Encoding", "Transfer-Encoding");
+  /** The headers that describe the client's connection or framing, and not its request. */
+  private static final Set<HttpHeader> STRIPPED_HEADERS =
+      EnumSet.of(
+          HttpHeader.HOST,
+          HttpHeader.CONNECTION,
+          HttpHeader.UPGRADE,
+          HttpHeader.EXPECT,
+          HttpHeader.CONTENT_LENGTH,
+          HttpHeader.TRANSFER_ENCODING);
+
+  private static final int BUFFER_BYTES = 16 * 1024;
   private static final long GRACE_NANOS = TimeUnit.MILLISECONDS.toNanos(700);
   private static final long PROBE_AFTER_IDLE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final int node;
   private final PeerConnection connection;
-  private final InputStream in;
-  private final OutputStream out;
+  private final OutboundConnection http;
+  private final AtomicBoolean inUse = new AtomicBoolean(true);
   private long lastUsedNanos = System.nanoTime();
   private volatile boolean closed;
+  private volatile boolean isSending;
   private volatile ForwardingTarget target =
       new ForwardingTarget(OptionalInt::empty, Optional.empty(), OptionalLong.empty());
 
@@ -49,13 +67,13 @@ final class Upstream implements AutoCloseable {
   private Upstream(int node, PeerConnection connection, ClientInfo client) throws IOException {
     this.node = node;
     this.connection = connection;
-    this.in = new BufferedInputStream(connection.socket().getInputStream());
-    this.out = connection.socket().getOutputStream();
-    DataOutputStream preamble = new DataOutputStream(out);
+    this.http = new OutboundConnection(connection.socket());
+    DataOutputStream preamble = new DataOutputStream(connection.socket().getOutputStream());
     client.write(preamble);
     preamble.flush();
   }
 
+  /** Returns a new connection, which the caller has acquired. */
   static Upstream open(PeerTransport transport, int node, ClientInfo client) throws IOException {
     PeerConnection connection = transport.open(node, RequestForwarder.SERVICE);
     try {
@@ -87,10 +105,6 @@ final class Upstream implements AutoCloseable {
     return node;
   }
 
-  InputStream in() {
-    return in;
-  }
-
   /**
    * Returns whether the connection is usable. A close by the peer is only detected by reading, so
    * an idle connection is probed. That is safe because the peer sends nothing between requests.
@@ -100,54 +114,99 @@ final class Upstream implements AutoCloseable {
         && (System.nanoTime() - lastUsedNanos < PROBE_AFTER_IDLE_NANOS || connection.isAlive());
   }
 
-  /** Sends the request line and headers. The caller must then send the body, if any. */
-  void sendHeaders(RequestHead head) throws IOException {
-    lastUsedNanos = System.nanoTime();
-    StringBuilder text = new StringBuilder(512);
-    text.append(head.method()).append(' ').append(head.target().path());
-    if (!head.target().query().isEmpty()) {
-      text.append('?').append(head.target().query());
-    }
-    text.append(head.isHttp10() ? " HTTP/1.0\r\n" : " HTTP/1.1\r\n");
-    for (Header header : head.headers().all()) {
-      boolean isReplaced =
-          target.body().isPresent()
-              && BODY_HEADERS.stream().anyMatch(header.name()::equalsIgnoreCase);
-      if (!isReplaced && STRIPPED_HEADERS.stream().noneMatch(header.name()::equalsIgnoreCase)) {
-        for (String value : header.allValues()) {
-          text.append(header.name()).append(": ").append(value).append("\r\n");
+  /** Sends a request whose body has been read, and blocks for the headers of the response. */
+  ForwardedResponse exchange(RequestHead head, byte[] body) throws IOException {
+    ClassicHttpRequest request = requestOf(head, new ByteArrayEntity(body, null));
+    http.send(request);
+    return new ForwardedResponse(http, request);
+  }
+
+  /**
+   * Sends a request from its body's reader thread, and blocks for the headers of the response. The
+   * response to an upload begins long before its body ends.
+   */
+  ForwardedResponse exchange(RequestHead head, StreamingRequestBody body) throws IOException {
+    ClassicHttpRequest request =
+        requestOf(
+            head, new EntityTemplate(body.contentLength(), null, null, out -> copy(body, out)));
+    isSending = true;
+    body.readAsync(
+        () -> {
+          try {
+            http.send(request);
+            isSending = false;
+          } catch (IOException e) {
+            LOG.debug("upstream node stopped accepting the request body", e);
+          }
+        });
+    return new ForwardedResponse(http, request);
+  }
+
+  private void copy(StreamingRequestBody body, OutputStream out) throws IOException {
+    byte[] buffer = new byte[BUFFER_BYTES];
+    long copiedBytes = 0;
+    try {
+      for (int bytesRead = 0; bytesRead >= 0; bytesRead = body.read(buffer, 0, buffer.length)) {
+        copiedBytes += bytesRead;
+        if (copiedBytes == body.contentLength()) {
+          // Find the end before the node can respond, or the client's connection would be closed.
+          var _ = body.read(new byte[1], 0, 1);
         }
+        out.write(buffer, 0, bytesRead);
+        out.flush(); // The first pass sends only the headers.
+      }
+    } catch (ProblemException e) {
+      // HttpCore would otherwise send the last chunk, and the node would see a complete body.
+      close();
+      throw new IOException("the client disconnected or sent a malformed body", e);
+    } catch (RuntimeException | Error e) {
+      close();
+      throw e;
+    }
+  }
+
+  private ClassicHttpRequest requestOf(RequestHead head, HttpEntity body) {
+    String query = head.target().query().isEmpty() ? "" : "?" + head.target().query();
+    var request =
+        new BasicClassicHttpRequest(head.method(), null, null, head.target().path() + query);
+    request.setEntity(body);
+    request.addHeader("Host", head.host().isEmpty() ? "localhost" : head.host());
+    if (body.getContentLength() < 0) {
+      request.addHeader("Transfer-Encoding", "chunked");
+    } else {
+      request.addHeader("Content-Length", body.getContentLength());
+    }
+    for (HttpField header : head.headers().all()) {
+      boolean isDecoded =
+          target.body().isPresent() && header.getHeader() == HttpHeader.CONTENT_ENCODING;
+      if (!isDecoded
+          && !STRIPPED_HEADERS.contains(header.getHeader())
+          && !header.is(ForwardingTarget.CONSUMER_HEADER)) {
+        request.addHeader(header.getName(), header.getValue());
       }
     }
-    target
-        .body()
-        .filter(ByteBuffer::hasRemaining)
-        .ifPresent(body -> text.append("Content-Length: ").append(body.remaining()).append("\r\n"));
-    target
-        .consumerId()
-        .ifPresent(
-            id -> text.append(ForwardingTarget.CONSUMER_HEADER + ": ").append(id).append("\r\n"));
-    out.write(text.append("\r\n").toString().getBytes(ISO_8859_1));
+    target.consumerId().ifPresent(id -> request.addHeader(ForwardingTarget.CONSUMER_HEADER, id));
+    return request;
   }
 
-  void send(byte[] bytes, int length) throws IOException {
-    out.write(bytes, 0, length);
+  /** Returns whether the whole of the latest request has been written. */
+  boolean isRequestSent() {
+    return !isSending;
   }
 
-  /** Sends one chunk in chunked transfer encoding. A length of 0 ends the body. */
-  void sendChunk(byte[] bytes, int length) throws IOException {
-    out.write((Integer.toHexString(length) + "\r\n").getBytes(ISO_8859_1));
-    out.write(bytes, 0, length);
-    out.write('\r');
-    out.write('\n');
+  /** Takes the connection for one request. Returns false if another request is using it. */
+  boolean tryAcquire() {
+    return inUse.compareAndSet(false, true);
   }
 
-  void flush() throws IOException {
-    out.flush();
+  boolean isIdle() {
+    return !inUse.get();
   }
 
-  void markUsed() {
+  /** Makes the connection available to the next request. */
+  void release() {
     lastUsedNanos = System.nanoTime();
+    inUse.set(false);
   }
 
   @Override
