@@ -123,7 +123,7 @@ class PackageDependenciesTest {
                   "runtime"),
           "service",
               List.of(
-                  "monitoring.history",
+                  "monitoring.history resource",
                   "fetch.reader",
                   "produce",
                   "coordinator",

@@ -14,7 +14,7 @@ import io.ottla.platform.yaml.YamlNode;
 import io.ottla.service.Services;
 import io.ottla.service.admin.manifest.Manifest;
 import io.ottla.service.admin.manifest.Manifests;
-import io.ottla.service.admin.manifest.ResourceChange;
+import io.ottla.service.resource.ResourceChange;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -4,6 +4,7 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.security.authorization.Owner;
 import io.ottla.service.admin.TopicRequest;
 import io.ottla.service.admin.schema.Registration;
+import io.ottla.service.resource.ManifestFields;
 import io.ottla.service.webhook.WebhookUpdate;
 import io.ottla.service.webhook.incoming.IncomingWebhookUpdate;
 import io.ottla.state.metadata.Queue;

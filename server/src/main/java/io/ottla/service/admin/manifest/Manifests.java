@@ -11,6 +11,8 @@ import io.ottla.service.admin.Topics;
 import io.ottla.service.admin.manifest.ManifestPlanner.Step;
 import io.ottla.service.admin.schema.Schemas;
 import io.ottla.service.queue.Queues;
+import io.ottla.service.resource.ManifestFields;
+import io.ottla.service.resource.ResourceChange;
 import io.ottla.service.webhook.Webhooks;
 import io.ottla.service.webhook.incoming.IncomingWebhooks;
 import io.ottla.state.metadata.ClusterView;

@@ -1,7 +1,6 @@
-package io.ottla.service.admin.manifest;
+package io.ottla.service.resource;
 
 import io.ottla.security.authorization.Owner;
-import io.ottla.service.admin.TopicSettings;
 import io.ottla.state.metadata.IncomingWebhook;
 import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Queue.QueueSettings;
@@ -21,11 +20,14 @@ import java.util.TreeMap;
  * <p>Invariant: {@code all} includes everything that a manifest can change, because a resource
  * whose fields are equal is not updated.
  */
-final class ManifestFields {
-  static final String URL = "url";
-  static final String SECRET = "secret";
-  static final String HEADERS = "headers";
-  static final String CA_CERTIFICATE = "ca_certificate";
+public final class ManifestFields {
+  /** The field that holds a topic's Kafka settings. */
+  public static final String CONFIGS = "configs";
+
+  public static final String URL = "url";
+  public static final String SECRET = "secret";
+  public static final String HEADERS = "headers";
+  private static final String CA_CERTIFICATE = "ca_certificate";
 
   /** The fields that have an equivalent Kafka setting. */
   private static final Map<TopicSetting, String> FIELDS_BY_SETTING =
@@ -43,7 +45,7 @@ final class ManifestFields {
 
   private ManifestFields() {}
 
-  static Map<String, Object> all(int partitions, TopicConfig config) {
+  public static Map<String, Object> all(int partitions, TopicConfig config) {
     Map<String, Object> fields = new LinkedHashMap<>();
     fields.put("partitions", partitions);
     if (config.declaredReplicas() != TopicConfig.UNDECLARED) {
@@ -56,7 +58,7 @@ final class ManifestFields {
     fields.put("cleanup_policy", config.cleanupPolicy().text());
     fields.put("max_record_bytes", config.maxRecordBytes());
     fields.put("timestamp_type", config.timestampType().text());
-    fields.put(TopicSettings.FIELD, overridesWithoutField(config));
+    fields.put(CONFIGS, overridesWithoutField(config));
     return fields;
   }
 
@@ -82,7 +84,7 @@ final class ManifestFields {
     return overrides;
   }
 
-  static Map<String, Object> all(Queue queue) {
+  public static Map<String, Object> all(Queue queue) {
     QueueSettings settings = queue.settings();
     Map<String, Object> fields = new LinkedHashMap<>();
     fields.put("topics", queue.topics());
@@ -109,7 +111,7 @@ final class ManifestFields {
     return fields;
   }
 
-  static Map<String, Object> all(IncomingWebhook webhook) {
+  public static Map<String, Object> all(IncomingWebhook webhook) {
     Map<String, Object> fields = new LinkedHashMap<>();
     fields.put("topic", webhook.topic());
     fields.put("verification", webhook.verification().text());
@@ -124,7 +126,7 @@ final class ManifestFields {
   }
 
   /** Returns the fields that create an equal topic in any cluster. Each setting occurs once. */
-  static Map<String, Object> forCreation(int partitions, TopicConfig config) {
+  public static Map<String, Object> forCreation(int partitions, TopicConfig config) {
     Map<String, Object> defaults = all(partitions, TopicConfig.defaults(config.retentionHours()));
     defaults.keySet().removeAll(CLUSTER_DEFAULTS);
     Map<String, Object> fields = all(partitions, config);
@@ -141,7 +143,7 @@ final class ManifestFields {
   /**
    * Returns the fields that create an equal queue. They never resume a queue that was paused since.
    */
-  static Map<String, Object> forCreation(Queue queue) {
+  public static Map<String, Object> forCreation(Queue queue) {
     Map<String, Object> fields = all(queue);
     fields.remove("paused", false);
     fields.remove("filter", "");
@@ -159,11 +161,11 @@ final class ManifestFields {
 
   /** Returns the name under which a setting in {@code configs} is reported. */
   static String nameOf(TopicSetting setting) {
-    return TopicSettings.FIELD + "." + setting.kafkaName();
+    return CONFIGS + "." + setting.kafkaName();
   }
 
   /** Maps the other names of a topic's field to the one that errors use. */
-  static String canonicalName(String field) {
+  public static String canonicalName(String field) {
     for (Map.Entry<TopicSetting, String> equivalent : FIELDS_BY_SETTING.entrySet()) {
       if (field.equals(nameOf(equivalent.getKey()))) {
         return equivalent.getValue();

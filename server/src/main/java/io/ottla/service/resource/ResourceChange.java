@@ -1,4 +1,4 @@
-package io.ottla.service.admin.manifest;
+package io.ottla.service.resource;
 
 import io.ottla.state.metadata.IncomingWebhook;
 import io.ottla.state.metadata.Queue;
@@ -32,11 +32,11 @@ public record ResourceChange(
   public record FieldChange(
       String name, Optional<String> before, Optional<String> after, boolean canLoseData) {}
 
-  static ResourceChange creation(String kind, String name, Map<String, Object> fields) {
+  public static ResourceChange creation(String kind, String name, Map<String, Object> fields) {
     return new ResourceChange(kind, name, true, compare(Map.of(), fields, Set.of()));
   }
 
-  static ResourceChange ofTopic(Topic before, int partitions, TopicConfig config) {
+  public static ResourceChange ofTopic(Topic before, int partitions, TopicConfig config) {
     List<FieldChange> fields =
         compare(
             ManifestFields.all(before.partitions(), before.config()),
@@ -45,7 +45,7 @@ public record ResourceChange(
     return new ResourceChange("topic", before.name(), false, fields);
   }
 
-  static ResourceChange ofQueue(String kind, Queue before, Queue after) {
+  public static ResourceChange ofQueue(String kind, Queue before, Queue after) {
     Set<String> losingData =
         after.topics().containsAll(before.topics()) ? Set.of() : Set.of("topics");
     return new ResourceChange(
@@ -55,7 +55,8 @@ public record ResourceChange(
         compare(ManifestFields.all(before), ManifestFields.all(after), losingData));
   }
 
-  static ResourceChange ofIncomingWebhook(Optional<IncomingWebhook> before, IncomingWebhook after) {
+  public static ResourceChange ofIncomingWebhook(
+      Optional<IncomingWebhook> before, IncomingWebhook after) {
     Map<String, Object> oldFields = before.map(ManifestFields::all).orElse(Map.of());
     return new ResourceChange(
         "incoming_webhook",
@@ -90,7 +91,7 @@ public record ResourceChange(
     return after >= 0 && (before < 0 || after < before);
   }
 
-  static List<FieldChange> compare(
+  public static List<FieldChange> compare(
       Map<String, Object> before, Map<String, Object> after, Set<String> losingData) {
     Map<String, String> oldValues = flatten(before);
     Map<String, String> newValues = flatten(after);
