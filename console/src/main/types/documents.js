@@ -144,7 +144,10 @@ var ProducerDocument;
  */
 var ConsumerSummary;
 
-/** @typedef {{time: string, caller: string, method: string, path: string, fields: string, status: string}} */
+/**
+ * @typedef {{time: string, outcome: string, operation: string, cluster: string, resource: string, fields: !Object<string, string>,
+ *   error: string, caller: string, method: string, path: string}}
+ */
 var AuditEntry;
 
 /**

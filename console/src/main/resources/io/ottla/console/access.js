@@ -83,11 +83,13 @@ function Audit() {
   const columns = [
     { name: 'time', value: (entry) => entry.time, format: time },
     { name: 'caller', title: 'principal', value: (entry) => entry.caller },
-    { name: 'request', value: (entry) => `${entry.method} ${entry.path}` },
-    { name: 'fields', isMinor: true, value: (entry) => entry.fields },
-    { name: 'status', value: (entry) => entry.status },
+    { name: 'operation', value: (entry) => (entry.operation === 'request' ? `${entry.method} ${entry.path}` : entry.operation) },
+    { name: 'resource', value: (entry) => entry.resource },
+    { name: 'cluster', isMinor: true, value: (entry) => entry.cluster },
+    { name: 'fields', isMinor: true, value: (entry) => Object.entries(entry.fields).map(([name, value]) => `${name}=${value}`).join(' ') },
+    { name: 'outcome', value: (entry) => (entry.error ? `${entry.outcome}: ${entry.error}` : entry.outcome) },
   ];
   return h(AdminOnly, { live }, ({ entries }) =>
-    h(Table, { label: 'Audit log', columns, rows: entries, keyOf: (entry) => `${entry.time} ${entry.path} ${entry.status}`, defaultSort: '-time', empty: 'No changes since the server started.' }),
+    h(Table, { label: 'Audit log', columns, rows: entries, keyOf: (entry) => JSON.stringify(entry), defaultSort: '-time', empty: 'No changes since the server started.' }),
   );
 }

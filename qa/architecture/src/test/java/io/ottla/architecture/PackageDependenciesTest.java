@@ -50,7 +50,7 @@ class PackageDependenciesTest {
           allow("platform.yaml"),
           allow("platform.disk", "platform.metrics"),
           allow("platform.time", "platform.disk"),
-          allow("security", "platform.concurrent platform.disk platform.json"),
+          allow("security", "platform.concurrent platform.disk platform.json platform.result"),
           allow("storage.record", "platform.disk"),
           allow("storage.segment", "platform.disk storage.record"),
           allow("storage.log", "platform.disk platform.memory storage.record storage.segment"),

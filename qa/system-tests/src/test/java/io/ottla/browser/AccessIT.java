@@ -79,7 +79,7 @@ class AccessIT {
     console.click("Close");
     assertThat(console.rows("Tokens").filter(withText("shop"))).hasCount(1);
     console.link("Audit log").click();
-    assertThat(console.rows("Audit log").first()).containsText("POST /token");
+    assertThat(console.rows("Audit log").first()).containsText("token.create");
     console.click("Sign out");
     signIn(token);
     assertThat(console.text("Administrator access is required.")).isVisible();

@@ -67,7 +67,7 @@ class AppearanceIT {
               Map.entry("access", "Authentication is off."),
               Map.entry("access/consumers", "readers"),
               Map.entry("access/producers", "web-1"),
-              Map.entry("access/audit", "POST /cluster"),
+              Map.entry("access/audit", "cluster.create"),
               Map.entry("nowhere", "This page does not exist.")));
 
   /** A script that simulates a change of page visibility. */

@@ -192,7 +192,7 @@ class OperatingIT {
     assertThat(console.rows("Producers").first()).containsText("web-1");
     console.link("Audit log").click();
 
-    assertThat(console.rows("Audit log").first()).containsText("POST /topic");
+    assertThat(console.rows("Audit log").first()).containsText("topic.create");
   }
 
   @Test

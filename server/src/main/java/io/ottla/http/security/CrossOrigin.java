@@ -10,7 +10,7 @@ public final class CrossOrigin {
   private static final String EXPOSED_HEADERS =
       "Ottla-Consumer-Id, Ottla-Cursor, Ottla-Next-Offset, Ottla-Topic-Id, Ottla-Beyond-End,"
           + " Ottla-Leader, Ottla-Node, X-Request-Id, Retry-After, Ottla-Filter-Errors,"
-          + " Ottla-Scan-Limit-Reached, Ottla-Changed";
+          + " Ottla-Scan-Limit-Reached";
 
   private CrossOrigin() {}
 

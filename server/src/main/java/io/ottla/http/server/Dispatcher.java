@@ -41,6 +41,7 @@ import io.ottla.platform.memory.MemoryPool;
 import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.security.audit.AuditLog;
+import io.ottla.security.audit.AuditedRequest;
 import io.ottla.security.authentication.Principal;
 import io.ottla.security.authorization.Action;
 import io.ottla.service.coordinator.ConsumerRegistration;
@@ -82,7 +83,7 @@ final class Dispatcher {
   private final StreamingRequestBody.BodyContext bodyContext;
   private final AtomicInteger inFlight = new AtomicInteger();
   private final ServerCounts counts = new ServerCounts();
-  private final HttpAudit audit;
+  private final AuditLog auditLog;
 
   private volatile String startupStatus = "loading local data";
   private final RouteTable startupRoutes = Routes.whileStarting(() -> startupStatus);
@@ -111,7 +112,7 @@ final class Dispatcher {
       int maxBodyBytes,
       OpenStreams streams,
       AuditLog auditLog) {
-    this.audit = new HttpAudit(auditLog);
+    this.auditLog = auditLog;
     this.hostCheck = hostCheck;
     this.authFilter = authFilter;
     this.slowClients = slowClients;
@@ -214,7 +215,7 @@ final class Dispatcher {
     MonitoredClient client = transport.client();
     var memory = new RequestMemory(new MemoryReservation(requestPool), transport.responseMemory());
     try (memory;
-        Exchange exchange = new Exchange(transport)) {
+        Exchange exchange = new Exchange(request, transport)) {
       if (exchange.body.exists()) {
         slowClients.beginReceive(exchange.receiver, client.startNanos());
       }
@@ -259,7 +260,7 @@ final class Dispatcher {
     reply = withRequestId(RegistryErrors.adapt(request.target().path(), reply), request);
     exchange.markReceived();
     counts.recordResponse(exchange.route, reply);
-    audit.write(request, client, exchange.route, exchange.principal, exchange.request, reply);
+    HttpAudit.report(exchange.audit, request, exchange.route, reply);
     if (exchange.anonymousBody != null) {
       exchange.anonymousBody.beginTransfer(); // the body is held until the response is sent
     }
@@ -352,6 +353,7 @@ final class Dispatcher {
     private final long headBytes;
     private final StreamingRequestBody body;
     private final SlowClientMonitor.Receiver receiver;
+    private final AuditedRequest audit;
 
     /** Buffers the body for non-streaming handlers. */
     private final BodyReader reader = new BodyReader(requestPool);
@@ -368,10 +370,8 @@ final class Dispatcher {
     /** Null until the request is authenticated. */
     private @Nullable Principal principal;
 
-    /** The request passed to the handler; null until it has been received. */
-    private @Nullable Request request;
-
-    private Exchange(Transport transport) {
+    private Exchange(RequestHead request, Transport transport) {
+      this.audit = new AuditedRequest(auditLog, () -> originOf(request));
       this.client = transport.client();
       this.writer = transport.writer();
       this.headBytes = transport.headBytes();
@@ -381,6 +381,15 @@ final class Dispatcher {
               transport.content(),
               bodyContext,
               bytes -> client.quotaTracker().recordReceived(bytes));
+    }
+
+    private AuditedRequest.Origin originOf(RequestHead request) {
+      return new AuditedRequest.Origin(
+          Optional.ofNullable(principal),
+          AccessLog.remoteAddress(client),
+          "http",
+          request.method(),
+          request.target().path());
     }
 
     private void reserveHead() throws ProblemException {
@@ -447,7 +456,8 @@ final class Dispatcher {
       return RequestErrors.toReply(e.problem(), client.isProduce(), false);
     }
     Reply reply =
-        RequestErrors.suppressLoginDialog(route(request, client, exchange, memory), headers);
+        RequestErrors.suppressLoginDialog(
+            exchange.audit.call(() -> route(request, client, exchange, memory)), headers);
     return corsOrigin.isEmpty()
         ? reply
         : reply.withHeaders(CrossOrigin.headers(corsOrigin.get(), headers));
@@ -497,7 +507,7 @@ final class Dispatcher {
               () -> streams.acquire(client),
               () -> Optional.of(AccessLog.remoteAddress(client)),
               client.quotaTracker());
-      exchange.request = parsed;
+
       handlerStarted = true;
       return invoke(bodyHandler, parsed, body);
     } catch (ProblemException e) {
@@ -575,6 +585,7 @@ final class Dispatcher {
       return;
     }
     if (authFilter.isDisabled()) {
+      exchange.principal = Principal.ANONYMOUS;
       exchange.setOwner(Principal.ANONYMOUS, memory);
       return;
     }

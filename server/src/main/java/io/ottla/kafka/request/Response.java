@@ -1,5 +1,6 @@
 package io.ottla.kafka.request;
 
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractResponse;
 
 /** A handler's result, which determines what the connection sends to the client, and when. */
@@ -38,8 +39,14 @@ public sealed interface Response {
    * Closes the connection, because no response would make the client react correctly.
    *
    * @param reason the reason to log
+   * @param error the error that a response would have had, for the audit log
    */
-  record Close(String reason) implements Response {}
+  record Close(String reason, Errors error) implements Response {
+    /** Closes the connection for a reason that is not an error of the request. */
+    public Close(String reason) {
+      this(reason, Errors.NONE);
+    }
+  }
 
   /** A response that the connection's writer thread waits for. */
   @FunctionalInterface

@@ -11,13 +11,11 @@ import io.ottla.kafka.handler.topic.TopicApis;
 import io.ottla.kafka.handler.transaction.TransactionApis;
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Call;
-import io.ottla.kafka.request.Client;
 import io.ottla.kafka.request.Response;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -61,9 +59,8 @@ public final class ApiTable {
         "SASL request must be handled by the connection: " + call.body());
   }
 
-  /** Returns the standard table with a listener; see {@link ShareGroups#apis}. */
-  static ApiTable standard(
-      AutoTopicCreation autoCreation, BiConsumer<Client, String> onQueueChange) {
+  /** Returns the table of all supported APIs. */
+  static ApiTable standard(AutoTopicCreation autoCreation) {
     return of(
         Stream.of(
                 ClusterApis.all(autoCreation),
@@ -72,7 +69,7 @@ public final class ApiTable {
                 FetchApis.all(),
                 TransactionApis.all(),
                 GroupApis.all(),
-                ShareGroups.apis(onQueueChange),
+                ShareGroups.apis(),
                 TopicApis.all(autoCreation.isEnabled()))
             .<Api<?>>flatMap(List::stream)
             .toList());

@@ -1,19 +1,17 @@
 package io.ottla.kafka.server;
 
-import io.ottla.security.audit.AuditEntry.AuditOutcome;
-import io.ottla.security.audit.AuditLog;
-import io.ottla.security.authentication.Principal;
-import java.net.InetAddress;
-import java.util.Optional;
+import io.ottla.security.audit.AuditedRequest;
 import java.util.Set;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractResponse;
 
-/** Selects the Kafka requests that are audited, and writes their entries. Stateless. */
+/**
+ * Reports the errors of Kafka requests to the audit log. Services report what they do. Stateless.
+ */
 final class KafkaAudit {
-  /** The administrative APIs that modify state, and are therefore always audited. */
-  static final Set<ApiKeys> MUTATING_APIS =
+  /** The APIs whose failures are logged even if they occur outside of a service. */
+  static final Set<ApiKeys> ADMINISTRATIVE_APIS =
       Set.of(
           ApiKeys.CREATE_TOPICS,
           ApiKeys.DELETE_TOPICS,
@@ -36,27 +34,24 @@ final class KafkaAudit {
           Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
           Errors.SASL_AUTHENTICATION_FAILED);
 
+  /** The errors after which a client sends its request to another broker, which then logs it. */
+  private static final Set<Errors> REDIRECTIONS =
+      Set.of(Errors.NOT_CONTROLLER, Errors.NOT_COORDINATOR, Errors.NOT_LEADER_OR_FOLLOWER);
+
   private KafkaAudit() {}
 
   /**
-   * Writes an entry for a change or a denied request.
+   * Reports the result of a request.
    *
-   * @param principal empty if the client is not authenticated
-   * @param fields the details of a change; empty for other requests
    * @param error see {@link #primaryError}
    */
-  static void write(
-      AuditLog log,
-      Optional<Principal> principal,
-      InetAddress client,
-      ApiKeys api,
-      String fields,
-      Errors error) {
-    log.write(
-        ACCESS_ERRORS.contains(error) ? AuditOutcome.DENIED : AuditOutcome.CHANGED,
-        principal,
-        client.getHostAddress(),
-        new AuditLog.Operation("kafka", api.name, "", fields, error.name()));
+  static void report(AuditedRequest request, ApiKeys api, Errors error) {
+    if (ACCESS_ERRORS.contains(error)) {
+      request.deny(error.name());
+    } else if (error != Errors.NONE) {
+      request.fail(
+          error.name(), ADMINISTRATIVE_APIS.contains(api) && !REDIRECTIONS.contains(error));
+    }
   }
 
   /**

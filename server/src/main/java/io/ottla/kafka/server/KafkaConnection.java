@@ -15,6 +15,7 @@ import io.ottla.kafka.wire.RequestInput;
 import io.ottla.kafka.wire.ResponseBuffer;
 import io.ottla.kafka.wire.TransportLayer;
 import io.ottla.kafka.wire.WrongPortResponse;
+import io.ottla.security.audit.AuditedRequest;
 import io.ottla.service.monitoring.KafkaRequestMetrics;
 import java.io.EOFException;
 import java.io.IOException;
@@ -240,6 +241,7 @@ final class KafkaConnection {
         request.deferred = new Response.Pending(() -> response);
       }
     } catch (IOException | RuntimeException e) {
+      request.audit.fail(Errors.UNKNOWN_SERVER_ERROR.name(), false);
       context.metrics().of(api.key().name).failures().increment();
       throw e;
     } finally {
@@ -289,25 +291,27 @@ final class KafkaConnection {
     }
     ApiPermission permission = ApiPermission.of(api.key());
     if (!permission.isGrantedBy(authenticator.permissions())) {
+
       return ErrorResponses.forRequest(
               api.key(), header.version(), request.frame.bytes(), permission.error())
           .<Response>map(Response.Ready::new)
-          .orElseGet(() -> new Response.Close("principal is not authorized for " + api.key().name));
-    }
-    if (KafkaAudit.MUTATING_APIS.contains(api.key())) {
-      request.auditFields = body.toString();
+          .orElseGet(
+              () ->
+                  new Response.Close(
+                      "principal is not authorized for " + api.key().name, permission.error()));
     }
     Response saslResponse = authenticator.handleSasl(body);
-    return saslResponse == null
-        ? api.handler()
-            .handle(
-                new Call<>(
-                    header.version(),
-                    body,
-                    broker,
-                    authenticator.client(clientId),
-                    request.frame.handlerMemory()))
-        : saslResponse;
+    if (saslResponse != null) {
+      return saslResponse;
+    }
+    var call =
+        new Call<>(
+            header.version(),
+            body,
+            broker,
+            authenticator.client(clientId),
+            request.frame.handlerMemory());
+    return request.audit.call(() -> api.handler().handle(call));
   }
 
   /**
@@ -351,9 +355,8 @@ final class KafkaConnection {
     private final RequestFrame frame;
     private final long startNanos;
     private final Duration throttleTime = throttle;
-
-    /** The request fields for the audit log; empty unless this is an administrative change. */
-    private String auditFields = "";
+    private final AuditedRequest audit =
+        new AuditedRequest(context.config().auditLog(), this::origin);
 
     /** The deferred response; null if the reader thread completes the request itself. */
     private Response.@Nullable Pending deferred;
@@ -394,7 +397,10 @@ final class KafkaConnection {
         case Response.NoResponse() -> {
           // The client expects no response.
         }
-        case Response.Close(String reason) -> throw new IOException(reason);
+        case Response.Close(String reason, Errors error) -> {
+          KafkaAudit.report(audit, api.key(), error);
+          throw new IOException(reason);
+        }
         case Response.Pending _ ->
             throw new IllegalStateException("cannot write a response that is still pending");
       }
@@ -406,7 +412,7 @@ final class KafkaConnection {
             Math.clamp(throttleTime.plusMillis(1).toMillis(), 1, Integer.MAX_VALUE));
       }
       Errors error = KafkaAudit.primaryError(body);
-      audit(error);
+      KafkaAudit.report(audit, api.key(), error);
       // An ApiVersions request with an unsupported version gets a version 0 response (KIP-511).
       short version = header.version() <= api.maxVersion() ? header.version() : 0;
       ResponseBuffer response =
@@ -422,17 +428,13 @@ final class KafkaConnection {
               .recordSent(response.sizeBytes()); // throttles the next request
     }
 
-    /** Records an audit entry if the request was denied or is an administrative change. */
-    private void audit(Errors error) {
-      if (KafkaAudit.ACCESS_ERRORS.contains(error) || !auditFields.isEmpty()) {
-        KafkaAudit.write(
-            context.config().auditLog(),
-            authenticator.principal(),
-            transport.remoteAddress().getAddress(),
-            api.key(),
-            auditFields,
-            error);
-      }
+    private AuditedRequest.Origin origin() {
+      return new AuditedRequest.Origin(
+          authenticator.principal(),
+          transport.remoteAddress().getAddress().getHostAddress(),
+          "kafka",
+          api.key().name,
+          "");
     }
 
     @Override

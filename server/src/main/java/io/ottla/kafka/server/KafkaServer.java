@@ -1,7 +1,6 @@
 package io.ottla.kafka.server;
 
 import io.ottla.kafka.handler.cluster.AutoTopicCreation;
-import io.ottla.kafka.request.Client;
 import io.ottla.kafka.request.ListenerBroker;
 import io.ottla.platform.memory.MemoryPool;
 import io.ottla.security.audit.AuditLog;
@@ -15,8 +14,6 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import org.apache.kafka.common.protocol.ApiKeys;
-import org.apache.kafka.common.protocol.Errors;
 
 /**
  * The Kafka protocol server. Each running broker of each cluster has its own listener, which the
@@ -71,14 +68,7 @@ public final class KafkaServer implements AutoCloseable {
    * @param autoCreateTopics whether missing topics are created on first use
    */
   public static KafkaServer start(Config config, Services services, boolean autoCreateTopics) {
-    AutoTopicCreation autoCreation =
-        new AutoTopicCreation(
-            autoCreateTopics,
-            (client, topic) -> audit(config, client, ApiKeys.METADATA, "created=" + topic));
-    ApiTable apis =
-        ApiTable.standard(
-            autoCreation,
-            (client, change) -> audit(config, client, ApiKeys.SHARE_GROUP_HEARTBEAT, change));
+    ApiTable apis = ApiTable.standard(new AutoTopicCreation(autoCreateTopics));
     return start(config, services, apis, services.kafkaMetrics());
   }
 
@@ -94,17 +84,6 @@ public final class KafkaServer implements AutoCloseable {
                 config.timeouts().write()),
             metrics);
     return new KafkaServer(new KafkaServerContext(config, apis, services, quotas, metrics));
-  }
-
-  /** Audits a change made by a request that usually changes nothing. */
-  private static void audit(Config config, Client client, ApiKeys api, String change) {
-    KafkaAudit.write(
-        config.auditLog(),
-        Optional.of(client.principal()),
-        client.address(),
-        api,
-        change,
-        Errors.NONE);
   }
 
   /**

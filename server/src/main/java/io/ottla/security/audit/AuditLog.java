@@ -1,38 +1,50 @@
 package io.ottla.security.audit;
 
 import static io.ottla.security.audit.LogValues.UNKNOWN;
+import static io.ottla.security.audit.LogValues.abbreviate;
+import static io.ottla.security.audit.LogValues.escape;
+import static io.ottla.security.audit.LogValues.hideTokens;
 import static io.ottla.security.audit.LogValues.sanitize;
 
 import io.ottla.security.audit.AuditEntry.AuditOutcome;
+import io.ottla.security.audit.AuditedRequest.Origin;
 import io.ottla.security.authentication.Principal;
+import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayDeque;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.EnumMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs administrative changes and denied requests, and keeps this process's most recent entries in
- * memory, even if the logger is disabled. Changes and denied requests are bounded separately, so
- * that repeated denials cannot evict the changes. Thread-safe.
+ * Writes the entries of {@link AuditedRequest}s, and keeps this process's most recent ones in
+ * memory, even if the logger is disabled. Each outcome is bounded separately, so that repeated
+ * denials or failures cannot evict the changes. Thread-safe.
  */
 public final class AuditLog {
   /** The logger name. Set its level to INFO to enable the audit log. */
   public static final String LOGGER = "audit";
 
-  /** The number of entries retained per outcome. Each entry is small. */
+  /** The number of entries retained per outcome. */
   public static final int MAX_ENTRIES_PER_OUTCOME = 1_000;
 
   private static final Logger LOG = LoggerFactory.getLogger(LOGGER);
 
-  private final Instant since = Instant.now().truncatedTo(ChronoUnit.MILLIS);
+  /** For how long an unchanged webhook that is read again, as the console does, is not logged. */
+  static final Duration REPEATED_READ_WINDOW = Duration.ofMinutes(5);
+
+  private final InstantSource clock;
+  private final Instant since;
 
   /** The entries with each outcome, oldest first. Guarded by {@code this}. */
   private final Map<AuditOutcome, Deque<SequencedEntry>> entriesByOutcome =
@@ -46,15 +58,26 @@ public final class AuditLog {
    */
   private record SequencedEntry(long sequence, AuditEntry entry) {}
 
-  /**
-   * A request and its result, in the terms of its protocol. {@link AuditEntry} describes the
-   * components. They may contain any characters, but no secrets or events. Immutable.
-   */
-  public record Operation(
-      String protocol, String method, String path, String fields, String status) {}
+  /** What an entry says about its operation. {@link AuditEntry} describes the components. */
+  record Details(
+      OperationType type,
+      String cluster,
+      String resource,
+      Map<String, String> fields,
+      String error) {
+    static Details ofRequest(String error) {
+      return new Details(OperationType.REQUEST, "", "", Map.of(), error);
+    }
+  }
 
   /** Creates an empty log. */
   public AuditLog() {
+    this(InstantSource.system());
+  }
+
+  AuditLog(InstantSource clock) {
+    this.clock = clock;
+    this.since = clock.instant().truncatedTo(ChronoUnit.MILLIS);
     for (AuditOutcome outcome : AuditOutcome.values()) {
       entriesByOutcome.put(outcome, new ArrayDeque<>());
     }
@@ -65,46 +88,81 @@ public final class AuditLog {
     return since;
   }
 
-  /**
-   * Writes an entry, and blocks until its line is logged.
-   *
-   * @param principal empty if the client is not authenticated
-   * @param remote the client's IP address
-   */
-  public void write(
-      AuditOutcome outcome, Optional<Principal> principal, String remote, Operation operation) {
+  /** Writes an entry, and blocks until its line is logged. */
+  void write(AuditOutcome outcome, Details details, Origin origin) {
+    Map<String, String> fields = new LinkedHashMap<>();
+    details.fields().forEach((name, value) -> fields.put(name, abbreviate(value)));
     AuditEntry entry =
         new AuditEntry(
-            Instant.now().truncatedTo(ChronoUnit.MILLIS),
+            clock.instant().truncatedTo(ChronoUnit.MILLIS),
             outcome,
-            sanitize(principal.map(Principal::name).orElse(UNKNOWN)),
-            principal.map(Principal::credentialId).orElse(UNKNOWN),
-            remote,
-            operation.protocol(),
-            sanitize(operation.method()),
-            sanitize(operation.path()),
-            sanitize(operation.fields()),
-            operation.status());
-    add(entry);
-    LOG.atInfo()
-        .addKeyValue("caller", entry.caller())
-        .addKeyValue("credential", entry.credential())
-        .addKeyValue("remote", entry.remote())
-        .addKeyValue("protocol", entry.protocol())
-        .addKeyValue("method", entry.method())
-        .addKeyValue("path", entry.path())
-        .addKeyValue("fields", entry.fields())
-        .addKeyValue("status", entry.status())
-        .log(outcome.text());
+            details.type(),
+            abbreviate(details.cluster()),
+            abbreviate(hideTokens(details.resource())),
+            Collections.unmodifiableMap(fields),
+            details.error(),
+            sanitize(origin.principal().map(Principal::name).orElse(UNKNOWN)),
+            origin.principal().map(Principal::credentialId).orElse(UNKNOWN),
+            origin.remote(),
+            origin.protocol(),
+            sanitize(origin.method()),
+            sanitize(hideTokens(origin.path())));
+    if (add(entry)) {
+      LOG.atInfo()
+          .addKeyValue("operation", entry.operation().text())
+          .addKeyValue("cluster", escape(entry.cluster()))
+          .addKeyValue("resource", escape(entry.resource()))
+          .addKeyValue("fields", toJson(fields))
+          .addKeyValue("error", entry.error())
+          .addKeyValue("caller", entry.caller())
+          .addKeyValue("credential", escape(entry.credential()))
+          .addKeyValue("remote", entry.remote())
+          .addKeyValue("protocol", entry.protocol())
+          .addKeyValue("method", entry.method())
+          .addKeyValue("path", entry.path())
+          .log(outcome.text());
+    }
   }
 
-  /** Adds an entry, evicting the oldest entry with the same outcome if the limit is reached. */
-  private synchronized void add(AuditEntry entry) {
+  private static String toJson(Map<String, String> fields) {
+    return fields.entrySet().stream()
+        .map(field -> "\"%s\":\"%s\"".formatted(escape(field.getKey()), escape(field.getValue())))
+        .collect(Collectors.joining(",", "{", "}"));
+  }
+
+  /**
+   * Adds an entry, evicting the oldest entry with the same outcome if the limit is reached.
+   *
+   * @return false if the entry was dropped as a repeated read
+   */
+  private synchronized boolean add(AuditEntry entry) {
+    if (entry.operation() == OperationType.WEBHOOK_READ && isRepeated(entry)) {
+      return false;
+    }
     Deque<SequencedEntry> entries = entriesByOutcome.get(entry.outcome());
     if (entries.size() == MAX_ENTRIES_PER_OUTCOME) {
       entries.removeFirst();
     }
     entries.addLast(new SequencedEntry(nextSequence++, entry));
+    return true;
+  }
+
+  /** Returns whether the same client has recently read the same, and nothing has changed since. */
+  private boolean isRepeated(AuditEntry read) {
+    SequencedEntry lastChange = entriesByOutcome.get(AuditOutcome.CHANGED).peekLast();
+    return entriesByOutcome.get(read.outcome()).stream()
+        .filter(earlier -> lastChange == null || earlier.sequence() > lastChange.sequence())
+        .map(SequencedEntry::entry)
+        .anyMatch(
+            earlier ->
+                earlier.operation() == read.operation()
+                    && earlier.cluster().equals(read.cluster())
+                    && earlier.resource().equals(read.resource())
+                    && earlier.fields().equals(read.fields())
+                    && earlier.caller().equals(read.caller())
+                    && earlier.credential().equals(read.credential())
+                    && earlier.remote().equals(read.remote())
+                    && earlier.time().plus(REPEATED_READ_WINDOW).isAfter(read.time()));
   }
 
   /** Returns up to {@code maxEntries} entries with the given outcomes, newest first. */

@@ -1,6 +1,7 @@
 /**
- * The audit log of administrative changes and denied requests. The listeners of both protocols and
- * the services may write to it, from any thread.
+ * The audit log. A listener runs each request within an {@link
+ * io.ottla.security.audit.AuditedRequest}, which knows the caller. A service describes what it does
+ * with an {@link io.ottla.security.audit.AuditedOperation}, on the request's thread.
  */
 @NullMarked
 package io.ottla.security.audit;

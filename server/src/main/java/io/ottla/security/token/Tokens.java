@@ -1,5 +1,7 @@
 package io.ottla.security.token;
 
+import io.ottla.security.audit.AuditedOperation;
+import io.ottla.security.audit.OperationType;
 import io.ottla.security.authentication.RateLimits;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.security.scram.ScramMechanism;
@@ -108,6 +110,15 @@ public final class Tokens {
   public CreatedToken create(
       String name, Permissions permissions, RateLimits limits, Optional<Duration> lifetime)
       throws IOException, TokenChangeRejectedException {
+    var audit =
+        AuditedOperation.begin(OperationType.TOKEN_CREATE, name)
+            .with("role", permissions.role().map(Permissions.Role::text))
+            .with("grants", permissions.grants())
+            .with("lifetime_seconds", lifetime.map(Duration::toSeconds))
+            .with("requests_per_second", limits.requests())
+            .with("received_bytes_per_second", limits.receivedBytes())
+            .with("sent_bytes_per_second", limits.sentBytes())
+            .with("concurrent_requests", limits.concurrentRequests());
     Secret secret = Secret.random();
     Instant now = clock.instant();
     Token token =
@@ -122,7 +133,9 @@ public final class Tokens {
             limits,
             now,
             lifetime.map(now::plus));
+    audit.with("id", token.id());
     update(current -> withToken(current, token, now));
+    audit.succeed();
     return new CreatedToken(token, secret);
   }
 
@@ -152,6 +165,7 @@ public final class Tokens {
    * @throws TokenChangeRejectedException if there is no such token
    */
   public Token revoke(String nameOrId) throws IOException, TokenChangeRejectedException {
+    var audit = AuditedOperation.begin(OperationType.TOKEN_REVOKE, nameOrId);
     List<Token> revoked = new ArrayList<>();
     update(
         current -> {
@@ -167,7 +181,9 @@ public final class Tokens {
           revoked.add(match);
           return current.stream().filter(token -> !token.id().equals(match.id())).toList();
         });
-    return revoked.getLast();
+    Token token = revoked.getLast();
+    audit.as(OperationType.TOKEN_REVOKE, token.name()).with("id", token.id()).succeed();
+    return token;
   }
 
   /** See {@link TokenReplicator#awaitPropagation}. Succeeds immediately on a single node. */

@@ -4,6 +4,8 @@ import io.ottla.cluster.membership.Build;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.audit.AuditedOperation;
+import io.ottla.security.audit.OperationType;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -58,6 +60,11 @@ public final class AdministerFeatures {
    *     or if a node is unreachable or does not support it
    */
   public ServiceResult<Features> upgrade(int level) {
+    var audit = AuditedOperation.begin(OperationType.FEATURE_UPGRADE, "").with("level", level);
+    return audit.end(raiseLevel(level));
+  }
+
+  private ServiceResult<Features> raiseLevel(int level) {
     Features current = describe();
     if (level == current.level()) {
       return ServiceResult.ok(current);

@@ -18,6 +18,8 @@ import io.ottla.cluster.placement.VoterMove;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.audit.AuditedOperation;
+import io.ottla.security.audit.OperationType;
 import io.ottla.service.admin.NodeDescription.HostedBroker;
 import io.ottla.service.admin.NodeDescription.NodeList;
 import io.ottla.service.admin.NodeDescription.ReassignmentDescription;
@@ -201,17 +203,23 @@ public final class AdministerNodes {
    *     reachable
    */
   public ServiceResult<NodeList> replace(int id, Optional<String> peerAddress) {
-    return requireNode(id, "replace")
-        .then(
-            nodes ->
-                nodes.members().addressOf(id).isPresent()
-                    ? ServiceResult.rejected(
-                        ErrorCode.NODE_IN_USE,
-                        "node " + id + " is still reachable and cannot be replaced: stop it first")
-                    : commit(
-                        nodes,
-                        () -> nodes.controllerClient().replaceNode(id, peerAddress),
-                        ErrorCode.NOT_ENOUGH_NODES));
+    var audit =
+        AuditedOperation.begin(OperationType.NODE_REPLACE, Integer.toString(id))
+            .with("peer", peerAddress);
+    return audit.end(
+        requireNode(id, "replace")
+            .then(
+                nodes ->
+                    nodes.members().addressOf(id).isPresent()
+                        ? ServiceResult.rejected(
+                            ErrorCode.NODE_IN_USE,
+                            "node "
+                                + id
+                                + " is still reachable and cannot be replaced: stop it first")
+                        : commit(
+                            nodes,
+                            () -> nodes.controllerClient().replaceNode(id, peerAddress),
+                            ErrorCode.NOT_ENOUGH_NODES)));
   }
 
   /**
@@ -223,7 +231,9 @@ public final class AdministerNodes {
    *     or {@code NODE_IN_USE} if a node that is declared lost is reachable
    */
   public ServiceResult<NodeList> drain(int id, boolean isLost) {
-    return requireNode(id, "drain").then(nodes -> drain(nodes, id, isLost));
+    var audit =
+        AuditedOperation.begin(OperationType.NODE_DRAIN, Integer.toString(id)).with("lost", isLost);
+    return audit.end(requireNode(id, "drain").then(nodes -> drain(nodes, id, isLost)));
   }
 
   private static ServiceResult<NodeList> drain(Nodes nodes, int id, boolean isLost) {
@@ -254,16 +264,20 @@ public final class AdministerNodes {
 
   /** Makes a draining node eligible for brokers again, and returns the updated node list. */
   public ServiceResult<NodeList> cancelDrain(int id) {
+    var audit = AuditedOperation.begin(OperationType.NODE_CANCEL_DRAIN, Integer.toString(id));
     var command = new TopologyCommand.DrainNode(id, false);
-    return requireNode(id, "drain")
-        .then(nodes -> changeTopology(nodes, command, ErrorCode.NODE_NOT_FOUND));
+    return audit.end(
+        requireNode(id, "drain")
+            .then(nodes -> changeTopology(nodes, command, ErrorCode.NODE_NOT_FOUND)));
   }
 
   /** Removes a drained node from the deployment, and returns the updated node list. */
   public ServiceResult<NodeList> remove(int id) {
+    var audit = AuditedOperation.begin(OperationType.NODE_REMOVE, Integer.toString(id));
     var command = new TopologyCommand.RemoveNode(id);
-    return requireNode(id, "remove")
-        .then(nodes -> changeTopology(nodes, command, ErrorCode.NODE_IN_USE));
+    return audit.end(
+        requireNode(id, "remove")
+            .then(nodes -> changeTopology(nodes, command, ErrorCode.NODE_IN_USE)));
   }
 
   private static ServiceResult<NodeList> changeTopology(

@@ -12,8 +12,11 @@ import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.audit.AuditedOperation;
+import io.ottla.security.audit.OperationType;
 import io.ottla.service.admin.ClusterDescription.BrokerDescription;
 import io.ottla.state.metadata.Names;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.OptionalInt;
@@ -62,6 +65,13 @@ public final class Clusters {
    *     otherwise empty
    */
   public ServiceResult<Cluster> create(NewCluster request, OptionalInt originalNumber) {
+    var audit =
+        AuditedOperation.begin(OperationType.CLUSTER_CREATE, request.name()).in(request.name());
+    return audit.end(create(request, originalNumber, audit));
+  }
+
+  private ServiceResult<Cluster> create(
+      NewCluster request, OptionalInt originalNumber, AuditedOperation audit) {
     int brokers = request.numBrokers().orElse(deployment.defaultBrokers());
     int maxPartitions = deployment.settings().maxTopicPartitions();
     int partitions = request.partitions().orElse(deployment.defaultPartitions());
@@ -79,6 +89,12 @@ public final class Clusters {
       return ServiceResult.rejected(topicDefaultsError.get());
     }
     String logDirectory = request.logDirectory().orElse(request.name());
+    audit
+        .with("num_brokers", brokers)
+        .with("log_directory", logDirectory)
+        .with("partitions", partitions)
+        .with("retention_hours", retentionHours)
+        .with("kafka_port", request.kafkaPort());
     return deployment.createCluster(
         new ClusterSpec(
             request.name(),
@@ -101,13 +117,18 @@ public final class Clusters {
    *     to leave it unchanged
    */
   public ServiceResult<ClusterDescription> alter(String cluster, OptionalInt kafkaPort) {
-    return deployment
-        .alterCluster(cluster, kafkaPort)
-        .then(
-            altered -> {
-              altered.locator().awaitPorts();
-              return ServiceResult.ok(ClusterDescriptions.of(altered));
-            });
+    var audit =
+        AuditedOperation.begin(OperationType.CLUSTER_ALTER, cluster)
+            .in(cluster)
+            .with("kafka_port", kafkaPort);
+    return audit.end(
+        deployment
+            .alterCluster(cluster, kafkaPort)
+            .then(
+                altered -> {
+                  altered.locator().awaitPorts();
+                  return ServiceResult.ok(ClusterDescriptions.of(altered));
+                }));
   }
 
   /**
@@ -118,15 +139,24 @@ public final class Clusters {
    */
   public ServiceResult<ClusterDescription> split(
       String cluster, int brokers, boolean allowsShorterIdWindow) {
-    return deployment
-        .resolveCluster(Optional.of(cluster))
-        .then(resolved -> SplitCluster.split(brokers, allowsShorterIdWindow, resolved, deployment))
-        .map(expanded -> ClusterDescriptions.of(expanded));
+    var audit =
+        AuditedOperation.begin(OperationType.CLUSTER_SPLIT, cluster)
+            .in(cluster)
+            .with("num_brokers", brokers)
+            .with("allow_shorter_id_window", allowsShorterIdWindow);
+    return audit.end(
+        deployment
+            .resolveCluster(Optional.of(cluster))
+            .then(
+                resolved ->
+                    SplitCluster.split(brokers, allowsShorterIdWindow, resolved, deployment))
+            .map(expanded -> ClusterDescriptions.of(expanded)));
   }
 
   /** Deletes a cluster, and blocks until its directory has been removed. */
   public ServiceResult<Done> delete(String name) {
-    return deployment.deleteCluster(name);
+    var audit = AuditedOperation.begin(OperationType.CLUSTER_DELETE, name).in(name);
+    return audit.end(deployment.deleteCluster(name));
   }
 
   /** The ways to stop a broker. */
@@ -139,13 +169,18 @@ public final class Clusters {
 
   /** Stops a broker; has no effect on a stopped one. */
   public ServiceResult<BrokerDescription> stopBroker(String cluster, int brokerId, StopMode mode) {
-    return controlBroker(
-        cluster,
-        brokerId,
-        switch (mode) {
-          case CLEAN -> BrokerAction.STOP;
-          case CRASH -> BrokerAction.CRASH;
-        });
+    var audit =
+        AuditedOperation.begin(OperationType.BROKER_STOP, Integer.toString(brokerId))
+            .in(cluster)
+            .with("mode", mode.name().toLowerCase(Locale.ROOT));
+    return audit.end(
+        controlBroker(
+            cluster,
+            brokerId,
+            switch (mode) {
+              case CLEAN -> BrokerAction.STOP;
+              case CRASH -> BrokerAction.CRASH;
+            }));
   }
 
   /**
@@ -153,7 +188,9 @@ public final class Clusters {
    * automatically.
    */
   public ServiceResult<BrokerDescription> startBroker(String cluster, int brokerId) {
-    return controlBroker(cluster, brokerId, BrokerAction.START);
+    var audit =
+        AuditedOperation.begin(OperationType.BROKER_START, Integer.toString(brokerId)).in(cluster);
+    return audit.end(controlBroker(cluster, brokerId, BrokerAction.START));
   }
 
   private ServiceResult<BrokerDescription> controlBroker(

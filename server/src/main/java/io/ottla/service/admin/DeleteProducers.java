@@ -2,6 +2,8 @@ package io.ottla.service.admin;
 
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.audit.AuditedOperation;
+import io.ottla.security.audit.OperationType;
 import io.ottla.security.authorization.Owner;
 import java.time.Duration;
 import java.util.Optional;
@@ -22,8 +24,18 @@ public final class DeleteProducers {
    * @return the number of HTTP producers that were deleted
    */
   public ServiceResult<Integer> delete(Optional<String> cluster, Owner owner, Duration minIdle) {
-    return deployment
-        .resolveCluster(cluster)
-        .then(found -> found.maintenance().producerExpiry().expireOwnedBy(owner, minIdle));
+    var audit =
+        AuditedOperation.begin(OperationType.PRODUCER_DELETE, owner.id())
+            .in(cluster)
+            .with("idle_ms", minIdle.toMillis());
+    ServiceResult<Integer> deleted =
+        deployment
+            .resolveCluster(cluster)
+            .then(
+                found -> {
+                  audit.in(found.name());
+                  return found.maintenance().producerExpiry().expireOwnedBy(owner, minIdle);
+                });
+    return audit.with("deleted", deleted.toOptional()).end(deleted);
   }
 }

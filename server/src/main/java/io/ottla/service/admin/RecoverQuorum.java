@@ -7,10 +7,13 @@ import io.ottla.cluster.membership.RecoveryPlan;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.audit.AuditedOperation;
+import io.ottla.security.audit.OperationType;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 
 /** Plans or executes the recovery of a lost controller quorum. Thread-safe. */
 public final class RecoverQuorum {
@@ -43,6 +46,15 @@ public final class RecoverQuorum {
    *     if the request must be repeated
    */
   public ServiceResult<RecoveryReport> recover(Set<Integer> lost, boolean shouldExecute) {
+    if (!shouldExecute) {
+      return run(lost, false);
+    }
+    var audit =
+        AuditedOperation.begin(OperationType.QUORUM_RECOVER, "").with("lost", new TreeSet<>(lost));
+    return audit.end(run(lost, true));
+  }
+
+  private ServiceResult<RecoveryReport> run(Set<Integer> lost, boolean shouldExecute) {
     Optional<QuorumRecovery> recovery = deployment.nodes().map(Nodes::quorumRecovery);
     if (recovery.isEmpty()) {
       return ServiceResult.rejected(

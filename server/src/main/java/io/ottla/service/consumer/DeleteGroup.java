@@ -6,6 +6,8 @@ import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.audit.AuditedOperation;
+import io.ottla.security.audit.OperationType;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.state.group.GroupRequest;
 import java.util.Optional;
@@ -25,7 +27,10 @@ public final class DeleteGroup {
    * if the group has active members.
    */
   public ServiceResult<Done> delete(Optional<String> cluster, String name) {
-    return resolver.cluster(cluster).then(resolved -> delete(resolved, name));
+    var audit = AuditedOperation.begin(OperationType.GROUP_DELETE, name).in(cluster);
+    ServiceResult<ServingCluster> found = resolver.cluster(cluster);
+    audit.in(found.toOptional().map(ServingCluster::name));
+    return audit.end(found.then(resolved -> delete(resolved, name)));
   }
 
   /**

@@ -9,6 +9,8 @@ import io.ottla.cluster.api.TieredTopics;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.audit.AuditedOperation;
+import io.ottla.security.audit.OperationType;
 import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.service.fetch.reader.RecentBatches;
 import io.ottla.service.fetch.reader.RecordCollector;
@@ -19,6 +21,7 @@ import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.ChangeJob;
 import io.ottla.state.queue.QueueState;
+import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.DecompressionBusyException;
 import io.ottla.storage.record.DueTime;
@@ -29,6 +32,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -235,7 +239,58 @@ public final class Jobs {
    *     flight, the others are cancelled, and the result is {@code JOB_NOT_WAITING}
    */
   public ServiceResult<List<Job>> cancel(List<Job> jobs) {
-    return changeAll(jobs, QueueState.NEVER);
+    return beginAudit(OperationType.JOB_CANCEL, jobs).end(changeAll(jobs, QueueState.NEVER));
+  }
+
+  private static AuditedOperation beginAudit(OperationType type, List<Job> jobs) {
+    QueuePartition first = jobs.getFirst().event().partition();
+    List<String> positions =
+        jobs.stream()
+            .map(Job::event)
+            .map(event -> positionOf(event.partition(), event.offset()))
+            .toList();
+    return AuditedOperation.begin(type, first.queue().name())
+        .in(first.cluster().name())
+        .with("jobs", positions);
+  }
+
+  private static String positionOf(QueuePartition partition, long offset) {
+    return partition.topic().name() + "-" + partition.key().partition() + "@" + offset;
+  }
+
+  /**
+   * Redrives or discards dead letters, one partition after another.
+   *
+   * @param type {@code REDRIVE} or {@code DISCARD}
+   * @param selected the offsets by partition, or empty for all dead letters
+   * @return the number of dead letters that were settled
+   */
+  public ServiceResult<Long> settleDeadLetters(
+      ServedQueue queue, AckType type, Optional<Map<QueueKey, List<Long>>> selected) {
+    var audit =
+        queue.beginAudit(
+            type == AckType.REDRIVE
+                ? OperationType.DEAD_LETTER_REDRIVE
+                : OperationType.DEAD_LETTER_DISCARD);
+    List<String> positions = new ArrayList<>();
+    ServiceResult<Long> count = ServiceResult.ok(0L);
+    for (QueuePartition partition : queue.partitions()) {
+      List<Ack> acks = new ArrayList<>();
+      if (selected.isEmpty()) {
+        acks.add(new Ack(type, 0, 0, Long.MAX_VALUE));
+      }
+      for (long offset : selected.map(offsets -> offsets.get(partition.key())).orElse(List.of())) {
+        acks.add(new Ack(type, 0, offset, offset + 1));
+        positions.add(positionOf(partition, offset));
+      }
+      if (!acks.isEmpty()) {
+        count = count.then(sum -> partition.ack(acks).map(result -> sum + result.settledEvents()));
+      }
+    }
+    return audit
+        .with("jobs", selected.isEmpty() ? "all" : positions)
+        .with("count", count.toOptional())
+        .end(count);
   }
 
   /**
@@ -247,6 +302,11 @@ public final class Jobs {
    * @return the jobs that were rescheduled
    */
   public ServiceResult<List<Job>> reschedule(List<Job> selected, long dueMs) {
+    var audit = beginAudit(OperationType.JOB_RESCHEDULE, selected).with("due_at_ms", dueMs);
+    return audit.end(checkAndReschedule(selected, dueMs));
+  }
+
+  private ServiceResult<List<Job>> checkAndReschedule(List<Job> selected, long dueMs) {
     List<Job> tracked = selected.stream().filter(job -> job.state().isTracked()).toList();
     List<Job> jobs = tracked.stream().filter(job -> !isExhausted(job)).toList();
     if (jobs.isEmpty()) {

@@ -15,8 +15,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The difference between a declared resource and its present state. Contains no secrets, so it may
- * be shown and logged. Immutable.
+ * The difference between two states of a resource. Contains no secrets, so it may be shown and
+ * logged. Immutable.
  *
  * @param kind {@code schema}, {@code topic}, {@code queue}, {@code webhook} or {@code
  *     incoming_webhook}
@@ -31,6 +31,15 @@ public record ResourceChange(
    */
   public record FieldChange(
       String name, Optional<String> before, Optional<String> after, boolean canLoseData) {}
+
+  /**
+   * Returns the new value of each field that differs. A removed one has the value {@code (none)}.
+   */
+  public Map<String, String> newValues() {
+    Map<String, String> values = new LinkedHashMap<>();
+    fields.forEach(field -> values.put(field.name(), field.after().orElse("(none)")));
+    return values;
+  }
 
   public static ResourceChange creation(String kind, String name, Map<String, Object> fields) {
     return new ResourceChange(kind, name, true, compare(Map.of(), fields, Set.of()));

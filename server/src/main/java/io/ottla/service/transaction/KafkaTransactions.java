@@ -6,6 +6,8 @@ import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.audit.AuditedOperation;
+import io.ottla.security.audit.OperationType;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.state.datagroup.CommandResult.TransactionOutcome;
 import io.ottla.state.metadata.Names;
@@ -213,9 +215,12 @@ public record KafkaTransactions(Permissions permissions, TransactionCoordinators
    * TRANSACTION_NOT_FOUND} if the id has no open transaction.
    */
   public ServiceResult<Done> abort(ServingCluster cluster, String transactionalId) {
+    var audit =
+        AuditedOperation.begin(OperationType.TRANSACTION_ABORT, transactionalId).in(cluster.name());
     TransactionCoordinator coordinator = coordinators.coordinatorFor(cluster, transactionalId);
-    return LeaderRetry.call(cluster, () -> forceAbort(coordinator, transactionalId))
-        .then(outcome -> awaitAbort(coordinator, transactionalId, outcome));
+    return audit.end(
+        LeaderRetry.call(cluster, () -> forceAbort(coordinator, transactionalId))
+            .then(outcome -> awaitAbort(coordinator, transactionalId, outcome)));
   }
 
   private static ServiceResult<TransactionOutcome> forceAbort(
@@ -252,6 +257,16 @@ public record KafkaTransactions(Permissions permissions, TransactionCoordinators
    * @param minIdleMs how long an id must have been unused; 0 for any
    */
   public ServiceResult<Done> deleteIds(
+      ServingCluster cluster, String name, boolean isPrefix, long minIdleMs) {
+    var audit =
+        AuditedOperation.begin(OperationType.TRANSACTIONAL_ID_DELETE, name)
+            .in(cluster.name())
+            .with("prefix", isPrefix)
+            .with("idle_ms", minIdleMs);
+    return audit.end(deleteOnAllCoordinators(cluster, name, isPrefix, minIdleMs));
+  }
+
+  private ServiceResult<Done> deleteOnAllCoordinators(
       ServingCluster cluster, String name, boolean isPrefix, long minIdleMs) {
     long beforeMs = minIdleMs == 0 ? Long.MAX_VALUE : cluster.clock().millis() - minIdleMs;
     var command = new DeleteIds(name, isPrefix, beforeMs);

@@ -260,7 +260,12 @@ class BackupAdministrationTest {
 
     api.get("/backup").problem(409, "no_bucket");
     api.delete("/backup/c1").problem(409, "no_bucket");
-    assertThat(api.get("/backup?from=" + directory.resolve("none")).ok(200).get("error").asString())
+    api.get("/backup?from=" + directory.resolve("none")).invalid("from");
+    assertThat(
+            api.post("/backup/list?from=" + directory.resolve("none"), "{}")
+                .ok(200)
+                .get("error")
+                .asString())
         .contains("does not exist");
   }
 }

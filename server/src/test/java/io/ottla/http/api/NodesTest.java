@@ -4,6 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 import static org.awaitility.Awaitility.await;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import io.ottla.security.audit.AuditLog;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,6 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 import tools.jackson.databind.JsonNode;
 
 /**
@@ -143,12 +149,43 @@ class NodesTest {
           int controller = nodes.controllerId();
           nodes.api(controller % 3 + 1).post("/topic", "{\"name\":\"a b\"}").invalid("name");
           for (int node : NODE_IDS) {
-            JsonNode audit = nodes.api(node).get("/audit?outcome=changed&max_entries=1").ok(200);
+            JsonNode audit = nodes.api(node).get("/audit?outcome=failed&max_entries=1").ok(200);
             assertThat(audit.get("node").asInt()).isEqualTo(controller);
-            assertThat(audit.get("entries").get(0).get("fields").asString())
-                .isEqualTo("{\"name\":\"a\\u0020b\"}");
+            assertThat(audit.get("entries").get(0).get("resource").asString()).isEqualTo("a b");
           }
         });
+  }
+
+  @Test
+  void forwardedOperationIsAuditedOnce() {
+    var appender = new ListAppender<ILoggingEvent>();
+    var logger = (Logger) LoggerFactory.getLogger(AuditLog.LOGGER);
+    Level level = logger.getLevel();
+    appender.start();
+    logger.addAppender(appender);
+    logger.setLevel(Level.INFO);
+    try {
+      for (int node : NODE_IDS) {
+        // The controller creates the topic, and the coordinator of the group resets and deletes it.
+        nodes.api(node).post("/topic?name=audited&partitions=1", "{}").ok(201);
+        nodes.api(node).post("/offset?group=audited&topic=audited&to=earliest", "{}").ok(200);
+        nodes.api(node).delete("/group/audited").ok(204);
+        nodes.api(node).delete("/topic/audited").ok(204);
+      }
+    } finally {
+      logger.setLevel(level);
+      logger.detachAppender(appender);
+    }
+
+    List<String> expected =
+        List.of(
+            "changed topic.create",
+            "changed offset.reset",
+            "changed group.delete",
+            "changed topic.delete");
+    assertThat(appender.list)
+        .map(line -> line.getMessage() + " " + line.getKeyValuePairs().getFirst().value)
+        .containsExactlyElementsOf(NODE_IDS.stream().flatMap(_ -> expected.stream()).toList());
   }
 
   @Test

@@ -58,6 +58,7 @@ class PermissionsTest {
       POST /cluster/none/backup | o
       POST /cluster/none/backup?to=s3://name%3Fendpoint=http://host |
       GET /backup | o
+      POST /backup/list?from=/none | o
       DELETE /backup/none | o
       GET /backup/none/progress | o
       GET /restore | o
@@ -395,18 +396,14 @@ class PermissionsTest {
     String changeEntries = send("a", "GET /audit?outcome=changed&max_entries=1000").body();
 
     assertThat(allEntries)
-        .contains(
-            "\"method\":\"POST\",\"path\":\"/token\","
-                + "\"fields\":\"{\\\"name\\\":\\\"audited\\\",\\\"role\\\":\\\"admin\\\"}\",\"status\":\"201\"")
-        .contains("\"path\":\"/token/audited\",\"fields\":\"\",\"status\":\"204\"")
-        .contains("\"path\":\"/token/audited\",\"fields\":\"\",\"status\":\"403\"")
-        .contains("\"outcome\":\"denied\",\"caller\":\"w\"")
-        .doesNotContain(
-            "private", "\"method\":\"GET\",\"path\":\"/token\",\"fields\":\"\",\"status\":\"200\"");
+        .contains("\"operation\":\"token.create\",\"cluster\":\"\",\"resource\":\"audited\"")
+        .contains("\"operation\":\"token.revoke\",\"cluster\":\"\",\"resource\":\"audited\"")
+        .contains("\"error\":\"forbidden\",\"caller\":\"w\"")
+        .doesNotContain("private");
     String secret = created.substring(created.indexOf("ottla_"), created.indexOf("\",\"role\""));
     assertThat(secret).hasSizeGreaterThan(20);
     assertThat(allEntries).doesNotContain(secret, "ottla_");
-    assertThat(changeEntries).contains("\"status\":\"204\"").doesNotContain("denied");
+    assertThat(changeEntries).contains("token.revoke").doesNotContain("denied", "GET");
     assertThat(send("a", "GET /audit?outcome=all").body()).contains("\"field\":\"outcome\"");
     assertThat(send("a", "GET /audit?max_entries=1001").body())
         .contains("\"field\":\"max_entries\"");

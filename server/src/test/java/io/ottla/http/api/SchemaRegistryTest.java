@@ -230,7 +230,7 @@ class SchemaRegistryTest {
         """);
 
     assertThat(call("GET", "/audit", "").findParents("caller"))
-        .filteredOn(entry -> entry.required("status").asString().equals("200"))
+        .filteredOn(entry -> entry.required("outcome").asString().equals("changed"))
         .map(entry -> entry.required("caller").asString())
         .filteredOn(caller -> !caller.equals("root"))
         .containsExactlyInAnyOrder("producer", "ci");

@@ -360,11 +360,7 @@ class WebhooksTest {
     send("POST", "/webhook", "{'name': '$ a', 'topics': ['$'], 'url': 'http://127.0.0.1:1'}")
         .ok(201);
 
-    assertThat(api.get("/audit").ok(200).findValuesAsString("fields"))
-        .contains(
-            "{'name':'$\\u0020a','topics':['$'],'url':'(hidden)'}"
-                .replace('\'', '"')
-                .replace("$", name));
+    assertThat(api.get("/audit").ok(200).findValuesAsString("resource")).contains(name + " a");
   }
 
   @Test

@@ -27,6 +27,20 @@ final class InMemoryRequests {
       int version,
       ApiMessage body) {
     ApiKeys key = ApiKeys.forId(body.apiKey());
+    ByteBuffer responses = exchange(server, cluster, password, version, body);
+    assertThat(responses.remaining()).as("response to %s with %s", key, password).isPositive();
+    responses.position(responses.position() + 8 + key.responseHeaderVersion((short) version));
+    return AbstractResponse.parseResponse(key, new ByteBufferAccessor(responses), (short) version);
+  }
+
+  /** Like {@link #send}, but returns the bytes of the response, which may be none. */
+  static ByteBuffer exchange(
+      KafkaServer server,
+      KafkaClusterFixture cluster,
+      String password,
+      int version,
+      ApiMessage body) {
+    ApiKeys key = ApiKeys.forId(body.apiKey());
     InMemoryTransportLayer transport =
         new InMemoryTransportLayer(
             serialize(
@@ -42,9 +56,7 @@ final class InMemoryRequests {
     for (int i = 0; i < 2; i++) {
       responses.position(responses.getInt() + responses.position());
     }
-    assertThat(responses.remaining()).as("response to %s with %s", key, password).isPositive();
-    responses.position(responses.position() + 8 + key.responseHeaderVersion((short) version));
-    return AbstractResponse.parseResponse(key, new ByteBufferAccessor(responses), (short) version);
+    return responses;
   }
 
   private static byte[] serialize(ApiKeys key, int version, ApiMessage body) {

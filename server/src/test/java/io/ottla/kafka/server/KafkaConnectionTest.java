@@ -5,11 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Response;
-import io.ottla.security.audit.AuditEntry.AuditOutcome;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Queue;
 import java.util.Random;
@@ -189,25 +187,6 @@ class KafkaConnectionTest {
       assertThat(events).containsExactly("published", "published", "heartbeat");
       assertThat(correlationIds(responses)).containsExactly(3);
       assertThat(fixture.memory.reservedBytes()).isZero();
-    }
-  }
-
-  @Test
-  void auditsMutatingRequests() {
-    try (KafkaServerFixture fixture = new KafkaServerFixture(KafkaServerFixture.stubApis())) {
-      fixture.exchange(
-          messages.request(ApiKeys.METADATA, VERSION, 1),
-          messages.request(ApiKeys.CREATE_TOPICS, VERSION, 2));
-
-      assertThat(fixture.auditLog.newest(EnumSet.allOf(AuditOutcome.class), 10))
-          .singleElement()
-          .satisfies(
-              entry -> {
-                assertThat(entry.method()).isEqualTo("CreateTopics");
-                assertThat(entry.outcome()).isEqualTo(AuditOutcome.CHANGED);
-                assertThat(entry.status()).isEqualTo("NONE");
-                assertThat(entry.fields()).contains("topics=");
-              });
     }
   }
 

@@ -29,7 +29,7 @@ final class KafkaServerFixture implements AutoCloseable {
       Set.of(ApiKeys.API_VERSIONS, ApiKeys.SASL_HANDSHAKE, ApiKeys.SASL_AUTHENTICATE);
 
   final MemoryPool memory = new MemoryPool(64 << 20);
-  final AuditLog auditLog = new AuditLog();
+
   final KafkaRequestMetrics metrics = new KafkaRequestMetrics();
 
   private final KafkaServer server;
@@ -50,7 +50,14 @@ final class KafkaServerFixture implements AutoCloseable {
     server =
         KafkaServer.start(
             new KafkaServer.Config(
-                "127.0.0.1", HTTP_URL, authenticators, tls, 20_000, memory, timeouts, auditLog),
+                "127.0.0.1",
+                HTTP_URL,
+                authenticators,
+                tls,
+                20_000,
+                memory,
+                timeouts,
+                new AuditLog()),
             null,
             ApiTable.of(apis),
             metrics);

@@ -162,8 +162,8 @@ class OwnershipTest {
         .allMatch(
             entry -> entry.contains("\"protocol\":\"kafka\",\"method\":\"ShareGroupHeartbeat\""))
         .satisfiesExactly(
-            entry -> assertThat(entry).contains("altered=team-audit?topics=[orders,?extra]"),
-            entry -> assertThat(entry).contains("ada", "created=team-audit?topics=[orders]"));
+            entry -> assertThat(entry).contains("queue.alter", "[orders, extra]"),
+            entry -> assertThat(entry).contains("ada", "queue.create", "[orders]"));
   }
 
   @Test

@@ -23,6 +23,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
@@ -66,6 +67,12 @@ final class SecuredServerFixture implements AutoCloseable {
   }
 
   SecuredServerFixture(Path directory, Map<String, String> permissionsByName) throws IOException {
+    this(directory, permissionsByName, /* autoCreateTopics= */ false);
+  }
+
+  SecuredServerFixture(
+      Path directory, Map<String, String> permissionsByName, boolean autoCreateTopics)
+      throws IOException {
     var authenticators =
         AuthenticatorChain.of(List.of(new NameAuthenticator(permissionsByName)), Optional.empty());
     var tokens =
@@ -85,7 +92,7 @@ final class SecuredServerFixture implements AutoCloseable {
                 KafkaServer.Timeouts.DEFAULT,
                 auditLog),
             cluster.services(),
-            /* autoCreateTopics= */ false);
+            autoCreateTopics);
     var security =
         new HttpServer.Security(
             authenticators,
@@ -122,6 +129,13 @@ final class SecuredServerFixture implements AutoCloseable {
 
   AbstractResponse kafka(String caller, int version, ApiMessage body) {
     return InMemoryRequests.send(kafka, cluster, caller, version, body);
+  }
+
+  /**
+   * Sends a request that gets no response, and returns the bytes that followed the authentication.
+   */
+  ByteBuffer kafkaWithoutResponse(String caller, int version, ApiMessage body) {
+    return InMemoryRequests.exchange(kafka, cluster, caller, version, body);
   }
 
   ServingCluster servingCluster() {

@@ -13,8 +13,7 @@ import java.util.Optional;
 /** Creates Kafka servers and their parts for tests. */
 public final class TestKafkaServers {
   /** The policy that never creates topics. */
-  public static final AutoTopicCreation NO_AUTO_CREATION =
-      new AutoTopicCreation(false, (_, _) -> {});
+  public static final AutoTopicCreation NO_AUTO_CREATION = new AutoTopicCreation(false);
 
   private TestKafkaServers() {}
 
@@ -39,6 +38,6 @@ public final class TestKafkaServers {
 
   /** Returns all APIs that the server implements, in no particular order. */
   static Collection<Api<?>> allApis() {
-    return ApiTable.standard(NO_AUTO_CREATION, (_, _) -> {}).all();
+    return ApiTable.standard(NO_AUTO_CREATION).all();
   }
 }

@@ -1,10 +1,13 @@
 package io.ottla.security.audit;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import io.ottla.security.audit.AuditEntry.AuditOutcome;
+import java.time.Instant;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -12,11 +15,57 @@ import org.junit.jupiter.api.Test;
 class AuditLogTest {
   private static final Set<AuditOutcome> ALL_KINDS = EnumSet.allOf(AuditOutcome.class);
 
-  private final AuditLog log = new AuditLog();
+  private Instant now = Instant.EPOCH;
+  private final AuditLog log = new AuditLog(() -> now);
 
   private void add(AuditOutcome kind, String path) {
+    log.write(kind, AuditLog.Details.ofRequest(""), origin(path));
+  }
+
+  private static AuditedRequest.Origin origin(String path) {
+    return new AuditedRequest.Origin(Optional.empty(), "::1", "http", "POST", path);
+  }
+
+  private void readWebhook(String name) {
     log.write(
-        kind, Optional.empty(), "::1", new AuditLog.Operation("http", "POST", path, "", "200"));
+        AuditOutcome.REVEALED,
+        new AuditLog.Details(OperationType.WEBHOOK_READ, "c1", name, Map.of(), ""),
+        origin("/" + name));
+  }
+
+  @Test
+  void repeatedReadOfWebhookIsLoggedAgainAfterAChangeOrSomeTime() {
+    readWebhook("a");
+    readWebhook("a");
+    readWebhook("b");
+    add(AuditOutcome.CHANGED, "/change");
+    readWebhook("a");
+    readWebhook("a");
+    now = now.plus(AuditLog.REPEATED_READ_WINDOW);
+    readWebhook("a");
+
+    assertThat(paths(ALL_KINDS, 10).reversed()).containsExactly("/a", "/b", "/change", "/a", "/a");
+  }
+
+  @Test
+  void operationThatAnExceptionLeavesRunningGetsTheErrorOfTheRequest() {
+    var request = new AuditedRequest(log, () -> origin("/topic"));
+    request.call(
+        () -> AuditedOperation.begin(OperationType.TOPIC_CREATE, "t").with("partitions", 3));
+
+    request.fail("internal_error", true);
+
+    assertThat(log.newest(ALL_KINDS, 10))
+        .extracting(
+            AuditEntry::outcome, AuditEntry::resource, AuditEntry::fields, AuditEntry::error)
+        .containsExactly(
+            tuple(AuditOutcome.FAILED, "t", Map.of("partitions", "3"), "internal_error"));
+  }
+
+  @Test
+  void escapedValueCannotEndItsFieldOrLine() {
+    assertThat(LogValues.escape("a \"b\"\n"))
+        .isEqualTo(String.join("\\", "a", "u0020", "u0022b", "u0022", "u000a"));
   }
 
   private List<String> paths(Set<AuditOutcome> kinds, int limit) {

@@ -30,7 +30,9 @@ public final class Backups {
    * @param from the location; null for the server's bucket
    */
   public BackupListing status(@Nullable String from) {
-    return BackupListing.of(send(Request.get("backup").query("from", from), ClusterClient.TIMEOUT));
+    Request request =
+        from == null ? Request.get("backup") : Request.post("backup", "list").field("from", from);
+    return BackupListing.of(send(request, ClusterClient.TIMEOUT));
   }
 
   /**

@@ -101,6 +101,7 @@ public final class CallerRoutes {
         .filter(outcome -> outcome.text().equals(filter.get()))
         .findAny()
         .map(Set::of)
-        .orElseThrow(() -> fields.invalid("outcome", "must be one of changed, denied"));
+        .orElseThrow(
+            () -> fields.invalid("outcome", "must be one of changed, revealed, failed, denied"));
   }
 }

@@ -58,6 +58,7 @@ public final class BackupRoutes {
   public List<Route> routes() {
     return List.of(
         Route.of("GET", "/backup", this::list).requires(OPERATE),
+        Route.of("POST", "/backup/list", this::listAt).requires(OPERATE),
         Route.of("DELETE", "/backup/{name}", this::delete).requires(OPERATE),
         Route.of("GET", "/backup/{name}/progress", this::progress).requires(OPERATE),
         Route.of("POST", "/cluster/{name}/backup", this::backUp).requires(OPERATE),
@@ -87,9 +88,25 @@ public final class BackupRoutes {
     }
   }
 
-  /** {@code GET /backup}: lists the backups in a bucket. */
+  /** {@code GET /backup}: lists the backups in the server's bucket. */
   private Reply list(Request request) throws InvalidJsonException, ProblemException {
-    Optional<BucketUrl> from = parseLocation(request, request.fields(Set.of("from")), "from");
+    request.fields(Set.of());
+    return listingOf(Optional.empty());
+  }
+
+  /**
+   * {@code POST /backup/list}: lists the backups at another location. The server sends its
+   * credentials there, so this is not a GET, which a link could trigger.
+   */
+  private Reply listAt(Request request) throws InvalidJsonException, ProblemException {
+    Fields fields = request.fields(Set.of("from"));
+    if (!fields.has("from")) {
+      throw fields.missing("from");
+    }
+    return listingOf(parseLocation(request, fields, "from"));
+  }
+
+  private Reply listingOf(Optional<BucketUrl> from) throws ProblemException {
     BackupListing listing = orProblem(services.backups().list(from));
     return Reply.json(
         200,

@@ -28,12 +28,8 @@ public final class RegistryErrors {
       return reply;
     }
     Object code = problem.attributes().getOrDefault(ERROR_CODE, confluentCode(problem));
-    Reply adapted =
-        Reply.problem(problem.with(ERROR_CODE, code).with("message", problem.detail()))
-            .withHeaders(reply.headers());
-    return problem.code().equals("not_committed")
-        ? adapted.withHeader(Reply.CHANGED_HEADER, "true")
-        : adapted;
+    return Reply.problem(problem.with(ERROR_CODE, code).with("message", problem.detail()))
+        .withHeaders(reply.headers());
   }
 
   private static int confluentCode(Problem problem) {

@@ -22,13 +22,6 @@ final class RegistryJson {
     return Reply.json(200, new Body(value));
   }
 
-  /** Returns the response to a request that may have changed the registry. */
-  static Reply reply(SchemaPlanner.Plan<?> plan, Object value) {
-    return plan.change().isPresent()
-        ? reply(value).withHeader(Reply.CHANGED_HEADER, "true")
-        : reply(value);
-  }
-
   static Map<String, Object> schema(SchemaDefinition definition, String text) {
     Map<String, Object> members = new LinkedHashMap<>();
     if (!definition.type().equals(SchemaFormat.AVRO.name())) {

@@ -13,6 +13,7 @@ import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.audit.OperationType;
 import io.ottla.security.authorization.Owner;
 import io.ottla.service.admin.schema.Registration;
 import io.ottla.service.admin.schema.SchemaPlanner;
@@ -147,7 +148,8 @@ record RegistryRequest(Request http, Schemas schemas) {
     return orProblem(schemas.current(cluster()));
   }
 
-  <T> ServiceResult<Plan<T>> change(Function<SchemaPlanner, ServiceResult<Plan<T>>> planning) {
-    return schemas.change(cluster(), planning);
+  <T> ServiceResult<Plan<T>> change(
+      OperationType type, Function<SchemaPlanner, ServiceResult<Plan<T>>> planning) {
+    return schemas.change(cluster(), type, subject(), planning);
   }
 }

@@ -8,6 +8,7 @@ import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.wire.response.Reply;
+import io.ottla.security.audit.OperationType;
 import io.ottla.service.admin.schema.SchemaPlanner;
 import io.ottla.state.schema.Compatibility;
 import io.ottla.state.schema.RegistryMode;
@@ -49,7 +50,8 @@ final class SettingsHandlers {
           "Invalid compatibility level. Use one of " + List.of(Compatibility.values()) + ".");
     }
     var update = new SubjectSettings(level, fields.bool("normalize"), Optional.empty());
-    return reply(configure(request, update::orElse), RegistryJson.config(update, COMPATIBILITY));
+    configure(request, update::orElse);
+    return reply(RegistryJson.config(update, COMPATIBILITY));
   }
 
   static Reply resetConfig(RegistryRequest request) throws ProblemException {
@@ -74,7 +76,10 @@ final class SettingsHandlers {
           RegistryErrors.INVALID_MODE, "Invalid mode. Use READWRITE, READONLY or IMPORT.");
     }
     boolean force = request.flag("force");
-    orProblem(request.change(planner -> planner.setMode(request.subject(), mode, force)));
+    orProblem(
+        request.change(
+            OperationType.SCHEMA_CONFIGURE,
+            planner -> planner.setMode(request.subject(), mode, force)));
     return reply(Map.of(MODE, mode));
   }
 
@@ -85,7 +90,10 @@ final class SettingsHandlers {
 
   private static SchemaPlanner.Plan<SubjectSettings> configure(
       RegistryRequest request, UnaryOperator<SubjectSettings> update) throws ProblemException {
-    return orProblem(request.change(planner -> planner.configure(request.subject(), update)));
+    return orProblem(
+        request.change(
+            OperationType.SCHEMA_CONFIGURE,
+            planner -> planner.configure(request.subject(), update)));
   }
 
   /** Fails if a subject inherits a setting, unless the request asks for the inherited value. */

@@ -9,6 +9,7 @@ import io.ottla.http.problem.ProblemException;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.audit.OperationType;
 import io.ottla.service.admin.schema.Registration;
 import io.ottla.service.admin.schema.SchemaQueries;
 import io.ottla.state.schema.SchemaRegistry;
@@ -72,7 +73,7 @@ final class SubjectHandlers {
   static Reply register(RegistryRequest request) throws InvalidJsonException, ProblemException {
     Registration registration = request.registration();
     var plan = orProblem(request.schemas().register(request.cluster(), registration));
-    return reply(plan, RegistryJson.registered(plan.result(), registration.definition()));
+    return reply(RegistryJson.registered(plan.result(), registration.definition()));
   }
 
   static Reply lookUp(RegistryRequest request) throws InvalidJsonException, ProblemException {
@@ -123,7 +124,10 @@ final class SubjectHandlers {
 
   static Reply delete(RegistryRequest request) throws InvalidJsonException, ProblemException {
     boolean permanent = request.flag("permanent");
-    var result = request.change(planner -> planner.deleteSubject(request.subject(), permanent));
+    var result =
+        request.change(
+            OperationType.SCHEMA_DELETE,
+            planner -> planner.deleteSubject(request.subject(), permanent));
     if (result instanceof ServiceResult.Rejected<?>(ServiceError error)) {
       Problem problem = Problem.of(error);
       throw switch (error.code()) {
@@ -143,7 +147,9 @@ final class SubjectHandlers {
     OptionalInt number = request.versionNumber();
     var plan =
         orProblem(
-            request.change(planner -> planner.deleteVersion(request.subject(), number, permanent)));
+            request.change(
+                OperationType.SCHEMA_DELETE,
+                planner -> planner.deleteVersion(request.subject(), number, permanent)));
     return reply(plan.result().getFirst());
   }
 

@@ -106,16 +106,25 @@ public final class WebhookRoutes {
       Optional<AttemptJson> lastAttempt) {}
 
   private WebhookJson toJson(Request request, ServedQueue queue) throws ProblemException {
+    return toJson(request, queue, managedQueues(request).revealEndpoints(List.of(queue)));
+  }
+
+  private WebhookJson toJson(Request request, ServedQueue queue, Map<UUID, Webhook> endpoints)
+      throws ProblemException {
     Map<UUID, AttemptPage> logs = orProblem(AttemptLogs.summarize(List.of(queue)));
-    return toJson(request, queue, services.webhooks().state(queue), logs);
+    return toJson(request, queue, services.webhooks().state(queue), logs, endpoints);
   }
 
   private WebhookJson toJson(
-      Request request, ServedQueue queue, WebhookState state, Map<UUID, AttemptPage> logs)
+      Request request,
+      ServedQueue queue,
+      WebhookState state,
+      Map<UUID, AttemptPage> logs,
+      Map<UUID, Webhook> endpoints)
       throws ProblemException {
-    boolean isManager = managedQueues(request).mayManage(queue);
     Webhook webhook = queue.queue().webhook().orElseThrow();
-    Optional<Webhook> confidential = Optional.of(webhook).filter(_ -> isManager);
+    Optional<Webhook> confidential = Optional.ofNullable(endpoints.get(queue.queue().id()));
+    boolean isManager = confidential.isPresent();
     AttemptPage log = logs.getOrDefault(queue.queue().id(), AttemptPage.EMPTY);
     return new WebhookJson(
         QueueJson.of(services, request.permissions(), queue),
@@ -171,7 +180,7 @@ public final class WebhookRoutes {
     ServedQueue queue =
         QueueRoutes.create(
             managedQueues(request), fields, Webhooks.DEFAULT_SETTINGS, Optional.of(webhook));
-    return Reply.json(201, toJson(request, queue));
+    return Reply.json(201, toJson(request, queue, Map.of(queue.queue().id(), webhook)));
   }
 
   record WebhookListJson(
@@ -213,9 +222,11 @@ public final class WebhookRoutes {
         selected.stream().filter(queue -> cursorOf(queue).compareTo(after) > 0).toList();
     List<ServedQueue> listed = ServedQueue.batched(remaining.stream().limit(limit).toList());
     Map<UUID, AttemptPage> logs = orProblem(AttemptLogs.summarize(listed));
+    Map<UUID, Webhook> endpoints = managedQueues(request).revealEndpoints(listed);
     List<WebhookJson> page = new ArrayList<>();
     for (ServedQueue queue : listed) {
-      toJsonUnlessDeleted(request, queue, stateOf.apply(queue), logs).ifPresent(page::add);
+      toJsonUnlessDeleted(request, queue, stateOf.apply(queue), logs, endpoints)
+          .ifPresent(page::add);
     }
     Optional<String> next =
         limit > 0 && remaining.size() > limit
@@ -228,10 +239,14 @@ public final class WebhookRoutes {
   }
 
   private Optional<WebhookJson> toJsonUnlessDeleted(
-      Request request, ServedQueue queue, WebhookState state, Map<UUID, AttemptPage> logs)
+      Request request,
+      ServedQueue queue,
+      WebhookState state,
+      Map<UUID, AttemptPage> logs,
+      Map<UUID, Webhook> endpoints)
       throws ProblemException {
     try {
-      return Optional.of(toJson(request, queue, state, logs));
+      return Optional.of(toJson(request, queue, state, logs, endpoints));
     } catch (ProblemException e) {
       if (queue.refresh().isPresent()) {
         throw e;

@@ -11,9 +11,6 @@ import java.util.Optional;
 
 /** An HTTP response, either buffered or streamed. */
 public sealed interface Reply {
-  /** Marks a response for the audit log, on a route that most clients call without any effect. */
-  String CHANGED_HEADER = "Ottla-Changed";
-
   /** The {@code WWW-Authenticate} challenge for bearer tokens. */
   String BEARER_CHALLENGE = "Bearer realm=\"ottla\"";
 

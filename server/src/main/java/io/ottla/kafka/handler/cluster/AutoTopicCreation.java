@@ -3,7 +3,6 @@ package io.ottla.kafka.handler.cluster;
 import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.kafka.request.Call;
-import io.ottla.kafka.request.Client;
 import io.ottla.kafka.request.ErrorCodes;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
@@ -14,7 +13,6 @@ import io.ottla.service.admin.TopicRequest;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.BiConsumer;
 import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,17 +31,12 @@ public final class AutoTopicCreation {
   private static final int MAX_LOGGED_TOPICS = 100;
 
   private final boolean enabled;
-  private final BiConsumer<Client, String> onCreated;
+
   private final Set<String> loggedTopics = ConcurrentHashMap.newKeySet();
 
-  /**
-   * Creates the policy for a server.
-   *
-   * @param onCreated called with the client and the topic name after a topic has been created
-   */
-  public AutoTopicCreation(boolean enabled, BiConsumer<Client, String> onCreated) {
+  /** Creates the policy for a server. */
+  public AutoTopicCreation(boolean enabled) {
     this.enabled = enabled;
-    this.onCreated = onCreated;
   }
 
   /** Returns whether missing topics are created on first use. */
@@ -91,7 +84,7 @@ public final class AutoTopicCreation {
             "created topic on first use (kafka_auto_create_topics): cluster={} topic={}",
             cluster,
             topic);
-        onCreated.accept(call.client(), topic);
+
         yield Errors.NONE;
       }
       case ServiceResult.Rejected<TopicDescription>(ServiceError error) ->

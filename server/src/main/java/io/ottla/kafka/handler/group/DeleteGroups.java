@@ -7,6 +7,8 @@ import io.ottla.kafka.request.Response;
 import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.audit.AuditedOperation;
+import io.ottla.security.audit.OperationType;
 import io.ottla.security.authorization.Action;
 import io.ottla.service.queue.Queues;
 import org.apache.kafka.common.message.DeleteGroupsRequestData;
@@ -43,9 +45,12 @@ final class DeleteGroups implements Handler<DeleteGroupsRequestData> {
     Queues queues = call.services().queues(call.permissions(), Action.MANAGE_QUEUE);
     ServiceResult<Done> result =
         queues.exists(cluster, groupId)
-            ? queues
-                .find(cluster, groupId)
-                .then(call.services().shareMembers()::requireNoMembers)
+            ? AuditedOperation.begin(OperationType.QUEUE_DELETE, groupId)
+                .in(cluster.name())
+                .endIfRejected(
+                    queues
+                        .find(cluster, groupId)
+                        .then(call.services().shareMembers()::requireNoMembers))
                 .then(queues::delete)
             : call.services().coordinatedGroups(call.permissions()).delete(cluster, groupId);
     return switch (result) {

@@ -289,7 +289,8 @@ final class ProduceResponses {
       for (PartitionProduceResponse partition : topic.partitionResponses()) {
         if (partition.errorCode() != Errors.NONE.code()) {
           return new Response.Close(
-              "failed to append a batch with acks=0: " + partition.errorMessage());
+              "failed to append a batch with acks=0: " + partition.errorMessage(),
+              Errors.forCode(partition.errorCode()));
         }
       }
     }

@@ -7,7 +7,6 @@ import io.ottla.kafka.handler.group.GroupErrors;
 import io.ottla.kafka.handler.group.GroupOperations;
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Call;
-import io.ottla.kafka.request.Client;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
 import io.ottla.platform.memory.MemoryPool;
@@ -20,12 +19,10 @@ import io.ottla.service.queue.Queues;
 import io.ottla.service.queue.ServedQueue;
 import io.ottla.service.queue.ShareMembers;
 import io.ottla.service.queue.ShareMembers.ShareMember;
-import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Topic;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.message.ShareFetchRequestData;
@@ -52,18 +49,13 @@ public final class ShareGroups {
 
   private ShareGroups() {}
 
-  /**
-   * Returns the API definitions. All requests that they handle share one response memory pool.
-   *
-   * @param onQueueChange called with the client and a description after a heartbeat has created a
-   *     queue or added topics to it
-   */
-  public static List<Api<?>> apis(BiConsumer<Client, String> onQueueChange) {
-    Handler<ShareGroupHeartbeatRequestData> heartbeat = call -> heartbeat(call, onQueueChange);
+  /** Returns the API definitions. All requests that they handle share one response memory pool. */
+  public static List<Api<?>> apis() {
     MemoryPool responseMemory = new MemoryPool(RESPONSE_MEMORY_BYTES);
     Handler<ShareFetchRequestData> fetch = call -> ShareFetch.fetch(call, responseMemory);
     return List.of(
-        Api.of(ApiKeys.SHARE_GROUP_HEARTBEAT, 1, 1, Api.SMALL_REQUEST_BYTES, heartbeat),
+        Api.of(
+            ApiKeys.SHARE_GROUP_HEARTBEAT, 1, 1, Api.SMALL_REQUEST_BYTES, ShareGroups::heartbeat),
         Api.ofRead(ApiKeys.SHARE_GROUP_DESCRIBE, 1, 1, ShareGroups::describe),
         Api.of(ApiKeys.SHARE_FETCH, 1, 2, Api.SMALL_REQUEST_BYTES, fetch),
         Api.of(ApiKeys.SHARE_ACKNOWLEDGE, 1, 2, Api.SMALL_REQUEST_BYTES, ShareFetch::acknowledge),
@@ -109,8 +101,7 @@ public final class ShareGroups {
     return result instanceof ServiceResult.Ok<T>(T value) ? Optional.of(value) : Optional.empty();
   }
 
-  private static Response heartbeat(
-      Call<ShareGroupHeartbeatRequestData> call, BiConsumer<Client, String> onQueueChange) {
+  private static Response heartbeat(Call<ShareGroupHeartbeatRequestData> call) {
     ShareGroupHeartbeatRequestData request = call.body();
     var response =
         new ShareGroupHeartbeatResponseData()
@@ -119,7 +110,7 @@ public final class ShareGroups {
     var assignment = new ShareGroupHeartbeatResponseData.Assignment();
     var result =
         queuesIfCoordinator(call, request.groupId(), Action.CONSUME)
-            .then(queues -> updateMembership(call, queues, onQueueChange));
+            .then(queues -> updateMembership(call, queues));
     for (Topic topic :
         valueOrSetError(result, response::setErrorCode, response::setErrorMessage)
             .orElse(List.of())) {
@@ -140,9 +131,7 @@ public final class ShareGroups {
    * subscribed topics that exist.
    */
   private static ServiceResult<List<Topic>> updateMembership(
-      Call<ShareGroupHeartbeatRequestData> call,
-      Queues queues,
-      BiConsumer<Client, String> onQueueChange) {
+      Call<ShareGroupHeartbeatRequestData> call, Queues queues) {
     ServingCluster cluster = call.broker().cluster();
     ShareMembers members = call.services().shareMembers();
     String group = call.body().groupId();
@@ -171,13 +160,11 @@ public final class ShareGroups {
             .flatMap(name -> cluster.view().topic(name).stream())
             .toList();
     String host = call.client().address().toString();
-    Optional<Queue> before = cluster.view().queue(group);
+
     return queues
         .createOrUpdate(cluster, group, topicNames, queue -> queue)
         .then(
-            after -> {
-              describeChange(before, after.queue())
-                  .ifPresent(change -> onQueueChange.accept(call.client(), change));
+            _ -> {
               members.put(
                   cluster,
                   group,
@@ -186,14 +173,6 @@ public final class ShareGroups {
                   new ShareMember(memberId, call.client().id(), host, topicNames));
               return ServiceResult.ok(topics);
             });
-  }
-
-  private static Optional<String> describeChange(Optional<Queue> before, Queue after) {
-    if (before.isPresent() && before.get().topics().containsAll(after.topics())) {
-      return Optional.empty();
-    }
-    String action = before.isEmpty() ? "created" : "altered";
-    return Optional.of("%s=%s topics=%s".formatted(action, after.name(), after.topics()));
   }
 
   private static List<Integer> partitions(Topic topic) {

@@ -9,6 +9,8 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Response;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.audit.AuditedOperation;
+import io.ottla.security.audit.OperationType;
 import io.ottla.security.authorization.Action;
 import io.ottla.service.queue.QueuePartition;
 import io.ottla.service.queue.Queues;
@@ -108,7 +110,7 @@ final class ShareOffsets {
                         servedQueue.partition(topic.topicName(), requested.partitionIndex()))
                 .map(
                     partition ->
-                        partition.reset(requested.startOffset())
+                        partition.reset(requested.startOffset()) instanceof ServiceResult.Ok
                             ? Errors.NONE
                             : Errors.REQUEST_TIMED_OUT)
                 .orElse(Errors.UNKNOWN_TOPIC_OR_PARTITION);
@@ -125,7 +127,11 @@ final class ShareOffsets {
     ServingCluster cluster = call.broker().cluster();
     return queues
         .createOrUpdate(cluster, group, List.of(), unchanged -> unchanged)
-        .then(call.services().shareMembers()::requireNoMembers)
+        .then(
+            queue ->
+                queue
+                    .beginAudit(OperationType.QUEUE_RESET)
+                    .endIfRejected(call.services().shareMembers().requireNoMembers(queue)))
         .then(_ -> queues.createOrUpdate(cluster, group, topics, unchanged -> unchanged));
   }
 
@@ -155,9 +161,11 @@ final class ShareOffsets {
 
   private static ServiceResult<ServedQueue> alterIfNoMembers(
       Call<?> call, Queues queues, String group, UnaryOperator<Queue> change) {
-    return queues
-        .find(call.broker().cluster(), group)
-        .then(call.services().shareMembers()::requireNoMembers)
+    ServingCluster cluster = call.broker().cluster();
+    return AuditedOperation.begin(OperationType.QUEUE_ALTER, group)
+        .in(cluster.name())
+        .endIfRejected(
+            queues.find(cluster, group).then(call.services().shareMembers()::requireNoMembers))
         .then(queue -> queues.alter(queue, change));
   }
 }

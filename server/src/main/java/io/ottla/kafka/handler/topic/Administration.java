@@ -7,6 +7,7 @@ import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.audit.AuditedRequest;
 import io.ottla.security.authorization.Action;
 import io.ottla.service.admin.ClusterDescription;
 import java.util.Collection;
@@ -39,7 +40,10 @@ public final class Administration {
    * Returns the results in request order.
    */
   static <T, R> List<R> applyConcurrently(Collection<T> items, Function<T, R> change) {
-    return items.stream().gather(Gatherers.mapConcurrent(MAX_CONCURRENT_CHANGES, change)).toList();
+    return items.stream()
+        .gather(
+            Gatherers.mapConcurrent(MAX_CONCURRENT_CHANGES, AuditedRequest.inCurrentScope(change)))
+        .toList();
   }
 
   /** Like {@link #authorize}, but also rejects the request if the controller is on another node. */

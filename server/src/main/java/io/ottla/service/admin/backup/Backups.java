@@ -12,6 +12,8 @@ import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.audit.AuditedOperation;
+import io.ottla.security.audit.OperationType;
 import io.ottla.storage.bucket.Bucket;
 import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.BucketUrl;
@@ -95,8 +97,10 @@ public final class Backups {
                   BackupListing.read(
                       bucket, bucket.listings(), deployment.onlineClusters(), LIST_TIMEOUT));
     }
+    var audit = AuditedOperation.begin(OperationType.BACKUP_LIST, "").with("from", from);
     try (ObjectStore store = from.get().open()) {
-      return ServiceResult.ok(BackupListing.read(store, externalListings, List.of(), LIST_TIMEOUT));
+      return audit.end(
+          ServiceResult.ok(BackupListing.read(store, externalListings, List.of(), LIST_TIMEOUT)));
     }
   }
 
@@ -106,13 +110,23 @@ public final class Backups {
    * @param takesOver whether a fenced cluster replaces the backup's current writer
    */
   public ServiceResult<CompletedBackup> backUp(String name, boolean takesOver) {
-    return deployment
-        .resolveCluster(Optional.of(name))
-        .then(cluster -> upload(cluster, archiver -> archiver.backUpNow(takesOver)));
+    var audit =
+        AuditedOperation.begin(OperationType.BACKUP_CREATE, name)
+            .in(name)
+            .with("take_over", takesOver);
+    return audit.end(
+        deployment
+            .resolveCluster(Optional.of(name))
+            .then(cluster -> upload(cluster, archiver -> archiver.backUpNow(takesOver))));
   }
 
   /** Blocks until a self-contained backup of the cluster is at the given location. */
   public ServiceResult<CompletedBackup> backUpTo(String name, BucketUrl to) {
+    var audit = AuditedOperation.begin(OperationType.BACKUP_CREATE, name).in(name).with("to", to);
+    return audit.end(writeTo(name, to));
+  }
+
+  private ServiceResult<CompletedBackup> writeTo(String name, BucketUrl to) {
     if (to instanceof BucketUrl.Directory(Path path)
         && deployment.restorer().isDeletedBeforeRestore(path)) {
       return ServiceResult.rejected(
@@ -222,13 +236,15 @@ public final class Backups {
    * @param isForced whether to delete it even though another deployment may be using it
    */
   public ServiceResult<Done> delete(String name, boolean isForced) {
-    return runExclusively(
-        () ->
-            deployment
-                .confirmClusters(Optional.empty())
-                .then(_ -> requireBucket())
-                .then(bucket -> find(bucket, name))
-                .then(archive -> delete(name, archive, isForced)));
+    var audit = AuditedOperation.begin(OperationType.BACKUP_DELETE, name).with("force", isForced);
+    return audit.end(
+        runExclusively(
+            () ->
+                deployment
+                    .confirmClusters(Optional.empty())
+                    .then(_ -> requireBucket())
+                    .then(bucket -> find(bucket, name))
+                    .then(archive -> delete(name, archive, isForced))));
   }
 
   private ServiceResult<Done> delete(String name, ClusterArchive archive, boolean isForced) {

@@ -13,6 +13,8 @@ import io.ottla.cluster.runtime.Deployment;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.audit.AuditedOperation;
+import io.ottla.security.audit.OperationType;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.state.metadata.ClusterIdentity;
@@ -105,14 +107,36 @@ public final class RestoreBackup {
    */
   public ServiceResult<RestorePointSummary> restoreCluster(
       BackupSelector selector, boolean takesOver, boolean isDrill, RestoreProgress progress) {
+    var audit =
+        beginAudit(OperationType.CLUSTER_RESTORE, selector)
+            .with("take_over", takesOver)
+            .with("drill", isDrill);
     if (takesOver && (isDrill || selector.from().isPresent())) {
-      return ServiceResult.rejected(
-          ServiceError.invalid(
-              "take_over",
-              "take_over cannot be combined with drill or from, which leave the backup unchanged"));
+      return audit.end(
+          ServiceResult.rejected(
+              ServiceError.invalid(
+                  "take_over",
+                  "take_over cannot be combined with drill or from, which leave the backup"
+                      + " unchanged")));
     }
     var options = new ClusterRestorer.RestoreOptions(selector.from(), takesOver, isDrill);
-    return run(selector, point -> deployment.restorer().restore(point, options, progress));
+    return audit.end(
+        run(
+            selector,
+            point -> {
+              RestorePointSummary summary = point.summary();
+              audit
+                  .as(OperationType.CLUSTER_RESTORE, summary.cluster())
+                  .in(summary.cluster())
+                  .with("restore_point", summary.restorePoint());
+              return deployment.restorer().restore(point, options, progress);
+            }));
+  }
+
+  private static AuditedOperation beginAudit(OperationType type, BackupSelector selector) {
+    return AuditedOperation.begin(type, selector.cluster().orElse(""))
+        .with("from", selector.from())
+        .with("at", selector.at());
   }
 
   /**
@@ -121,21 +145,38 @@ public final class RestoreBackup {
    */
   public ServiceResult<RestoreResult> restoreTopics(
       BackupSelector selector, RestoreRequest request, RestoreProgress progress) {
-    return run(
-        selector,
-        point -> {
-          checkTopicNames(point, request);
-          try (ReplayedCluster backup = deployment.restorer().replay(point, progress)) {
-            Cluster cluster = findOrCreateCluster(request, backup.view().identity().orElseThrow());
-            // A cluster without topics may stem from a restore that failed before this step.
-            if (cluster.view().topics().stream().allMatch(Topic::internal)) {
-              var counters = point.unrecordedCounters(cluster.clock().millis(), new Random());
-              var skip = new MetadataCommand.SkipIds(counters.consumers(), counters.producers());
-              var _ = valueOrThrow(cluster.submit(skip, SUBMIT_TIMEOUT));
-            }
-            return new RestoreJob(cluster, backup, request, progress).run(coordinators);
-          }
-        });
+    var audit =
+        beginAudit(OperationType.TOPIC_RESTORE, selector)
+            .in(request.cluster())
+            .with("topics", request.topics())
+            .with("as", request.newName())
+            .with("commits", request.includeCommits())
+            .with("queues", request.replaysQueues() ? "replay" : "continue");
+    ServiceResult<RestoreResult> result =
+        run(
+            selector,
+            point -> {
+              audit
+                  .as(OperationType.TOPIC_RESTORE, point.summary().cluster())
+                  .with("restore_point", point.summary().restorePoint());
+              checkTopicNames(point, request);
+              try (ReplayedCluster backup = deployment.restorer().replay(point, progress)) {
+                Cluster cluster =
+                    findOrCreateCluster(request, backup.view().identity().orElseThrow());
+                // A cluster without topics may stem from a restore that failed before this step.
+                if (cluster.view().topics().stream().allMatch(Topic::internal)) {
+                  var counters = point.unrecordedCounters(cluster.clock().millis(), new Random());
+                  var skip =
+                      new MetadataCommand.SkipIds(counters.consumers(), counters.producers());
+                  var _ = valueOrThrow(cluster.submit(skip, SUBMIT_TIMEOUT));
+                }
+                return new RestoreJob(cluster, backup, request, progress).run(coordinators);
+              }
+            });
+    result
+        .toOptional()
+        .ifPresent(restored -> audit.in(restored.cluster()).with("topics", restored.topics()));
+    return audit.end(result);
   }
 
   /** Rejects the usual mistakes before the replay, which can take hours. */

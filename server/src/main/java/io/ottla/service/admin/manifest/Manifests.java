@@ -6,6 +6,8 @@ import io.ottla.cluster.runtime.Deployment;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.audit.AuditedOperation;
+import io.ottla.security.audit.OperationType;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.admin.Topics;
 import io.ottla.service.admin.manifest.ManifestPlanner.Step;
@@ -15,6 +17,7 @@ import io.ottla.service.resource.ManifestFields;
 import io.ottla.service.resource.ResourceChange;
 import io.ottla.service.webhook.Webhooks;
 import io.ottla.service.webhook.incoming.IncomingWebhooks;
+import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.IncomingWebhook;
 import io.ottla.state.metadata.Queue;
@@ -25,8 +28,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Applies and exports manifests on behalf of an operator. Thread-safe.
@@ -35,8 +36,6 @@ import org.slf4j.LoggerFactory;
  * Applying an export to its own cluster, or applying a manifest again, changes nothing.
  */
 public final class Manifests {
-  private static final Logger LOG = LoggerFactory.getLogger(Manifests.class);
-
   private final Deployment deployment;
   private final Topics topics;
   private final Queues queues;
@@ -167,20 +166,8 @@ public final class Manifests {
                 .formatted(completed, steps.size());
         return ServiceResult.rejected(step.location().locate(error.withContext(progress)));
       }
-      log(step.change());
     }
     return ServiceResult.ok(changesOf(steps));
-  }
-
-  private static void log(ResourceChange change) {
-    LOG.info(
-        "applied manifest entry: kind={} name={} created={} fields={}",
-        change.kind(),
-        change.name(),
-        change.isCreation(),
-        change.fields().stream()
-            .map(field -> field.name() + "=" + field.after().orElse("(default)"))
-            .toList());
   }
 
   private static List<ResourceChange> changesOf(List<Step> steps) {
@@ -203,12 +190,22 @@ public final class Manifests {
    */
   public ServiceResult<Export> export(
       Optional<String> cluster, boolean withUrls, boolean withSecrets) {
-    return deployment
-        .defaultCluster()
-        .preview(cluster)
-        .map(ServiceResult::ok)
-        .orElseGet(() -> currentCluster(cluster).map(ServingCluster::view))
-        .map(view -> export(view, withUrls, withSecrets));
+    var audit =
+        AuditedOperation.begin(OperationType.MANIFEST_EXPORT, "")
+            .in(cluster)
+            .with("with_urls", withUrls)
+            .with("with_secrets", withSecrets);
+    if (!withUrls && !withSecrets) {
+      audit.cancel();
+    }
+    ServiceResult<ClusterView> snapshot =
+        deployment
+            .defaultCluster()
+            .preview(cluster)
+            .map(ServiceResult::ok)
+            .orElseGet(() -> currentCluster(cluster).map(ServingCluster::view));
+    audit.in(snapshot.toOptional().flatMap(ClusterView::identity).map(ClusterIdentity::name));
+    return audit.end(snapshot.map(view -> export(view, withUrls, withSecrets)));
   }
 
   private static Export export(ClusterView view, boolean withUrls, boolean withSecrets) {

@@ -7,6 +7,8 @@ import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.audit.AuditedOperation;
+import io.ottla.security.audit.OperationType;
 import io.ottla.service.consumer.DeleteGroup;
 import io.ottla.service.coordinator.CoordinatorRuntime;
 import io.ottla.service.coordinator.GroupCoordinators;
@@ -130,7 +132,9 @@ public final class CoordinatedGroups {
   public ServiceResult<Done> delete(ServingCluster cluster, String name) {
     Optional<ServiceError> forbidden = operateResolver.authorization().checkGroup(cluster, name);
     return forbidden.isPresent()
-        ? ServiceResult.rejected(forbidden.get())
+        ? AuditedOperation.begin(OperationType.GROUP_DELETE, name)
+            .in(cluster.name())
+            .end(ServiceResult.rejected(forbidden.get()))
         : deleteGroup.delete(Optional.of(cluster.name()), name);
   }
 }

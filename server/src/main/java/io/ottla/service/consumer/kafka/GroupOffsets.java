@@ -8,7 +8,10 @@ import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.audit.AuditedOperation;
+import io.ottla.security.audit.OperationType;
 import io.ottla.service.consumer.offset.CommitRequest.PartitionOffset;
+import io.ottla.service.consumer.offset.OffsetAudit;
 import io.ottla.service.coordinator.ConsumerLookup;
 import io.ottla.service.coordinator.ConsumerRegistration;
 import io.ottla.service.coordinator.CoordinatorErrors;
@@ -112,14 +115,65 @@ public final class GroupOffsets {
     return validateAndCommit(
         cluster,
         request,
-        commit ->
-            coordinators
-                .runtimeFor(cluster, request.group())
-                .decideFor(
-                    resolver.authorization().owner(),
-                    context ->
-                        context.coordinators().commit(commit, context.topics(), context.nowMs()))
-                .map(granted -> granted.value()));
+        commit -> isReset(cluster, commit) ? reset(cluster, commit) : store(cluster, commit));
+  }
+
+  private ServiceResult<KafkaGroupReply<Acknowledged>> store(
+      ServingCluster cluster, ClassicRequest.Commit commit) {
+    return coordinators
+        .runtimeFor(cluster, commit.group())
+        .decideFor(
+            resolver.authorization().owner(),
+            context -> context.coordinators().commit(commit, context.topics(), context.nowMs()))
+        .map(granted -> granted.value());
+  }
+
+  /**
+   * Returns whether a commit is audited as a reset. An admin client resets offsets with the same
+   * request that a consumer with manually assigned partitions sends all the time. Such a consumer
+   * only advances, in a group that has never had members.
+   */
+  private static boolean isReset(ServingCluster cluster, ClassicRequest.Commit commit) {
+    if (commit.generation() >= 0) {
+      return false;
+    }
+    Optional<Group> group =
+        GroupCoordinators.dataGroupOf(cluster, commit.group())
+            .localLeader()
+            .flatMap(leader -> leader.groups().group(commit.group()));
+    boolean hasHadMembers = group.map(Group::generation).orElse(0) > 0;
+    for (var target : commit.offsets().entrySet()) {
+      Optional<CommittedOffset> current = group.flatMap(found -> found.offset(target.getKey()));
+      long offset = target.getValue().offset();
+      if (current.isEmpty()
+          || offset < current.get().offset()
+          || (hasHadMembers && offset > current.get().offset())) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private ServiceResult<KafkaGroupReply<Acknowledged>> reset(
+      ServingCluster cluster, ClassicRequest.Commit commit) {
+    var audit =
+        AuditedOperation.begin(OperationType.OFFSET_RESET, commit.group()).in(cluster.name());
+    OffsetAudit.addOffsets(
+        audit, commit.offsets(), CommittedOffset::topic, CommittedOffset::offset);
+    return endAudit(audit, store(cluster, commit));
+  }
+
+  private static <T> ServiceResult<KafkaGroupReply<T>> endAudit(
+      AuditedOperation audit, ServiceResult<KafkaGroupReply<T>> result) {
+    if (result instanceof ServiceResult.Ok<?>(KafkaGroupReply.Rejected<?>(KafkaGroupError error))) {
+      audit.fail(
+          switch (error) {
+            case UNKNOWN_GROUP -> ErrorCode.GROUP_NOT_FOUND;
+            case GROUP_FULL -> ErrorCode.TOO_MANY_GROUPS;
+            default -> ErrorCode.GROUP_ACTIVE;
+          });
+    }
+    return audit.end(result);
   }
 
   /**
@@ -354,9 +408,10 @@ public final class GroupOffsets {
    */
   public ServiceResult<KafkaGroupReply<List<Optional<ErrorCode>>>> deleteOffsets(
       ServingCluster cluster, String group, List<NamedTopicPartition> partitions) {
+    var audit = AuditedOperation.begin(OperationType.OFFSET_DELETE, group).in(cluster.name());
     Optional<ServiceError> forbidden = resolver.authorization().checkGroup(cluster, group);
     if (forbidden.isPresent()) {
-      return ServiceResult.rejected(forbidden.get());
+      return audit.end(ServiceResult.rejected(forbidden.get()));
     }
     Map<NamedTopicPartition, ErrorCode> errors = new HashMap<>();
     SortedMap<TopicPartition, String> topicNames = new TreeMap<>();
@@ -372,10 +427,24 @@ public final class GroupOffsets {
             errors.put(partition, topicError.code());
       }
     }
-    return coordinators
-        .runtimeFor(cluster, group)
-        .decide(context -> context.classic().deleteOffsets(group, topicNames, context.nowMs()))
-        .map(granted -> deletionErrors(granted.value(), partitions, requestedById, errors));
+    ServiceResult<KafkaGroupReply<List<TopicPartition>>> result =
+        coordinators
+            .runtimeFor(cluster, group)
+            .decide(context -> context.classic().deleteOffsets(group, topicNames, context.nowMs()))
+            .map(granted -> granted.value());
+    Map<TopicPartition, String> deleted = new TreeMap<>(topicNames);
+    if (result
+        instanceof
+        ServiceResult.Ok<KafkaGroupReply<List<TopicPartition>>>(
+            KafkaGroupReply.Ready<List<TopicPartition>>(var inUse))) {
+      inUse.forEach(deleted::remove);
+    }
+    OffsetAudit.addPartitions(audit, deleted);
+    if (deleted.isEmpty()) {
+      audit.cancel(); // the response has an error for each partition, which the listener logs
+    }
+    return endAudit(audit, result)
+        .map(reply -> deletionErrors(reply, partitions, requestedById, errors));
   }
 
   /**

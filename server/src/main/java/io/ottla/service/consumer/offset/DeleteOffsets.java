@@ -6,6 +6,8 @@ import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.audit.AuditedOperation;
+import io.ottla.security.audit.OperationType;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.state.group.classic.KafkaGroupError;
 import io.ottla.state.group.classic.KafkaGroupReply;
@@ -35,12 +37,16 @@ public final class DeleteOffsets {
    * subscribes to the topic.
    */
   public ServiceResult<Done> delete(Optional<String> cluster, String group, String topic) {
-    return resolver
-        .topicForGroup(cluster, topic, Optional.of(group))
-        .then(found -> delete(found.cluster(), group, found.topic()));
+    var audit = AuditedOperation.begin(OperationType.OFFSET_DELETE, group).in(cluster);
+    return audit.end(
+        resolver
+            .topicForGroup(cluster, topic, Optional.of(group))
+            .then(found -> delete(found.cluster(), group, found.topic(), audit)));
   }
 
-  private ServiceResult<Done> delete(ServingCluster cluster, String group, Topic topic) {
+  private ServiceResult<Done> delete(
+      ServingCluster cluster, String group, Topic topic, AuditedOperation audit) {
+    audit.in(cluster.name());
     Optional<ServiceError> forbidden = resolver.authorization().checkGroup(cluster, group);
     if (forbidden.isPresent()) {
       return ServiceResult.rejected(forbidden.get());
@@ -49,6 +55,7 @@ public final class DeleteOffsets {
     for (int i = 0; i < topic.partitions(); i++) {
       partitions.put(new TopicPartition(topic.id(), i), topic.name());
     }
+    OffsetAudit.addPartitions(audit, partitions);
     return coordinators
         .runtimeFor(cluster, group)
         .decide(context -> context.classic().deleteOffsets(group, partitions, context.nowMs()))

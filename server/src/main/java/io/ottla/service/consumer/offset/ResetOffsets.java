@@ -8,6 +8,8 @@ import io.ottla.cluster.api.TopicResolver.TopicRef;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.audit.AuditedOperation;
+import io.ottla.security.audit.OperationType;
 import io.ottla.service.coordinator.ConsumerLookup;
 import io.ottla.service.coordinator.ConsumerLookup.ConsumerRef;
 import io.ottla.service.coordinator.ConsumerRegistration;
@@ -39,6 +41,12 @@ final class ResetOffsets {
   }
 
   ServiceResult<CommitResult> reset(CommitRequest.Reset request) {
+    var audit =
+        AuditedOperation.begin(OperationType.OFFSET_RESET, request.group()).in(request.cluster());
+    return audit.end(reset(request, audit));
+  }
+
+  private ServiceResult<CommitResult> reset(CommitRequest.Reset request, AuditedOperation audit) {
     if (!Names.isLabel(request.group())) {
       return ServiceResult.rejected(
           ServiceError.invalid("group", "group must have 1 to 249 printable characters"));
@@ -51,17 +59,23 @@ final class ResetOffsets {
     }
     return resolver
         .topicForGroup(request.cluster(), request.topic(), Optional.of(request.group()))
-        .then(topic -> resetTopic(topic, request));
+        .then(topic -> resetTopic(topic, request, audit));
   }
 
-  private ServiceResult<CommitResult> resetTopic(TopicRef topic, CommitRequest.Reset request) {
+  private ServiceResult<CommitResult> resetTopic(
+      TopicRef topic, CommitRequest.Reset request, AuditedOperation audit) {
+    audit.in(topic.cluster().name());
     Optional<ServiceError> error =
         ConsumerRegistration.checkNotQueue(topic.cluster(), request.group());
     if (error.isPresent()) {
       return ServiceResult.rejected(error.get());
     }
     return LeaderRetry.call(topic.cluster(), () -> resolveTargets(topic, request))
-        .then(targets -> reset(topic.cluster(), request, targets));
+        .then(
+            targets -> {
+              OffsetAudit.addOffsets(audit, targets, OffsetToCommit::topic, OffsetToCommit::offset);
+              return reset(topic.cluster(), request, targets);
+            });
   }
 
   /**

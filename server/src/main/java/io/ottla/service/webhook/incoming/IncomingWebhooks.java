@@ -11,7 +11,10 @@ import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.audit.AuditedOperation;
+import io.ottla.security.audit.OperationType;
 import io.ottla.security.authorization.Permissions;
+import io.ottla.service.resource.ResourceChange;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.IncomingWebhook;
 import io.ottla.state.metadata.MetadataCommand;
@@ -190,42 +193,71 @@ public final class IncomingWebhooks {
    */
   public ServiceResult<WebhookRef> create(
       Optional<String> clusterName, String name, IncomingWebhookUpdate update) {
-    return resolver
-        .topic(clusterName, update.topic().orElseThrow())
-        .then(topic -> create(topic.cluster(), name, update));
+    var audit = AuditedOperation.begin(OperationType.INCOMING_WEBHOOK_CREATE, name).in(clusterName);
+    return audit.end(
+        resolver
+            .topic(clusterName, update.topic().orElseThrow())
+            .then(
+                topic -> create(topic.cluster(), name, update, audit.in(topic.cluster().name()))));
   }
 
   private ServiceResult<WebhookRef> create(
-      ServingCluster cluster, String name, IncomingWebhookUpdate update) {
+      ServingCluster cluster, String name, IncomingWebhookUpdate update, AuditedOperation audit) {
     ClusterView view = cluster.view();
     return view.incomingWebhook(name).isPresent()
         ? ServiceResult.rejected(
             ErrorCode.INCOMING_WEBHOOK_EXISTS, "incoming webhook " + name + " already exists")
         : preview(view, name, update)
-            .then(webhook -> store(cluster, view, webhook, () -> create(cluster, name, update)));
+            .then(
+                webhook ->
+                    store(
+                        cluster, view, webhook, audit, () -> create(cluster, name, update, audit)));
   }
 
   /** Updates a webhook. After a concurrent change, the update is applied to the new definition. */
   public ServiceResult<WebhookRef> alter(
       ServingCluster cluster, String name, IncomingWebhookUpdate update) {
+    var audit =
+        AuditedOperation.begin(OperationType.INCOMING_WEBHOOK_ALTER, name).in(cluster.name());
+    return audit.end(alter(cluster, name, update, audit));
+  }
+
+  private ServiceResult<WebhookRef> alter(
+      ServingCluster cluster, String name, IncomingWebhookUpdate update, AuditedOperation audit) {
     ClusterView view = cluster.view();
     return view.incomingWebhook(name).isEmpty()
         ? notFound(name)
         : preview(view, name, update)
-            .then(webhook -> store(cluster, view, webhook, () -> alter(cluster, name, update)));
+            .then(
+                webhook ->
+                    store(
+                        cluster, view, webhook, audit, () -> alter(cluster, name, update, audit)));
   }
 
   /** Deletes a webhook if it exists. Its topic is not affected. */
   public ServiceResult<Done> delete(ServingCluster cluster, String name) {
+    var audit =
+        AuditedOperation.begin(OperationType.INCOMING_WEBHOOK_DELETE, name).in(cluster.name());
+    return audit.end(remove(cluster, name));
+  }
+
+  private static ServiceResult<Done> remove(ServingCluster cluster, String name) {
     return compareAndSet(cluster, cluster.view(), name, Optional.empty())
-        .then(succeeded -> succeeded ? ServiceResult.ok(Done.DONE) : delete(cluster, name));
+        .then(succeeded -> succeeded ? ServiceResult.ok(Done.DONE) : remove(cluster, name));
   }
 
   private static ServiceResult<WebhookRef> store(
       ServingCluster cluster,
       ClusterView view,
       IncomingWebhook webhook,
+      AuditedOperation audit,
       Supplier<ServiceResult<WebhookRef>> retry) {
+    Optional<IncomingWebhook> before = view.incomingWebhook(webhook.name());
+    ResourceChange.ofIncomingWebhook(before, webhook).newValues().forEach(audit::with);
+    long previousExpiresAtMs = webhook.secrets().previousExpiresAtMs();
+    if (before.isPresent() && before.get().secrets().previousExpiresAtMs() != previousExpiresAtMs) {
+      audit.with("previous_secret_expires_at_ms", previousExpiresAtMs);
+    }
     return compareAndSet(cluster, view, webhook.name(), Optional.of(webhook))
         .then(
             succeeded ->

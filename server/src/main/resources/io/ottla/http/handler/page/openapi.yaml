@@ -245,41 +245,13 @@ paths:
     get:
       operationId: listBackups
       tags: [Operating]
-      summary: List the backups in a bucket
-      parameters:
-        - name: from
-          in: query
-          description: 'An `s3://` URL or an absolute path on the server. An `endpoint` requires the admin role. Default: the server''s bucket.'
-          schema: {type: string}
+      summary: List the backups in the server's bucket
       responses:
         '200':
           description: The backups and the state of those that this deployment writes
           content:
             application/json:
-              schema:
-                type: object
-                required: [bucket, clusters, error]
-                properties:
-                  bucket: {type: string}
-                  error: {type: [string, 'null'], description: 'Why the bucket could not be read, in which case the list is incomplete'}
-                  clusters:
-                    type: array
-                    items:
-                      type: object
-                      required: [name, id, state, oldest_restore_point, newest_restore_point, lag_ms, error]
-                      properties:
-                        name: {type: string}
-                        id: {type: string, format: uuid}
-                        state:
-                          description: |
-                            The first five states apply to the clusters of this deployment. A `detached` cluster runs elsewhere or was lost,
-                            a `standalone` backup is a one-off backup or a copy, and an `incomplete` one has no restore point.
-                          type: string
-                          enum: [starting, active, failing, fenced, drill, detached, deleted, standalone, incomplete, damaged]
-                        oldest_restore_point: {type: [string, 'null'], format: date-time}
-                        newest_restore_point: {type: [string, 'null'], format: date-time}
-                        lag_ms: {type: [integer, 'null'], format: int64, description: The age of the oldest change that no restore point has}
-                        error: {type: [string, 'null']}
+              schema: {$ref: '#/components/schemas/BackupListing'}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -290,6 +262,36 @@ paths:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [no_bucket]
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
+  /backup/list:
+    post:
+      operationId: listBackupsAt
+      tags: [Operating]
+      summary: List the backups at another location
+      description: It changes nothing, but the server sends signed requests to the location, so the audit log records it.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [from]
+              additionalProperties: false
+              properties:
+                from: {type: string, description: 'An `s3://` URL or an absolute path on the server. An `endpoint` requires the admin role.'}
+            example: {from: /mnt/backups/ottla}
+      responses:
+        '200':
+          description: The backups
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/BackupListing'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
@@ -3414,7 +3416,6 @@ paths:
       responses:
         '200':
           description: The id and number of the new or existing version
-          headers: {Ottla-Changed: {$ref: '#/components/headers/Ottla-Changed'}}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/SchemaVersion'}
@@ -3826,7 +3827,6 @@ paths:
       responses:
         '200':
           description: The given settings
-          headers: {Ottla-Changed: {$ref: '#/components/headers/Ottla-Changed'}}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/RegistryConfigChange'}
@@ -3887,7 +3887,6 @@ paths:
       responses:
         '200':
           description: The given settings
-          headers: {Ottla-Changed: {$ref: '#/components/headers/Ottla-Changed'}}
           content:
             application/json:
               schema: {$ref: '#/components/schemas/RegistryConfigChange'}
@@ -4702,7 +4701,7 @@ paths:
     get:
       operationId: listAudit
       tags: [Operating]
-      summary: List recent administrative changes and denied requests
+      summary: List recent administrative changes, disclosures of secrets and denied requests
       description: |
         Returns audit log entries, without secrets. Each node keeps the latest 1000 entries per outcome in memory, and loses them on
         restart. In a multi-node deployment, the controller returns its own entries.
@@ -4729,18 +4728,26 @@ paths:
                     type: array
                     items:
                       type: object
-                      required: [time, outcome, caller, credential, remote, protocol, method, path, fields, status]
+                      required: [time, outcome, operation, cluster, resource, fields, error, caller, credential, remote, protocol, method, path]
                       properties:
                         time: {type: string, format: date-time}
                         outcome: {$ref: '#/components/schemas/AuditOutcome'}
+                        operation:
+                          description: Such as `topic.create`, for both protocols. It is `request` for a request that was rejected outside of an operation.
+                          type: string
+                        cluster: {description: Empty if there is none or it was not determined, type: string}
+                        resource: {description: 'The name of the topic, queue, token or other object; may be empty', type: string}
+                        fields:
+                          description: The values that took effect, each cut after 1000 characters. Secrets appear as `(hidden)`.
+                          type: object
+                          additionalProperties: {type: string}
+                        error: {description: 'An error code, or for a Kafka `request` the name of its error; empty on success', type: string}
                         caller: {description: The name of the principal; `-` if unknown, type: string}
                         credential: {description: The non-secret part of the credential; `-` if the principal is unknown, type: string}
                         remote: {description: The address of the client, type: string}
                         protocol: {type: string, enum: [http, kafka]}
                         method: {description: The HTTP method or the name of the Kafka API, type: string}
                         path: {description: The HTTP path; empty for Kafka, type: string}
-                        fields: {description: 'The first 200 characters of the request of a change, without spaces; JSON for HTTP', type: string}
-                        status: {description: 'The HTTP status code, or the name of the Kafka error, which is `NONE` on success', type: string}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -4989,9 +4996,6 @@ components:
       description: Seconds to wait before retrying
       schema: {type: integer, minimum: 1}
 
-    Ottla-Changed:
-      description: Present if the request may have changed the registry
-      schema: {type: boolean}
   responses:
     InvalidRequest:
       description: The request is invalid; see `field` and `detail`. For `cluster_required`, set `cluster` to one of the `candidates`.
@@ -5302,12 +5306,38 @@ components:
         received_bytes_per_second: {type: [integer, 'null'], format: int64, minimum: 1024}
         sent_bytes_per_second: {type: [integer, 'null'], format: int64, minimum: 1024}
         concurrent_requests: {type: [integer, 'null'], format: int64, minimum: 1}
+    BackupListing:
+      type: object
+      required: [bucket, clusters, error]
+      properties:
+        bucket: {type: string}
+        error: {type: [string, 'null'], description: 'Why the bucket could not be read, in which case the list is incomplete'}
+        clusters:
+          type: array
+          items:
+            type: object
+            required: [name, id, state, oldest_restore_point, newest_restore_point, lag_ms, error]
+            properties:
+              name: {type: string}
+              id: {type: string, format: uuid}
+              state:
+                description: |
+                  The first five states apply to the clusters of this deployment. A `detached` cluster runs elsewhere or was lost,
+                  a `standalone` backup is a one-off backup or a copy, and an `incomplete` one has no restore point.
+                type: string
+                enum: [starting, active, failing, fenced, drill, detached, deleted, standalone, incomplete, damaged]
+              oldest_restore_point: {type: [string, 'null'], format: date-time}
+              newest_restore_point: {type: [string, 'null'], format: date-time}
+              lag_ms: {type: [integer, 'null'], format: int64, description: The age of the oldest change that no restore point has}
+              error: {type: [string, 'null']}
     AuditOutcome:
       description: |
-        - `changed`: a modifying request that manages a queue, or requires the operator or admin role. `status` shows whether it succeeded.
+        - `changed`: administrative state was changed.
+        - `revealed`: a secret was sent to the caller, or to an address that it chose.
+        - `failed`: an operation was rejected, or was not confirmed and may still take effect.
         - `denied`: a request that failed authentication or authorization.
       type: string
-      enum: [changed, denied]
+      enum: [changed, revealed, failed, denied]
     Token:
       type: object
       required: [name, id, role, grants, created_at, expires_at]

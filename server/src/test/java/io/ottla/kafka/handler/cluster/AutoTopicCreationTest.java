@@ -10,12 +10,17 @@ import ch.qos.logback.core.read.ListAppender;
 import io.ottla.kafka.handler.fetch.SingleBrokerFixture;
 import io.ottla.kafka.server.KafkaClients;
 import io.ottla.kafka.server.TestKafkaServers;
+import io.ottla.security.audit.AuditEntry;
+import io.ottla.security.audit.AuditEntry.AuditOutcome;
+import io.ottla.security.audit.AuditLog;
+import io.ottla.security.audit.AuditedRequest;
 import io.ottla.security.authorization.Permissions;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -40,9 +45,8 @@ class AutoTopicCreationTest {
   private static SingleBrokerFixture broker;
   private static Map<String, Object> clientConfig;
 
-  private final List<String> createdTopics = new ArrayList<>();
-  private final AutoTopicCreation enabled =
-      new AutoTopicCreation(true, (_, topic) -> createdTopics.add(topic));
+  private final AuditLog auditLog = new AuditLog();
+  private final AutoTopicCreation enabled = new AutoTopicCreation(true);
 
   @BeforeAll
   static void open() throws IOException {
@@ -59,7 +63,13 @@ class AutoTopicCreationTest {
     return broker.cluster().view().topic(topic).isPresent();
   }
 
-  private static Errors metadataError(
+  private List<String> createdTopics() {
+    return auditLog.newest(Set.of(AuditOutcome.CHANGED), 10).stream()
+        .map(AuditEntry::resource)
+        .toList();
+  }
+
+  private Errors metadataError(
       AutoTopicCreation autoCreation,
       String topic,
       boolean allowCreation,
@@ -68,9 +78,14 @@ class AutoTopicCreationTest {
         new MetadataRequestData()
             .setAllowAutoTopicCreation(allowCreation)
             .setTopics(List.of(new MetadataRequestTopic().setName(topic)));
+    var origin = new AuditedRequest.Origin(Optional.empty(), "::1", "kafka", "Metadata", "");
     var response =
         SingleBrokerFixture.body(
-            new Metadata(autoCreation).handle(broker.call(12, request, 1, permissions)),
+            new AuditedRequest(auditLog, () -> origin)
+                .call(
+                    () ->
+                        new Metadata(autoCreation)
+                            .handle(broker.call(12, request, 1, permissions))),
             MetadataResponseData.class);
     return Errors.forCode(response.topics().find(topic).errorCode());
   }
@@ -106,7 +121,7 @@ class AutoTopicCreationTest {
 
     assertThat(metadataError(enabled, "wanted", true, Permissions.ALL)).isEqualTo(Errors.NONE);
     assertThat(metadataError(enabled, "wanted", true, Permissions.ALL)).isEqualTo(Errors.NONE);
-    assertThat(createdTopics).containsExactly("wanted");
+    assertThat(createdTopics()).containsExactly("wanted");
   }
 
   @Test
@@ -127,7 +142,7 @@ class AutoTopicCreationTest {
         .isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION);
     assertThat(metadataError(enabled, "a b", true, Permissions.ALL))
         .isEqualTo(Errors.INVALID_TOPIC_EXCEPTION);
-    assertThat(createdTopics).isEmpty();
+    assertThat(createdTopics()).isEmpty();
   }
 
   @Test

@@ -1,0 +1,113 @@
+package io.ottla.security.audit;
+
+import io.ottla.security.audit.AuditEntry.AuditOutcome;
+import io.ottla.security.authentication.Principal;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * A request of either protocol, to whose caller the {@link AuditedOperation}s in its scope are
+ * attributed. Thread-safe.
+ *
+ * <p>Invariant: an error is logged once. If an operation has logged it, the request adds nothing.
+ */
+public final class AuditedRequest {
+  private static final ScopedValue<AuditedRequest> CURRENT = ScopedValue.newInstance();
+
+  private final AuditLog log;
+  private final Supplier<Origin> origin;
+
+  /** The operations that have begun and not ended. Guarded by {@code this}. */
+  private final List<AuditedOperation> running = new ArrayList<>();
+
+  private volatile boolean hasLoggedFailure;
+  private volatile boolean hasLoggedDenial;
+
+  /**
+   * Who sent a request, and how. {@link AuditEntry} describes the components. Immutable.
+   *
+   * @param principal empty if the client is not authenticated
+   */
+  public record Origin(
+      Optional<Principal> principal, String remote, String protocol, String method, String path) {}
+
+  /**
+   * Creates a request.
+   *
+   * @param origin called for each entry, and so not at all for most requests
+   */
+  public AuditedRequest(AuditLog log, Supplier<Origin> origin) {
+    this.log = log;
+    this.origin = origin;
+  }
+
+  /** Runs a handler in the scope of this request, on the calling thread. */
+  public <T, X extends Throwable> T call(ScopedValue.CallableOp<T, X> handler) throws X {
+    return ScopedValue.where(CURRENT, this).call(handler);
+  }
+
+  /** Returns a function that runs in the calling thread's present scope, on any thread. */
+  public static <T, R> Function<T, R> inCurrentScope(Function<T, R> function) {
+    return current()
+        .<Function<T, R>>map(request -> argument -> request.call(() -> function.apply(argument)))
+        .orElse(function);
+  }
+
+  static Optional<AuditedRequest> current() {
+    return CURRENT.isBound() ? Optional.of(CURRENT.get()) : Optional.empty();
+  }
+
+  /** Logs that the request failed authentication or authorization. */
+  public void deny(String error) {
+    endRunning(AuditOutcome.DENIED, error);
+    if (!hasLoggedDenial) {
+      log.write(AuditOutcome.DENIED, AuditLog.Details.ofRequest(error), origin.get());
+    }
+  }
+
+  /**
+   * Logs any other error of the request, for the operations that an exception has left running.
+   *
+   * @param isAdministrative whether to log it also if no operation has begun
+   */
+  public void fail(String error, boolean isAdministrative) {
+    endRunning(AuditOutcome.FAILED, error);
+    if (isAdministrative && !hasLoggedFailure) {
+      log.write(AuditOutcome.FAILED, AuditLog.Details.ofRequest(error), origin.get());
+    }
+  }
+
+  private void endRunning(AuditOutcome outcome, String error) {
+    List<AuditedOperation> operations;
+    synchronized (this) {
+      operations = List.copyOf(running);
+    }
+    operations.forEach(operation -> end(operation, outcome, error));
+  }
+
+  synchronized void add(AuditedOperation operation) {
+    running.add(operation);
+  }
+
+  /** Returns whether the operation was running. */
+  synchronized boolean remove(AuditedOperation operation) {
+    return running.remove(operation);
+  }
+
+  /** Logs an operation, unless it has already ended or was cancelled. */
+  void end(AuditedOperation operation, AuditOutcome outcome, String error) {
+    if (!remove(operation)) {
+      return;
+    }
+    if (outcome == AuditOutcome.DENIED) {
+      hasLoggedDenial = true;
+    }
+    if (!error.isEmpty()) {
+      hasLoggedFailure = true;
+    }
+    log.write(outcome, operation.details(error), origin.get());
+  }
+}
