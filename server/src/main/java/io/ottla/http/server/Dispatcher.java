@@ -27,6 +27,7 @@ import io.ottla.http.wire.connection.CloseConnectionException;
 import io.ottla.http.wire.connection.HeadMemory;
 import io.ottla.http.wire.connection.MonitoredClient;
 import io.ottla.http.wire.connection.UnauthenticatedMemory;
+import io.ottla.http.wire.head.Credentials;
 import io.ottla.http.wire.head.HostCheck;
 import io.ottla.http.wire.head.MediaType;
 import io.ottla.http.wire.head.PercentEncoding;
@@ -482,9 +483,7 @@ final class Dispatcher {
       }
       Match.Found found = RequestErrors.requireRoute(match, request);
       exchange.route = found.route();
-      if (!found.route().isSafe()) {
-        hostCheck.checkUnsafeRequest(headers);
-      }
+      checkSite(found.route(), request);
       Map<String, String> query = authorizeAndParseQuery(found.route(), request, exchange, memory);
       Deduplication.rejectUnsupported(found.route(), headers, query);
       BodyHandler bodyHandler = selectHandler(found.route(), headers, body);
@@ -521,6 +520,17 @@ final class Dispatcher {
     } catch (RuntimeException | Error e) {
       LOG.error("request failed: path={}", RequestErrors.sanitize(request.target().path()), e);
       return RequestErrors.toReply(INTERNAL_ERROR, isProduce, handlerStarted);
+    }
+  }
+
+  /** Rejects the requests of other sites' pages that only this route must not serve. */
+  private void checkSite(Route route, RequestHead request) throws ProblemException {
+    RequestHeaders headers = request.headers();
+    if (!route.isSafe()) {
+      hostCheck.checkUnsafeRequest(headers);
+    }
+    if (!route.isAnonymous() && (authFilter.isDisabled() || Credentials.isBasic(headers))) {
+      hostCheck.checkUnmarkedRequest(request.host(), headers);
     }
   }
 

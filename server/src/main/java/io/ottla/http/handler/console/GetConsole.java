@@ -51,7 +51,7 @@ public final class GetConsole implements RequestHandler {
                 "ETag",
                 file.etag(),
                 "Referrer-Policy",
-                "no-referrer"));
+                "same-origin"));
   }
 
   private static Reply contentReply(ConsoleFile file, Request request) {

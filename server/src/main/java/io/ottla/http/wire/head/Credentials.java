@@ -23,6 +23,14 @@ public final class Credentials {
     return headers.first("Authorization").flatMap(Credentials::parse);
   }
 
+  /** Returns whether the request uses Basic authentication, which a browser repeats by itself. */
+  public static boolean isBasic(RequestHeaders headers) {
+    return headers
+        .first("Authorization")
+        .filter(header -> header.regionMatches(true, 0, BASIC, 0, BASIC.length()))
+        .isPresent();
+  }
+
   private static Optional<String> parse(String header) {
     String scheme = header.substring(0, header.indexOf(' ') + 1).toLowerCase(Locale.ROOT);
     String value = header.substring(scheme.length()).strip();

@@ -6,6 +6,7 @@ import io.ottla.platform.result.ServiceError;
 import java.net.InetAddress;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /**
  * Protects against cross-site requests and DNS rebinding by validating the {@code Host}, {@code
@@ -15,9 +16,17 @@ import java.util.Optional;
  * ignored, because ports may be forwarded. With TLS, any host is accepted, because the browser has
  * verified it against the certificate. {@code Origin}, if present, must match the request's host
  * and port or be an allowed origin.
+ *
+ * <p>A cross-site GET has no {@code Origin}. Browsers mark it with {@code Sec-Fetch-Site}, but only
+ * if its URL is potentially trustworthy (W3C Secure Contexts, 3.1): with TLS, or with certain
+ * spellings of a loopback address. See {@link #checkUnmarkedRequest} for the other hosts.
  */
 public final class HostCheck {
   private static final String FETCH_SITE = "Sec-Fetch-Site";
+
+  /** The hosts for which browsers send Fetch Metadata without TLS, as they spell them. */
+  private static final Pattern TRUSTWORTHY_HOST =
+      Pattern.compile("localhost|::1|127(\\.\\d{1,3}){3}");
 
   private final AllowedOrigins origins;
   private final boolean remotelyReachable;
@@ -91,6 +100,41 @@ public final class HostCheck {
     }
   }
 
+  /**
+   * Rejects a browser's request that does not show which site it comes from. Call it after {@link
+   * #check}, if a page of another site could make the request succeed: without authentication, or
+   * with credentials that browsers add by themselves.
+   *
+   * <p>A page can suppress {@code Referer}, but cannot forge it. It cannot change {@code
+   * User-Agent} without a preflight request, which has an {@code Origin}.
+   */
+  public void checkUnmarkedRequest(String host, RequestHeaders headers) throws ProblemException {
+    if (origins.secure()
+        || !isFromBrowser(headers)
+        || TRUSTWORTHY_HOST.matcher(hostName(host)).matches()) {
+      return;
+    }
+    String ownPages = origins.scheme() + host + "/";
+    boolean isMarked =
+        headers.first(FETCH_SITE).isPresent()
+            || headers.first("Origin").isPresent()
+            || headers.first("Referer").filter(page -> page.startsWith(ownPages)).isPresent();
+    if (!isMarked) {
+      throw forbidden(
+          "At this host, a browser does not reveal whether a request comes from another site. Use"
+              + " the console, localhost, HTTPS, or a bearer token. A client that is not a browser"
+              + " must not send a browser's User-Agent.");
+    }
+  }
+
+  /** All browsers claim to be Mozilla. So does PowerShell, in which curl can be an alias. */
+  private static boolean isFromBrowser(RequestHeaders headers) {
+    return headers
+        .first("User-Agent")
+        .filter(agent -> agent.startsWith("Mozilla/") && !agent.contains("PowerShell/"))
+        .isPresent();
+  }
+
   private boolean isAllowedOrigin(String origin) {
     return origins.allowedOrigins().contains(origin.toLowerCase(Locale.ROOT));
   }
@@ -100,7 +144,7 @@ public final class HostCheck {
   }
 
   private boolean isAllowedHost(String name) {
-    if (name.equals("localhost")
+    if (TRUSTWORTHY_HOST.matcher(name).matches()
         || name.equals(origins.listenerHost())
         || origins.allowedHosts().contains(name)) {
       return true;
@@ -108,8 +152,8 @@ public final class HostCheck {
     try {
       // No DNS lookup: anything but an IP literal is rejected. IP literals are immune to DNS
       // rebinding, so a server that listens on a non-loopback address accepts all of them.
-      InetAddress address = InetAddress.ofLiteral(name);
-      return address.isLoopbackAddress() || remotelyReachable;
+      var _ = InetAddress.ofLiteral(name);
+      return remotelyReachable;
     } catch (IllegalArgumentException e) {
       return false;
     }
