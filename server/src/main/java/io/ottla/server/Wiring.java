@@ -118,13 +118,15 @@ final class Wiring {
       http =
           HttpServer.start(
               new HttpServer.Config(
-                  host,
-                  port,
-                  connections,
-                  memory,
-                  () -> onFatalError.accept("the HTTP listener can no longer accept connections"),
-                  clientLimits(configuration, connections, descriptors.connections()),
-                  securitySetup.security()));
+                      host,
+                      port,
+                      connections,
+                      memory,
+                      () ->
+                          onFatalError.accept("the HTTP listener can no longer accept connections"),
+                      clientLimits(configuration, connections, descriptors.connections()),
+                      securitySetup.security())
+                  .withIngestPort(configuration.get(Settings.INGEST_PORT)));
     } catch (RuntimeException e) {
       securitySetup.close();
       throw e;
@@ -370,6 +372,7 @@ final class Wiring {
     static void requireFree(Configuration configuration) throws IOException {
       String host = configuration.get(Settings.HOST);
       requireFree(host, configuration.get(Settings.PORT), "--port");
+      requireFree(host, configuration.get(Settings.INGEST_PORT).orElse(0), "--ingest-port");
       if (configuration.get(Settings.DEV)) {
         requireFree(host, configuration.get(Settings.KAFKA_PORT).orElse(0), "--kafka-port");
         for (ExtraListener listener :

@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicBoolean;
 import javax.net.ssl.SSLParameters;
@@ -97,6 +98,7 @@ final class HttpListener implements AutoCloseable {
   private final Server server = newServer();
   private final ServerConnector connector;
   private volatile int port;
+  private volatile OptionalInt ingestPort = OptionalInt.empty();
 
   private HttpListener(HttpServer.Config config, Dispatcher dispatcher) {
     this.config = config;
@@ -118,27 +120,44 @@ final class HttpListener implements AutoCloseable {
       return listener;
     } catch (Exception e) {
       listener.close();
+      String ports =
+          config.port()
+              + (config.ingestPort().isPresent() ? " or " + config.ingestPort().getAsInt() : "");
       BindException failure =
-          new BindException("cannot listen on port " + config.port() + " of " + config.host());
+          new BindException("cannot listen on port " + ports + " of " + config.host());
       failure.initCause(e);
       throw new UncheckedIOException(failure);
     }
   }
 
   private void start() throws Exception {
-    connector.setHost(config.host());
-    connector.setPort(config.port());
-    connector.setAcceptQueueSize(BACKLOG);
-    connector.setAcceptedSendBufferSize(SEND_BUFFER_BYTES);
-    connector.setIdleTimeout(config.limits().idleTimeout().toMillis());
-    server.addConnector(connector);
-    server.addBean(new NetworkConnectionLimit(config.maxConnections(), connector));
+    add(connector, config.port());
+    ServerConnector ingest = null;
+    if (config.ingestPort().isPresent()) {
+      ingest = new ClientConnector(connectionFactories());
+      ingest.setName(RequestAdapter.INGEST_CONNECTOR);
+      add(ingest, config.ingestPort().getAsInt());
+    }
+    server.addBean(new NetworkConnectionLimit(config.maxConnections(), server.getConnectors()));
     RequestAdapter adapter =
         new RequestAdapter(dispatcher, connections, config.security().tls().isPresent());
     server.setHandler(adapter);
     server.setErrorHandler(adapter::handleError);
     server.start();
     port = connector.getLocalPort();
+    if (ingest != null) {
+      ingestPort = OptionalInt.of(ingest.getLocalPort());
+      LOG.info("listening for incoming webhooks: port={}", ingest.getLocalPort());
+    }
+  }
+
+  private void add(ServerConnector added, int requestedPort) {
+    added.setHost(config.host());
+    added.setPort(requestedPort);
+    added.setAcceptQueueSize(BACKLOG);
+    added.setAcceptedSendBufferSize(SEND_BUFFER_BYTES);
+    added.setIdleTimeout(config.limits().idleTimeout().toMillis());
+    server.addConnector(added);
   }
 
   private static Server newServer() {
@@ -200,6 +219,11 @@ final class HttpListener implements AutoCloseable {
   /** Returns the port that is or was bound. */
   int port() {
     return port;
+  }
+
+  /** Returns the port that is or was bound for incoming webhooks, if any. */
+  OptionalInt ingestPort() {
+    return ingestPort;
   }
 
   /** Serves a connection forwarded by another node, blocking until it ends. */

@@ -20,6 +20,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -56,6 +57,8 @@ public final class HttpServer {
    * @param onListenerFailure called if the listener can never accept a connection again
    * @param limits client quotas and timeouts
    * @param security authentication, TLS and origin settings
+   * @param ingestPort a second port, or 0 for an ephemeral one, that serves only incoming webhooks.
+   *     It shares all other settings and limits
    */
   public record Config(
       String host,
@@ -64,7 +67,28 @@ public final class HttpServer {
       MemoryBudget memory,
       Runnable onListenerFailure,
       ClientLimits limits,
-      Security security) {
+      Security security,
+      OptionalInt ingestPort) {
+    /** Creates a configuration with a single port. */
+    public Config(
+        String host,
+        int port,
+        int maxConnections,
+        MemoryBudget memory,
+        Runnable onListenerFailure,
+        ClientLimits limits,
+        Security security) {
+      this(
+          host,
+          port,
+          maxConnections,
+          memory,
+          onListenerFailure,
+          limits,
+          security,
+          OptionalInt.empty());
+    }
+
     /**
      * Creates a default configuration sized for this process's heap. It ignores the file descriptor
      * limit.
@@ -96,7 +120,14 @@ public final class HttpServer {
 
     /** Returns a copy with the given security settings. */
     public Config withSecurity(Security newSecurity) {
-      return new Config(host, port, maxConnections, memory, onListenerFailure, limits, newSecurity);
+      return new Config(
+          host, port, maxConnections, memory, onListenerFailure, limits, newSecurity, ingestPort);
+    }
+
+    /** Returns a copy with the given port for incoming webhooks, or without one. */
+    public Config withIngestPort(OptionalInt newPort) {
+      return new Config(
+          host, port, maxConnections, memory, onListenerFailure, limits, security, newPort);
     }
   }
 
@@ -288,6 +319,11 @@ public final class HttpServer {
   /** Returns the bound port. */
   public int port() {
     return listener.port();
+  }
+
+  /** Returns the bound port that serves only incoming webhooks, if there is one. */
+  OptionalInt ingestPort() {
+    return listener.ingestPort();
   }
 
   /** Returns the memory pool for requests, which is shared with other protocols. */

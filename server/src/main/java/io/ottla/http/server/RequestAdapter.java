@@ -38,6 +38,12 @@ final class RequestAdapter extends Handler.Abstract {
   /** The maximum size of a request's line and headers together. */
   static final int MAX_HEAD_BYTES = 32 * 1024;
 
+  /** The name of the connector that serves only incoming webhooks. */
+  static final String INGEST_CONNECTOR = "ingest";
+
+  private static final Problem ONLY_INGEST =
+      Problem.of(404, "route_not_found", "This port serves only POST /ingest/{name}.");
+
   private static final Logger LOG = LoggerFactory.getLogger(RequestAdapter.class);
   private static final Problem TLS_REQUIRED =
       Problem.of(400, "tls_required", "This port requires TLS. Use https:// instead of http://.");
@@ -95,6 +101,7 @@ final class RequestAdapter extends Handler.Abstract {
           try {
             head = RequestHead.of(request);
             checkConnection(request, permit, writer);
+            checkPort(request, head);
             dispatcher.handle(
                 head,
                 new Dispatcher.Transport(client, content, writer, memory, headSizeBytes(request)));
@@ -150,6 +157,16 @@ final class RequestAdapter extends Handler.Abstract {
       if (http1.hasLargeBuffers()) {
         writer.closeAfterResponse();
       }
+    }
+  }
+
+  /**
+   * Throws if the request's port does not serve its path. The route table gets the same raw path.
+   */
+  private static void checkPort(Request request, RequestHead head) throws ProblemException {
+    if (INGEST_CONNECTOR.equals(request.getConnectionMetaData().getConnector().getName())
+        && !head.target().path().startsWith("/ingest/")) {
+      throw new ProblemException(ONLY_INGEST);
     }
   }
 

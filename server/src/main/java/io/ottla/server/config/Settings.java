@@ -62,6 +62,13 @@ public final class Settings {
       define(
           "port", ValueType.integer(0, 65_535), "8080", "The HTTP port. Use 0 for any free port.");
 
+  public static final Setting<OptionalInt> INGEST_PORT =
+      define(
+          "ingest_port",
+          ValueType.portOrOff(),
+          "off",
+          "A second HTTP port that serves only incoming webhooks, for a public proxy.");
+
   public static final Setting<OptionalInt> KAFKA_PORT =
       define(
           "kafka_port",

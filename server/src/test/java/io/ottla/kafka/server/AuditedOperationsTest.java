@@ -63,7 +63,7 @@ import tools.jackson.databind.JsonNode;
  */
 class AuditedOperationsTest {
   private static final Map<String, String> PERMISSIONS =
-      Map.of("root", "admin", "weak", "produce:other consume:other@other");
+      Map.of("root", "admin", "reader", "read:other", "weak", "produce:other consume:other@other");
 
   /** HTTP requests in order, each followed by its indented entries. */
   private static final String HTTP_CASES =
@@ -307,8 +307,8 @@ class AuditedOperationsTest {
     for (String request : auditedHttpRequests().toList()) {
       expect(
           request,
-          () -> server.http("unknown", request).body(),
-          List.of("denied request / unauthenticated"));
+          () -> server.http("reader", request).body(),
+          List.of("denied * forbidden"));
     }
     for (KafkaCase each : kafkaCases()) {
       expect(
@@ -316,8 +316,8 @@ class AuditedOperationsTest {
           () -> server.kafka("weak", each.version(), each.body()),
           List.of("denied *"));
     }
-    expect(
-        "reset",
+    expect("unknown token", () -> server.http("unknown", "GET /token").body(), List.of("denied request / unauthenticated"));
+expect("reset",
         () -> server.http("weak", "POST /offset?group=g&topic=orders&to=earliest").body(),
         List.of("denied offset.reset /g forbidden"));
 

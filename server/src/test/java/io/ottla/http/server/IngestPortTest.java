@@ -1,0 +1,75 @@
+package io.ottla.http.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.http.routing.Route;
+import io.ottla.http.wire.response.Reply;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.OptionalInt;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests the port for incoming webhooks, with every route of the server behind a stub handler. */
+class IngestPortTest {
+  private static List<Route> routes;
+  private static HttpServer server;
+
+  @BeforeAll
+  static void start(@TempDir Path directory) throws IOException {
+    try (EmptyDeployment deployment = new EmptyDeployment(directory)) {
+      routes =
+          deployment.routes().stream()
+              .map(route -> Route.of(route.method(), pathOf(route), _ -> Reply.noContent()))
+              .toList();
+    }
+    server =
+        HttpServer.start(
+            new HttpServer.Config("127.0.0.1", 0).withIngestPort(OptionalInt.of(0)),
+            new RouteTable(routes));
+  }
+
+  @AfterAll
+  static void stop() {
+    server.stop();
+  }
+
+  @Test
+  void servesNoOtherRoute() throws IOException {
+    for (Route route : routes) {
+      String request = route.method() + " " + pathOf(route).replaceAll("[{}]", "");
+
+      assertThat(status(server.ingestPort().orElseThrow(), request))
+          .as(request)
+          .isEqualTo(request.equals("POST /ingest/name") ? 204 : 404);
+    }
+    assertThat(status(server.port(), "POST /ingest/name")).isEqualTo(204);
+    assertThat(status(server.port(), "POST /topic")).isEqualTo(204);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "/ingest/../topic",
+        "/ingest/%2e%2e/topic",
+        "/registry/main/subjects/..%2F..%2F..%2Fingest%2Fx/versions",
+        "http://localhost/topic?/ingest/"
+      })
+  void pathThatAProxyMayTakeForAnIncomingWebhookIsRejected(String target) throws IOException {
+    assertThat(status(server.ingestPort().orElseThrow(), "POST " + target)).isIn(400, 404);
+  }
+
+  private static String pathOf(Route route) {
+    return "/" + String.join("/", route.segments());
+  }
+
+  private static int status(int port, String request) throws IOException {
+    String head = request + " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
+    return RawHttp.exchangeUntilClosed(port, head).only().status();
+  }
+}
