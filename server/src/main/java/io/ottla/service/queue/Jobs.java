@@ -279,7 +279,7 @@ public final class Jobs {
       if (selected.isEmpty()) {
         acks.add(new Ack(type, 0, 0, Long.MAX_VALUE));
       }
-      for (long offset : selected.map(offsets -> offsets.get(partition.key())).orElse(List.of())) {
+      for (long offset : selected.orElse(Map.of()).getOrDefault(partition.key(), List.of())) {
         acks.add(new Ack(type, 0, offset, offset + 1));
         positions.add(positionOf(partition, offset));
       }

@@ -305,10 +305,7 @@ class AuditedOperationsTest {
   @Test
   void deniedAttemptGivesOneEntry() throws Exception {
     for (String request : auditedHttpRequests().toList()) {
-      expect(
-          request,
-          () -> server.http("reader", request).body(),
-          List.of("denied * forbidden"));
+      expect(request, () -> server.http("reader", request).body(), List.of("denied * forbidden"));
     }
     for (KafkaCase each : kafkaCases()) {
       expect(
@@ -316,8 +313,12 @@ class AuditedOperationsTest {
           () -> server.kafka("weak", each.version(), each.body()),
           List.of("denied *"));
     }
-    expect("unknown token", () -> server.http("unknown", "GET /token").body(), List.of("denied request / unauthenticated"));
-expect("reset",
+    expect(
+        "unknown token",
+        () -> server.http("unknown", "GET /token").body(),
+        List.of("denied request / unauthenticated"));
+    expect(
+        "reset",
         () -> server.http("weak", "POST /offset?group=g&topic=orders&to=earliest").body(),
         List.of("denied offset.reset /g forbidden"));
 
@@ -339,7 +340,7 @@ expect("reset",
   @Test
   void everyRouteIsClassified() throws IOException {
     Set<String> notAudited =
-        Set.of(ROUTES_NOT_AUDITED.replace("$", "/registry/{cluster}").strip().split(",\\s+"));
+        Set.of(ROUTES_NOT_AUDITED.replace("$", "/registry/{cluster}").strip().split(",\\s+", -1));
 
     try (EmptyDeployment deployment = new EmptyDeployment(directory.resolve("routes"))) {
       assertThat(deployment.routes())
@@ -362,7 +363,7 @@ expect("reset",
                 .filter(key -> !audited.contains(key))
                 .map(key -> key.name))
         .as("APIs without a case: add one if they change administrative state or reveal a secret")
-        .containsExactlyInAnyOrder(APIS_NOT_AUDITED.strip().split("\\s+"));
+        .containsExactlyInAnyOrder(APIS_NOT_AUDITED.strip().split("\\s+", -1));
   }
 
   @Test
@@ -481,7 +482,7 @@ expect("reset",
             7,
             create,
             "changed topic.create c1/t partitions=1 retention_hours=168 retention_bytes=5000"),
-        new KafkaCase(post, 7, create, "failed topic.create c1/t topic_exists"),
+        new KafkaCase(post, 7, create, "failed topic.create c1/t partitions=1 * topic_exists"),
         new KafkaCase(
             "PATCH /topic/t?partitions=2", 3, grow, "changed topic.alter c1/t partitions=2"),
         new KafkaCase(
