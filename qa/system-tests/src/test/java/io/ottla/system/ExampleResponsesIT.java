@@ -94,6 +94,7 @@ class ExampleResponsesIT {
           new Mask("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}", "<uuid>"),
           new Mask("20\\d\\d-?\\d\\d-?\\d\\dT[\\d:.]+Z", "<time>"),
           new Mask("(?<=\":)\\d{13}\\b", "<milliseconds>"),
+          new Mask("(?<=_at_ms\":\")\\d+", "<milliseconds>"),
           new Mask("(?<=\"(lag_ms|until|duration_ms)\":)\\d+", "<milliseconds>"),
           new Mask("\\[(null|\\d+)(,null|,\\d+){359}]", "<360 intervals>"),
           new Mask("(?<=\"port\":|127\\.0\\.0\\.1:)\\d+", "<port>"),
