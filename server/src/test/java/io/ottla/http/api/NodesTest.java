@@ -158,6 +158,7 @@ class NodesTest {
 
   @Test
   void forwardedOperationIsAuditedOnce() {
+    nodes.awaitInSync();
     var appender = new ListAppender<ILoggingEvent>();
     var logger = (Logger) LoggerFactory.getLogger(AuditLog.LOGGER);
     Level level = logger.getLevel();
