@@ -1,7 +1,9 @@
 package io.ottla.security.oidc;
 
 import io.ottla.security.authorization.Permissions;
+import io.ottla.security.tls.HostNames;
 import java.net.URI;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 
@@ -32,5 +34,28 @@ public record ProviderConfig(
       throw new IllegalArgumentException("the issuer must be a URL, not " + issuer);
     }
     permissions = Map.copyOf(permissions);
+  }
+
+  /**
+   * Returns whether keys may be loaded from a location: a file, an HTTPS URL, or an HTTP URL whose
+   * host is {@code localhost} or a loopback address.
+   */
+  public static boolean isSecureSource(String location) {
+    if (!isUrl(location)) {
+      return true;
+    }
+    try {
+      URI url = URI.create(location);
+      return url.getHost() != null
+          && ("https".equalsIgnoreCase(url.getScheme()) || HostNames.isLoopback(url.getHost()));
+    } catch (IllegalArgumentException e) {
+      return false;
+    }
+  }
+
+  /** Returns whether a location of keys is a URL, and not a file. */
+  static boolean isUrl(String location) {
+    String lowerCase = location.toLowerCase(Locale.ROOT);
+    return lowerCase.startsWith("https://") || lowerCase.startsWith("http://");
   }
 }

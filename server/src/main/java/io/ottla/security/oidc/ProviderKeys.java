@@ -20,10 +20,16 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Loads an identity provider's public keys (a JWK set) from a file or over HTTP. Thread-safe. */
+/**
+ * Loads an identity provider's public keys (a JWK set) from a file or over HTTP. Thread-safe.
+ *
+ * <p>Whoever can change the keys can forge any token. So every response that leads to them,
+ * including a redirect, must come over HTTPS or from a loopback address.
+ */
 final class ProviderKeys implements JWKSetSource<SecurityContext> {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
   private static final int HTTP_OK = 200;
+  private static final int MAX_RESPONSE_BYTES = 1 << 20;
 
   private final String issuer;
   private final Optional<String> jwksLocation;
@@ -43,21 +49,23 @@ final class ProviderKeys implements JWKSetSource<SecurityContext> {
       JWKSetCacheRefreshEvaluator refresh, long nowMs, @Nullable SecurityContext context)
       throws KeySourceException {
     try {
-      return JWKSet.parse(load(jwksLocation.isPresent() ? jwksLocation.get() : discoverJwksUri()));
+      return JWKSet.parse(jwksLocation.isPresent() ? load(jwksLocation.get()) : discoverKeys());
     } catch (IOException | ParseException | JacksonException | IllegalArgumentException e) {
       throw new KeySourceException("cannot load the keys of " + issuer + ": " + e.getMessage(), e);
     }
   }
 
-  private String discoverJwksUri() throws IOException {
+  private String discoverKeys() throws IOException {
     String slash = issuer.endsWith("/") ? "" : "/";
     String discoveryDocument =
         fetch(URI.create(issuer + slash + ".well-known/openid-configuration"));
-    return JsonMapper.shared().readTree(discoveryDocument).required("jwks_uri").asString();
+    return fetch(
+        URI.create(
+            JsonMapper.shared().readTree(discoveryDocument).required("jwks_uri").asString()));
   }
 
   private String load(String location) throws IOException {
-    return location.startsWith("https://") || location.startsWith("http://")
+    return ProviderConfig.isUrl(location)
         ? fetch(URI.create(location))
         : Files.readString(Path.of(location));
   }
@@ -66,7 +74,9 @@ final class ProviderKeys implements JWKSetSource<SecurityContext> {
     try {
       HttpResponse<String> response =
           client.send(
-              HttpRequest.newBuilder(url).timeout(TIMEOUT).build(), BodyHandlers.ofString());
+              HttpRequest.newBuilder(url).timeout(TIMEOUT).build(),
+              BodyHandlers.limiting(BodyHandlers.ofString(), MAX_RESPONSE_BYTES));
+      requireSecure(response);
       if (response.statusCode() != HTTP_OK) {
         throw new IOException(url + " responded with status " + response.statusCode());
       }
@@ -74,6 +84,15 @@ final class ProviderKeys implements JWKSetSource<SecurityContext> {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IOException("interrupted while fetching " + url, e);
+    }
+  }
+
+  private static void requireSecure(HttpResponse<String> response) throws IOException {
+    if (!ProviderConfig.isSecureSource(response.uri().toString())) {
+      throw new IOException(response.uri() + " must use https, because it is not on this machine");
+    }
+    if (response.previousResponse().isPresent()) {
+      requireSecure(response.previousResponse().get());
     }
   }
 

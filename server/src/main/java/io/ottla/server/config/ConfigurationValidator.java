@@ -9,6 +9,7 @@ import io.ottla.cluster.membership.NodeConfig;
 import io.ottla.content.filter.Filter;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Grant;
+import io.ottla.security.oidc.ProviderConfig;
 import io.ottla.storage.bucket.BucketUrl;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -31,6 +32,7 @@ final class ConfigurationValidator {
     List<String> errors = new ArrayList<>();
     checkHost(configuration, errors);
     checkTls(configuration, errors);
+    checkIdentityKeys(configuration, errors);
     checkFilters(configuration, errors);
     checkPeers(configuration, errors);
     checkAdvertised(configuration, errors);
@@ -139,6 +141,21 @@ final class ConfigurationValidator {
     }
     checkRequires(configuration, Settings.TLS_CLIENT_CA, Settings.TLS_CERT, errors);
     checkRequires(configuration, Settings.TLS_CLIENT_PERMISSIONS, Settings.TLS_CLIENT_CA, errors);
+  }
+
+  /** Checks that nobody on the network can replace the keys that verify JWTs. */
+  private static void checkIdentityKeys(Configuration configuration, List<String> errors) {
+    Setting<String> source =
+        configuration.find(Settings.OIDC_KEYS).isPresent()
+            ? Settings.OIDC_KEYS
+            : Settings.OIDC_ISSUER;
+    if (!configuration.find(source).map(ProviderConfig::isSecureSource).orElse(true)) {
+      errors.add(
+          configuration.errorMessage(
+              source,
+              "must use https or a loopback address, because the provider's keys are loaded from"
+                  + " it. Alternatively, set oidc.keys to a file"));
+    }
   }
 
   /**

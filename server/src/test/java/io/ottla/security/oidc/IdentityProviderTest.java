@@ -3,14 +3,18 @@ package io.ottla.security.oidc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.nimbusds.jose.JOSEObjectType;
 import com.nimbusds.jose.JWSAlgorithm;
 import com.nimbusds.jose.JWSHeader;
+import com.nimbusds.jose.JWSObject;
+import com.nimbusds.jose.Payload;
 import com.nimbusds.jose.crypto.ECDSASigner;
 import com.nimbusds.jose.crypto.MACSigner;
 import com.nimbusds.jose.jwk.Curve;
 import com.nimbusds.jose.jwk.ECKey;
 import com.nimbusds.jose.jwk.JWKSet;
 import com.nimbusds.jose.jwk.gen.ECKeyGenerator;
+import com.nimbusds.jose.util.Base64URL;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.PlainJWT;
 import com.nimbusds.jwt.SignedJWT;
@@ -26,13 +30,19 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Date;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class IdentityProviderTest {
   private static final String ISSUER = "https://id.example.org/realm";
@@ -41,7 +51,9 @@ class IdentityProviderTest {
           "ops",
           Permissions.parse("operator"),
           "web",
-          Permissions.parse("produce:orders describe:*"));
+          Permissions.parse("produce:orders describe:*"),
+          "user",
+          Permissions.parse("read:orders?mine"));
 
   @TempDir private Path directory;
 
@@ -125,19 +137,113 @@ class IdentityProviderTest {
   }
 
   @Test
-  void discoversKeysFromIssuerIfNoneAreConfigured() throws Exception {
+  void rejectsOtherSpellingsOfAValidToken() throws Exception {
+    String token = sign(claims(), key);
+    int last = token.length() - 1;
+    // The last character of a signature of 64 bytes has four unused bits.
+    String withUnusedBit = token.substring(0, last) + (char) (token.charAt(last) + 1);
+    String withJunk = token.substring(0, last - 9) + "!*\u00ff" + token.substring(last - 9);
+
+    assertThat(provider.authenticate(token)).isPresent();
+    for (String spelling :
+        List.of(withJunk, withUnusedBit, token + "==", token + " ", " " + token)) {
+      assertThat(provider.authenticate(spelling)).as(spelling).isEmpty();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "null",
+        "[]",
+        "{}",
+        "{'alg':null}",
+        "{'alg':'ES256','crit':[null]}",
+        "{'alg':'ES256','x5c':[null]}",
+        "{'alg':'ES256','jwk':{'kty':null}}",
+        "{'alg':'ES256','jwk':{'kty':'RSA','n':'AQ','e':'AQ','oth':[{}]}}",
+        "{'alg':'RSA-OAEP','enc':null}"
+      })
+  void rejectsMalformedHeaderWithoutThrowing(String header) {
+    assertThat(provider.authenticate(Base64URL.encode(header.replace('\'', '"')) + ".e30.AAAA"))
+        .isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"sub", "exp"})
+  void rejectsTokenWhoseRequiredClaimIsNull(String claim) throws Exception {
+    Map<String, Object> json = new HashMap<>(claims().build().toJSONObject());
+    json.put(claim, null);
+    var token = new JWSObject(new JWSHeader(JWSAlgorithm.ES256), new Payload(json));
+    token.sign(new ECDSASigner(key));
+
+    assertThat(provider.authenticate(token.serialize())).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"JWT,true", "at+jwt,true", "application/at+JWT,true", "logout+jwt,false"})
+  void acceptsOnlyTheTypesOfAccessTokens(String type, boolean isAccepted) throws Exception {
+    JWSHeader header =
+        new JWSHeader.Builder(JWSAlgorithm.ES256).type(new JOSEObjectType(type)).build();
+    SignedJWT token = new SignedJWT(header, claims().build());
+    token.sign(new ECDSASigner(key));
+
+    assertThat(provider.authenticate(token.serialize()).isPresent()).isEqualTo(isAccepted);
+  }
+
+  @Test
+  void cacheDoesNotRetainMoreClaimsThanFitIntoItsMemory() throws Exception {
+    // The objects of each token need more than 200 kB, so the cache cannot hold all of them.
+    JWTClaimsSet.Builder claims =
+        claims().claim("groups", "user").claim("empty", Collections.nCopies(3500, Map.of()));
+    List<String> tokens = new ArrayList<>();
+    List<Principal> principals = new ArrayList<>();
+    for (int i = 0; i < 90; i++) {
+      tokens.add(sign(claims.jwtID("id-" + i), key));
+      principals.add(provider.authenticate(tokens.getLast()).orElseThrow());
+    }
+
+    assertThat(tokens)
+        .anySatisfy(
+            token ->
+                assertThat(provider.authenticate(token).orElseThrow())
+                    .isNotSameAs(principals.get(tokens.indexOf(token))));
+  }
+
+  /** The address 0.0.0.0 reaches the test's server, although it is not a loopback address. */
+  @ParameterizedTest
+  @CsvSource({
+    "http://127.0.0.1:PORT/keys, true",
+    "http://127.0.0.1:PORT/redirect?127.0.0.1, true",
+    "http://0.0.0.0:PORT/keys, false",
+    "http://127.0.0.1:PORT/redirect?0.0.0.0, false",
+    "FILE, false"
+  })
+  void usesDiscoveredKeysOnlyIfNoOtherMachineCouldChangeThem(String location, boolean isUsed)
+      throws Exception {
     HttpServer issuer =
         HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-    String url = "http://127.0.0.1:" + issuer.getAddress().getPort();
-    stubResponse(
-        issuer, "/.well-known/openid-configuration", "{\"jwks_uri\":\"" + url + "/keys\"}");
+    String port = Integer.toString(issuer.getAddress().getPort());
+    String url = "http://127.0.0.1:" + port;
+    String jwksUri =
+        location.replace("PORT", port).replace("FILE", directory.resolve("keys.json").toString());
+    stubResponse(issuer, "/.well-known/openid-configuration", "{\"jwks_uri\":\"" + jwksUri + "\"}");
     stubResponse(issuer, "/keys", publicKeys());
+    issuer.createContext(
+        "/redirect",
+        exchange -> {
+          String host = exchange.getRequestURI().getQuery();
+          exchange.getResponseHeaders().add("Location", "http://" + host + ":" + port + "/keys");
+          exchange.sendResponseHeaders(302, -1);
+          exchange.close();
+        });
     issuer.start();
     try {
       IdentityProvider discoveringProvider =
           new IdentityProvider(config(url, Optional.empty()), clock);
 
-      assertThat(discoveringProvider.authenticate(sign(claims().issuer(url), key))).isPresent();
+      assertThat(discoveringProvider.authenticate(sign(claims().issuer(url), key)).isPresent())
+          .isEqualTo(isUsed);
     } finally {
       issuer.stop(0);
     }
