@@ -56,7 +56,7 @@ export function IncomingHealth() {
 /** Returns the inputs for the optional settings of `webhook`, or of a new one if it is null. */
 function optionalFields(webhook) {
   const placeholder = webhook ? 'None' : 'Default';
-  const hint = 'A header name, or a JSON Pointer such as /id.';
+  const hint = 'A header name, or a JSON Pointer such as /id. Most headers are not signed.';
   return [
     { name: 'id_from', label: 'Event id from', isHalfWidth: true, input: { placeholder, hint } },
     { name: 'key_from', label: 'Key from', isHalfWidth: true, input: { placeholder: 'None', hint } },

@@ -99,7 +99,8 @@ public final class IncomingWebhookCommands {
         names = "--id-from",
         paramLabel = "SOURCE",
         description =
-            "Header or JSON Pointer with the event's id; '' for none. Default: the provider's id.")
+            "Header or JSON Pointer with the event's id, or body:sha256; '' for none. Default: a"
+                + " signed id.")
     private @Nullable String idFrom;
 
     @Option(

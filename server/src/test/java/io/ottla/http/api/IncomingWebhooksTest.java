@@ -97,6 +97,48 @@ class IncomingWebhooksTest {
   }
 
   @ParameterizedTest
+  @ValueSource(strings = {"stripe", "standard_webhooks", "github"})
+  void unsignedHeadersDoNotMakeAReplayANewEvent(String verification) throws Exception {
+    send("PATCH", "/topic/$", "{'partitions':8}").ok(200);
+    create(verification, "").ok(201);
+    String body = "{\"id\":\"evt_1\"}";
+    deliverSigned(body, "X-GitHub-Delivery", "first").ok(200);
+
+    for (int i = 0; i < 8; i++) {
+      String headers =
+          "ce-specversion 1.0 ce-source s ce-type t ce-id $ ce-partitionkey $ X-GitHub-Delivery $";
+      assertThat(deliverSigned(body, headers.replace("$", "u" + i).split(" ")).text())
+          .isEqualTo(REPEATED);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"%s", "[%s]"})
+  void signedBodyDecidesWhetherItHasCloudEvents(String format) throws Exception {
+    create("standard_webhooks", "").ok(201);
+    String event = "{'specversion':'1.0','id':'1','source':'/s','type':'t','partitionkey':'k'}";
+    String body = format.formatted(event).replace('\'', '"');
+
+    assertThat(deliverSigned(body, "Content-Type", "text/plain").text()).isEqualTo(STORED);
+    for (String type : List.of("cloudevents+json", "cloudevents-batch+json")) {
+      assertThat(deliverSigned(body, "Content-Type", "application/" + type).text())
+          .isEqualTo(REPEATED);
+    }
+
+    assertThat(events().findValuesAsString("key")).containsExactly("k");
+  }
+
+  @Test
+  void operatorCanChooseUnsignedHeadersForKeyAndId() throws Exception {
+    create("github", ",'id_from':'X-GitHub-Delivery','key_from':'ce-partitionkey'").ok(201);
+
+    deliverSigned("1", "X-GitHub-Delivery", "d1", "ce-partitionkey", "a").ok(200);
+    deliverSigned("1", "X-GitHub-Delivery", "d2", "ce-partitionkey", "b").ok(200);
+
+    assertThat(events().findValuesAsString("key")).containsExactly("a", "b");
+  }
+
+  @ParameterizedTest
   @ValueSource(strings = {"webhook-", "svix-"})
   void acceptsTheSignatureOfTheStandardWebhooksLibrary(String prefix) throws Exception {
     create("standard_webhooks", "").ok(201);
@@ -310,6 +352,17 @@ class IncomingWebhooksTest {
 
   private Api.Response deliverAsStripe(String body, long seconds) throws Exception {
     return deliver(body, "Stripe-Signature", "t=" + seconds + ",v1=" + hmac(seconds + "." + body));
+  }
+
+  /** Sends a request with the signatures of all methods. */
+  private Api.Response deliverSigned(String body, String... unsignedHeaders) throws Exception {
+    long now = Instant.now().getEpochSecond();
+    List<String> headers = new ArrayList<>(List.of(unsignedHeaders));
+    headers.addAll(List.of("X-Hub-Signature-256", "sha256=" + hmac(body)));
+    headers.addAll(List.of("Stripe-Signature", "t=" + now + ",v1=" + hmac(now + "." + body)));
+    headers.addAll(List.of("webhook-id", "m1", "webhook-timestamp", Long.toString(now)));
+    headers.addAll(List.of("webhook-signature", new Webhook(SECRET).sign("m1", now, body)));
+    return deliver(body, headers.toArray(String[]::new));
   }
 
   private static String hmac(String content) throws Exception {

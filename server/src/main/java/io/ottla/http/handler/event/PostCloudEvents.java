@@ -81,10 +81,9 @@ public final class PostCloudEvents implements RequestHandler {
    */
   public static List<Event> parse(Request request, boolean assignsIds)
       throws InvalidJsonException, ProblemException {
-    var parser = new CloudEventsParser(request.body(), request.bodyLengthBytes(), assignsIds);
     String mediaType = mediaTypeOf(request.headers());
     if (!MediaType.isCloudEventFormat(mediaType)) {
-      return List.of(parser.parseBinary(request.headers()));
+      return List.of(parserOf(request, assignsIds).parseBinary(request.headers()));
     }
     if (!mediaType.equals(STRUCTURED) && !mediaType.equals(BATCHED)) {
       throw new ProblemException(
@@ -93,6 +92,12 @@ public final class PostCloudEvents implements RequestHandler {
               "unsupported_media_type",
               "CloudEvents must use the binary mode, " + STRUCTURED + " or " + BATCHED + "."));
     }
+    return parseJson(request, assignsIds, mediaType.equals(BATCHED));
+  }
+
+  /** Like {@link #parse}, but for the structured or batched mode, whatever the headers say. */
+  public static List<Event> parseJson(Request request, boolean assignsIds, boolean isBatch)
+      throws InvalidJsonException, ProblemException {
     if (request.bodyLengthBytes() > MAX_JSON_BYTES) {
       throw new ProblemException(
           Problem.of(
@@ -104,7 +109,11 @@ public final class PostCloudEvents implements RequestHandler {
         .reserve((long) BODY_COPIES * request.bodyLengthBytes(), MEMORY_TIMEOUT)) {
       throw ProblemException.overloaded().notAppended();
     }
-    return parser.parseJson(mediaType.equals(BATCHED));
+    return parserOf(request, assignsIds).parseJson(isBatch);
+  }
+
+  private static CloudEventsParser parserOf(Request request, boolean assignsIds) {
+    return new CloudEventsParser(request.body(), request.bodyLengthBytes(), assignsIds);
   }
 
   private static String mediaTypeOf(RequestHeaders headers) {

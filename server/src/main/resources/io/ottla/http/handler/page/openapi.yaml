@@ -3287,18 +3287,13 @@ paths:
       summary: Receive a provider's request
       description: |
         Needs no token. The request is verified as the webhook's `verification` prescribes. The body, of any content type, becomes the value
-        of one event. CloudEvents are stored as by `POST /events`.
+        of one event. CloudEvents are stored as by `POST /events`, but the unsigned headers of a signed request select no key or id.
       parameters:
         - name: X-Hub-Signature-256
           in: header
           description: The signature for `github`. The other methods use `webhook-signature`, `Stripe-Signature` or `Authorization`.
           schema: {type: string}
           example: sha256=079238a1a6a93c71df90bbbffc67872e744c85662aaca78b503707b1b0715e35
-        - name: X-GitHub-Delivery
-          in: header
-          description: The default event id for `github`
-          schema: {type: string}
-          example: delivery-1
       requestBody:
         content:
           application/octet-stream:
@@ -6657,7 +6652,9 @@ components:
           minimum: 1000
           maximum: 86400000
         id_from:
-          description: The header or JSON Pointer that supplies the event's id; empty for none. The default fits the `verification`.
+          description: >-
+            The header or JSON Pointer that supplies the event's id, `body:sha256` for the hash of the body, or empty for none. The default
+            fits the `verification`. If this or `key_from` names an unsigned header, a captured request can be stored again.
           type: [string, 'null']
         key_from: {description: The header or JSON Pointer that supplies the event's key; empty for none, type: [string, 'null']}
         keep_headers: {description: Up to 20 request headers to store with the event, type: [array, 'null'], items: {type: string}}

@@ -76,6 +76,9 @@ public final class IncomingWebhookFields {
     if (source.isEmpty()) {
       return Optional.empty();
     }
+    if (field.equals("id_from") && source.equals(Mapping.BODY_HASH)) {
+      return Optional.of(source);
+    }
     if (!Mapping.isPointer(source)) {
       return Optional.of(parseHeaderName(fields, field, source));
     }

@@ -70,8 +70,7 @@ final class PostIngest implements RequestHandler {
       }
       request.queryFields(QUERY_FIELDS);
       IngestedJson result =
-          publish(
-              current, provided.toEvents(current.webhook().mapping()), request.memory().request());
+          publish(current, provided.toEvents(current.webhook()), request.memory().request());
       webhooks.statistics().recordSuccess(current.webhook(), result.stored() > 0);
       return Reply.json(200, result);
     } catch (InvalidJsonException e) {

@@ -2,6 +2,7 @@ package io.ottla.http.handler.webhook.incoming;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.hash.Hashing;
 import io.ottla.cluster.append.Event;
 import io.ottla.http.handler.event.PostCloudEvents;
 import io.ottla.http.handler.event.TraceHeaders;
@@ -14,6 +15,7 @@ import io.ottla.http.routing.Request;
 import io.ottla.http.wire.head.Credentials;
 import io.ottla.http.wire.head.MediaType;
 import io.ottla.service.webhook.incoming.SignatureVerifier;
+import io.ottla.state.metadata.IncomingWebhook;
 import io.ottla.state.metadata.IncomingWebhook.Mapping;
 import io.ottla.storage.record.Header;
 import java.nio.ByteBuffer;
@@ -24,7 +26,12 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** Converts a request to an incoming webhook into events. Confined to the request's thread. */
+/**
+ * Converts a request to an incoming webhook into events. Confined to the request's thread.
+ *
+ * <p>Invariant: an unsigned header of a signed request affects an event's key or id only if the
+ * mapping names it. These two select the partition, in which a replay must be recognized.
+ */
 final class ProviderRequest {
   private static final Set<String> STANDARD_WEBHOOKS_HEADERS =
       Set.of("webhook-id", "webhook-timestamp", "webhook-signature");
@@ -41,16 +48,9 @@ final class ProviderRequest {
   }
 
   /** Returns the request's CloudEvents, or else one event whose value is the body. */
-  List<Event> toEvents(Mapping mapping) throws InvalidJsonException, ProblemException {
-    List<Event> events;
-    if (MediaType.isCloudEvent(request.headers().all())) {
-      events = PostCloudEvents.parse(request, /* assignsIds= */ true);
-    } else {
-      events =
-          List.of(
-              new Event(
-                  null, null, value(), headersNamed(List.of("content-type")), Event.NO_TIMESTAMP));
-    }
+  List<Event> toEvents(IncomingWebhook webhook) throws InvalidJsonException, ProblemException {
+    Mapping mapping = webhook.mapping();
+    List<Event> events = webhook.verification().isSigned() ? parseSigned() : parseByHeaders();
     List<Header> kept = headersNamed(mapping.keepHeaders());
     UnaryOperator<Event> tracer = TraceHeaders.contextOf(request.headers()).newMapper();
     List<Event> mapped = new ArrayList<>();
@@ -69,10 +69,29 @@ final class ProviderRequest {
     return mapped;
   }
 
+  /** Lets the body select the structured or batched mode, because Content-Type is not signed. */
+  private List<Event> parseSigned() throws InvalidJsonException, ProblemException {
+    boolean isBatch = extract("/0/specversion", body()) != null;
+    if (isBatch || extract("/specversion", body()) != null) {
+      return PostCloudEvents.parseJson(request, /* assignsIds= */ true, isBatch);
+    }
+    return parseByHeaders().stream()
+        .map(event -> new Event(null, null, event.value(), event.headers(), Event.NO_TIMESTAMP))
+        .toList();
+  }
+
+  private List<Event> parseByHeaders() throws InvalidJsonException, ProblemException {
+    if (MediaType.isCloudEvent(request.headers().all())) {
+      return PostCloudEvents.parse(request, /* assignsIds= */ true);
+    }
+    return List.of(
+        new Event(null, null, value(), headersNamed(List.of("content-type")), Event.NO_TIMESTAMP));
+  }
+
   /**
    * Sets an event's key, id and headers.
    *
-   * @param idSuffix distinguishes the events of a batch whose id is in a request header
+   * @param idSuffix distinguishes the events of a batch whose id comes from the whole request
    */
   private Event map(Event event, Mapping mapping, List<Header> kept, String idSuffix)
       throws InvalidJsonException {
@@ -83,14 +102,16 @@ final class ProviderRequest {
       }
     }
     ByteBuffer key =
-        mapping.keyFrom().isPresent() ? extract(mapping.keyFrom().get(), event) : event.key();
+        mapping.keyFrom().isPresent()
+            ? extract(mapping.keyFrom().get(), event.value())
+            : event.key();
     Event mapped = new Event(null, key, event.value(), headers, Event.NO_TIMESTAMP, event.id(), 0);
     if (mapping.idFrom().isEmpty()) {
       return mapped;
     }
     String source = mapping.idFrom().get();
     String suffix = Mapping.isPointer(source) ? "" : idSuffix;
-    ByteBuffer id = extract(source, event);
+    ByteBuffer id = extract(source, event.value());
     if (id == null || !id.hasRemaining() || id.remaining() + suffix.length() > Event.MAX_ID_BYTES) {
       String place =
           Mapping.isPointer(source)
@@ -102,12 +123,18 @@ final class ProviderRequest {
     return mapped.withId(UTF_8.decode(id) + suffix);
   }
 
-  /** Returns a header, or the string or number at a JSON Pointer. Returns null if there is none. */
-  private @Nullable ByteBuffer extract(String source, Event event) throws InvalidJsonException {
+  /**
+   * Returns the body's hash, a header, or the string or number at a JSON Pointer into the value.
+   * Returns null if there is none.
+   */
+  private @Nullable ByteBuffer extract(String source, @Nullable ByteBuffer value)
+      throws InvalidJsonException {
+    if (source.equals(Mapping.BODY_HASH)) {
+      return ByteBuffer.wrap(Hashing.sha256().hashBytes(body()).toString().getBytes(UTF_8));
+    }
     if (!Mapping.isPointer(source)) {
       return asciiHeader(source).map(ByteBuffer::wrap).orElse(null);
     }
-    ByteBuffer value = event.value();
     if (value == null) {
       return null;
     }
