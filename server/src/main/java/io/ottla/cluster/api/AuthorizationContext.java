@@ -32,7 +32,7 @@ public record AuthorizationContext(Permissions permissions, Action action) {
     return permissions.owner();
   }
 
-  /** Returns whether the action is allowed on all resources. */
+  /** Returns whether the action is allowed on all resources, except possibly the internal topic. */
   public boolean isUnlimited() {
     return permissions.allowsEverywhere(action);
   }

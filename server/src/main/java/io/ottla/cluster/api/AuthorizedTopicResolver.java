@@ -3,6 +3,7 @@ package io.ottla.cluster.api;
 import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.state.metadata.Names;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -33,7 +34,7 @@ public record AuthorizedTopicResolver(TopicResolver delegate, AuthorizationConte
           ? ServiceResult.rejected(forbidden.get())
           : delegate.topic(clusterName, topic);
     }
-    return authorization.isUnlimited()
+    return authorization.isUnlimited() && !Names.isInternal(topic)
         ? delegate.topic(clusterName, topic)
         : topicAmong(_ -> true, topic);
   }

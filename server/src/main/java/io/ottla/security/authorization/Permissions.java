@@ -159,7 +159,7 @@ public record Permissions(
     return false;
   }
 
-  /** Returns whether the action is allowed on all resources. */
+  /** Returns whether the action is allowed on all resources, except possibly the internal topic. */
   public boolean allowsEverywhere(Action action) {
     return roleAllows(action) || grants.stream().anyMatch(grant -> grant.coversEverything(action));
   }

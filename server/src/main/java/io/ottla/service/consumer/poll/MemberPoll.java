@@ -155,9 +155,6 @@ public final class MemberPoll implements AutoCloseable {
   /** Rejects the poll if the principal may not read one of the assigned topics. */
   private static ServiceResult<GrantedValue<PollPlan>> authorize(
       ConsumerRef consumerRef, GrantedValue<PollPlan> grantedPlan) {
-    if (consumerRef.authorization().isUnlimited()) {
-      return ServiceResult.ok(grantedPlan);
-    }
     return grantedPlan.value().membership().assigned().values().stream()
         .map(Ownership::topic)
         .distinct()
