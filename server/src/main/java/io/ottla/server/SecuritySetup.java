@@ -9,6 +9,7 @@ import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.Authenticator;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.authentication.ClientCertificates;
+import io.ottla.security.authentication.RateLimits;
 import io.ottla.security.oidc.IdentityProvider;
 import io.ottla.security.oidc.ProviderConfig;
 import io.ottla.security.tls.TlsFiles;
@@ -93,6 +94,7 @@ final class SecuritySetup implements AutoCloseable {
                     new ClientCertificates(
                         identity.clientAuthorities(),
                         configuration.find(Settings.TLS_CLIENT_PERMISSIONS).orElse(Map.of()),
+                        configuration.find(Settings.TLS_CLIENT_RATE_LIMITS).orElse(RateLimits.NONE),
                         clock));
     boolean requiresAuthentication = !authenticators.isEmpty() || certificates.isPresent();
     security =
@@ -135,7 +137,8 @@ final class SecuritySetup implements AutoCloseable {
                     configuration.get(Settings.OIDC_AUDIENCE),
                     configuration.find(Settings.OIDC_KEYS),
                     configuration.get(Settings.OIDC_CLAIM),
-                    configuration.find(Settings.OIDC_PERMISSIONS).orElse(Map.of())));
+                    configuration.find(Settings.OIDC_PERMISSIONS).orElse(Map.of()),
+                    configuration.find(Settings.OIDC_RATE_LIMITS).orElse(RateLimits.NONE)));
   }
 
   private Optional<TlsIdentity> startTls(Configuration configuration) throws IOException {

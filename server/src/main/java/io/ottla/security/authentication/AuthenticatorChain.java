@@ -1,10 +1,7 @@
 package io.ottla.security.authentication;
 
-import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
 import io.ottla.security.scram.ScramMechanism;
 import java.security.cert.X509Certificate;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
@@ -22,15 +19,7 @@ public final class AuthenticatorChain {
   private final List<Authenticator> authenticators;
   private final Optional<ClientCertificates> certificates;
   private final FailedAttempts failedAttempts = new FailedAttempts();
-
-  /**
-   * Trackers of the principals that have rate limits. The limits are part of the key, so changing
-   * them creates a new tracker.
-   */
-  private final Cache<QuotaKey, QuotaTracker> quotaTrackers =
-      Caffeine.newBuilder().expireAfterAccess(Duration.ofMinutes(10)).build();
-
-  private record QuotaKey(String credentialId, RateLimits limits) {}
+  private final QuotaTrackers quotaTrackers = new QuotaTrackers();
 
   private AuthenticatorChain(
       List<Authenticator> authenticators, Optional<ClientCertificates> certificates) {
@@ -123,11 +112,7 @@ public final class AuthenticatorChain {
 
   /** Returns the quota tracker that all connections of the principal share. */
   public QuotaTracker quotaTrackerFor(Principal principal) {
-    return principal.limits().equals(RateLimits.NONE)
-        ? QuotaTracker.UNLIMITED
-        : quotaTrackers.get(
-            new QuotaKey(principal.credentialId(), principal.limits()),
-            key -> new QuotaTracker(key.limits()));
+    return quotaTrackers.of(principal);
   }
 
   /**

@@ -39,6 +39,7 @@ public final class ClientCertificates {
 
   private final ClientAuthorities authorities;
   private final Map<String, Permissions> permissionsByName;
+  private final RateLimits limits;
   private final InstantSource clock;
 
   /**
@@ -55,10 +56,12 @@ public final class ClientCertificates {
    *
    * @param permissionsByName the permissions of each name. Subjects are normalized, so their
    *     components may be separated by spaces
+   * @param limits the limits of each subject
    */
   public ClientCertificates(
       ClientAuthorities authorities,
       Map<String, Permissions> permissionsByName,
+      RateLimits limits,
       InstantSource clock) {
     this.authorities = authorities;
     this.permissionsByName =
@@ -66,6 +69,7 @@ public final class ClientCertificates {
             .collect(
                 Collectors.toUnmodifiableMap(
                     entry -> normalize(entry.getKey()), Map.Entry::getValue, Permissions::union));
+    this.limits = limits;
     this.clock = clock;
   }
 
@@ -133,7 +137,7 @@ public final class ClientCertificates {
     return new Principal(
         names.isEmpty() ? "unnamed client" : principalName,
         Permissions.ofNames(names, permissionsByName),
-        RateLimits.NONE,
+        limits,
         "certificate-" + certificate.getSerialNumber().toString(16),
         Authentication.CERTIFICATE);
   }

@@ -41,10 +41,10 @@ public record Principal(
   }
 
   /**
-   * Returns the key under which concurrent requests are counted. All JWTs of a subject share one,
-   * because it can obtain any number of them.
+   * Returns the key under which usage is counted against the limits. All JWTs or certificates of a
+   * subject share one, because it can obtain any number of them.
    */
   public String concurrencyKey() {
-    return authentication == Authentication.PROVIDER ? permissions.owner().id() : credentialId;
+    return authentication == Authentication.TOKEN ? credentialId : permissions.owner().id();
   }
 }

@@ -40,6 +40,15 @@ public record RateLimits(
     this(requests, receivedBytes, sentBytes, OptionalLong.empty());
   }
 
+  /** Returns these limits with at most the given number of concurrent requests. */
+  public RateLimits withAtMostConcurrent(long max) {
+    return new RateLimits(
+        requests,
+        receivedBytes,
+        sentBytes,
+        OptionalLong.of(Math.min(max, concurrentRequests.orElse(max))));
+  }
+
   private static void requireAtLeast(String name, OptionalLong limit, long min) {
     if (limit.isPresent() && limit.getAsLong() < min) {
       throw new IllegalArgumentException(

@@ -23,7 +23,6 @@ import com.nimbusds.jwt.proc.DefaultJWTProcessor;
 import io.ottla.security.authentication.Authentication;
 import io.ottla.security.authentication.Authenticator;
 import io.ottla.security.authentication.Principal;
-import io.ottla.security.authentication.RateLimits;
 import io.ottla.security.authorization.Permissions;
 import java.text.ParseException;
 import java.time.Duration;
@@ -39,7 +38,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -61,9 +59,7 @@ public final class IdentityProvider implements Authenticator {
   private static final Duration MAX_LIFETIME_IN_URL = Duration.ofMinutes(61);
 
   /** Keeps one end user of an application from taking the streams and memory of the others. */
-  private static final RateLimits END_USER_LIMITS =
-      new RateLimits(
-          OptionalLong.empty(), OptionalLong.empty(), OptionalLong.empty(), OptionalLong.of(32));
+  private static final int MAX_END_USER_REQUESTS = 32;
 
   private static final int MAX_CACHE_BYTES = 16 << 20;
   private static final int MAX_TOKEN_CHARS = 16 * 1024;
@@ -196,7 +192,9 @@ public final class IdentityProvider implements Authenticator {
     return new Principal(
         claims.getSubject(),
         permissions.withClaims(json),
-        permissions.hasOnlyReadGrants() ? END_USER_LIMITS : RateLimits.NONE,
+        permissions.hasOnlyReadGrants()
+            ? config.limits().withAtMostConcurrent(MAX_END_USER_REQUESTS)
+            : config.limits(),
         Long.toString(expiresAt.getEpochSecond()),
         Authentication.PROVIDER);
   }

@@ -1,5 +1,6 @@
 package io.ottla.security.oidc;
 
+import io.ottla.security.authentication.RateLimits;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.security.tls.HostNames;
 import java.net.URI;
@@ -16,13 +17,15 @@ import java.util.Optional;
  *     it from the issuer (OpenID Connect Discovery 1.0)
  * @param claim the claim whose values are mapped to permissions, such as {@code groups}
  * @param permissions the permissions for each value of that claim
+ * @param limits the limits of each subject
  */
 public record ProviderConfig(
     String issuer,
     String audience,
     Optional<String> jwksLocation,
     String claim,
-    Map<String, Permissions> permissions) {
+    Map<String, Permissions> permissions,
+    RateLimits limits) {
   /**
    * Validates the issuer.
    *

@@ -33,6 +33,7 @@ final class ConfigurationValidator {
     checkHost(configuration, errors);
     checkTls(configuration, errors);
     checkIdentityKeys(configuration, errors);
+    checkRequires(configuration, Settings.OIDC_RATE_LIMITS, Settings.OIDC_ISSUER, errors);
     checkFilters(configuration, errors);
     checkPeers(configuration, errors);
     checkAdvertised(configuration, errors);
@@ -141,6 +142,7 @@ final class ConfigurationValidator {
     }
     checkRequires(configuration, Settings.TLS_CLIENT_CA, Settings.TLS_CERT, errors);
     checkRequires(configuration, Settings.TLS_CLIENT_PERMISSIONS, Settings.TLS_CLIENT_CA, errors);
+    checkRequires(configuration, Settings.TLS_CLIENT_RATE_LIMITS, Settings.TLS_CLIENT_CA, errors);
   }
 
   /** Checks that nobody on the network can replace the keys that verify JWTs. */

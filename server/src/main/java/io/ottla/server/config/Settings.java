@@ -2,6 +2,7 @@ package io.ottla.server.config;
 
 import io.ottla.cluster.listener.AdvertisedAddress;
 import io.ottla.cluster.listener.ExtraListener;
+import io.ottla.security.authentication.RateLimits;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.storage.bucket.BucketUrl;
 import java.net.InetAddress;
@@ -131,6 +132,12 @@ public final class Settings {
           ValueType.mapTo(ValueType.permissions()),
           "Maps names in client certificates to permissions.");
 
+  public static final Setting<RateLimits> TLS_CLIENT_RATE_LIMITS =
+      defineOptional(
+          "tls.client_rate_limits",
+          ValueType.rateLimits(),
+          "The limits for each subject of a client certificate, such as requests_per_second=100.");
+
   public static final Setting<List<String>> ALLOWED_HOSTS =
       defineOptional(
           "allowed_hosts",
@@ -234,6 +241,12 @@ public final class Settings {
           "oidc.permissions",
           ValueType.mapTo(ValueType.permissions()),
           "Maps values of the claim in oidc.claim to permissions.");
+
+  public static final Setting<RateLimits> OIDC_RATE_LIMITS =
+      defineOptional(
+          "oidc.rate_limits",
+          ValueType.rateLimits(),
+          "The limits for each subject of the provider, such as requests_per_second=100.");
 
   public static final Setting<Map<String, String>> FILTERS =
       defineOptional(

@@ -3,6 +3,7 @@ package io.ottla.server.config;
 import io.ottla.cluster.listener.AdvertisedAddress;
 import io.ottla.cluster.listener.ExtraListener;
 import io.ottla.http.wire.head.AllowedOrigins;
+import io.ottla.security.authentication.RateLimits;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.storage.bucket.BucketUrl;
 import java.net.InetAddress;
@@ -16,11 +17,13 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * The type of a setting, which defines how its values are parsed, formatted and described.
@@ -53,6 +56,14 @@ public final class ValueType<T> {
   }
 
   private static final List<String> BOOLEANS = List.of("true", "false");
+
+  /** The names of the components of {@link RateLimits}, in their order. */
+  private static final List<String> RATE_LIMITS =
+      List.of(
+          "requests_per_second",
+          "received_bytes_per_second",
+          "sent_bytes_per_second",
+          "concurrent_requests");
 
   private final Shape shape;
   private final String label;
@@ -353,6 +364,47 @@ public final class ValueType<T> {
     return map(
         Shape.EXPRESSION_MAP,
         scalar("FILTER", "a filter such as key == auth.sub", List.of(), text -> text));
+  }
+
+  /** Returns the type of rate limits, which are a map with the field names of a token's limits. */
+  public static ValueType<RateLimits> rateLimits() {
+    ValueType<Map<String, Long>> numbers =
+        mapTo(scalar("N", "a number", List.of(), Long::parseLong));
+    return new ValueType<>(
+        Shape.MAP,
+        numbers.label,
+        "a map with any of "
+            + String.join(", ", RATE_LIMITS)
+            + ", each at least 1, or at least 1024 for bytes",
+        List.of(),
+        (texts, directory) -> toRateLimits(numbers.parse(texts, directory)),
+        ValueType::formatRateLimits);
+  }
+
+  private static RateLimits toRateLimits(Map<String, Long> numbers) {
+    require(RATE_LIMITS.containsAll(numbers.keySet()), numbers);
+    List<OptionalLong> values =
+        RATE_LIMITS.stream()
+            .map(
+                name ->
+                    numbers.containsKey(name)
+                        ? OptionalLong.of(numbers.get(name))
+                        : OptionalLong.empty())
+            .toList();
+    return new RateLimits(values.get(0), values.get(1), values.get(2), values.get(3));
+  }
+
+  private static List<String> formatRateLimits(RateLimits limits) {
+    List<OptionalLong> values =
+        List.of(
+            limits.requests(),
+            limits.receivedBytes(),
+            limits.sentBytes(),
+            limits.concurrentRequests());
+    return IntStream.range(0, values.size())
+        .filter(i -> values.get(i).isPresent())
+        .mapToObj(i -> RATE_LIMITS.get(i) + "=" + values.get(i).getAsLong())
+        .toList();
   }
 
   private static <T> ValueType<Map<String, T>> map(Shape shape, ValueType<T> element) {

@@ -9,6 +9,7 @@ import io.ottla.platform.disk.SystemDisk;
 import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.authentication.ClientCertificates;
+import io.ottla.security.authentication.RateLimits;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.security.authorization.Permissions.Role;
 import io.ottla.security.tls.CertificateAuthority;
@@ -79,6 +80,7 @@ class ClientCertificateAuthenticationTest {
                 Permissions.of(Role.OPERATOR),
                 "CN=" + WRITER,
                 Permissions.parse("produce:o")),
+            RateLimits.NONE,
             InstantSource.system());
     server =
         EmbeddedDeployment.open(

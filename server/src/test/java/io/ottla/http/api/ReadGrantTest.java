@@ -94,7 +94,12 @@ class ReadGrantTest {
     var provider =
         new IdentityProvider(
             new ProviderConfig(
-                ISSUER, "ottla", Optional.of(keys.toString()), "groups", permissions),
+                ISSUER,
+                "ottla",
+                Optional.of(keys.toString()),
+                "groups",
+                permissions,
+                RateLimits.NONE),
             () -> now);
     var tokens =
         new Tokens(

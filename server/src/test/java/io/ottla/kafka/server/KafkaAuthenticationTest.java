@@ -92,6 +92,7 @@ class KafkaAuthenticationTest {
                 new ClientCertificates(
                     identity.clientAuthorities(),
                     Map.of("shop", Permissions.ALL),
+                    RateLimits.NONE,
                     InstantSource.system())));
     fixture =
         new KafkaServerFixture(

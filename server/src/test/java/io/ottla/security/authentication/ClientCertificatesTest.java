@@ -38,7 +38,7 @@ class ClientCertificatesTest {
   }
 
   private ClientCertificates authenticator(Map<String, Permissions> permissions) {
-    return new ClientCertificates(authorities, permissions, clock);
+    return new ClientCertificates(authorities, permissions, RateLimits.NONE, clock);
   }
 
   @Test

@@ -20,6 +20,7 @@ import com.nimbusds.jwt.PlainJWT;
 import com.nimbusds.jwt.SignedJWT;
 import com.sun.net.httpserver.HttpServer;
 import io.ottla.security.authentication.Principal;
+import io.ottla.security.authentication.RateLimits;
 import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
 import java.net.InetAddress;
@@ -74,7 +75,8 @@ class IdentityProviderTest {
   }
 
   private static ProviderConfig config(String issuer, Optional<String> jwksLocation) {
-    return new ProviderConfig(issuer, "ottla", jwksLocation, "groups", PERMISSIONS);
+    return new ProviderConfig(
+        issuer, "ottla", jwksLocation, "groups", PERMISSIONS, RateLimits.NONE);
   }
 
   private JWTClaimsSet.Builder claims() {
