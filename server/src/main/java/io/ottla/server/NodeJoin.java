@@ -70,14 +70,29 @@ final class NodeJoin {
                   ReplicationSettings.production(),
                   new NodeConfig.NodePolicy(
                       configuration.find(Settings.ZONE).orElse(""),
-                      configuration.get(Settings.NODE_LOST_AFTER))),
+                      configuration.get(Settings.NODE_LOST_AFTER),
+                      configuration.hasAuthentication())),
               isStopping,
               http::setStartupStatus);
       nodes.setServing(false); // until the HTTP and Kafka servers have started
+      requireAuthenticationOfPeers(configuration, nodes);
       return Optional.of(nodes);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IOException("interrupted while joining the deployment", e);
+    }
+  }
+
+  /** Closes this node and throws if it would serve its data without authentication. */
+  private static void requireAuthenticationOfPeers(Configuration configuration, Nodes nodes)
+      throws IOException {
+    try {
+      if (nodes.members().anyRequiresAuthentication()) {
+        new AuthenticationMarker(new SystemDisk(), configuration).enforceForPeers();
+      }
+    } catch (IOException e) {
+      nodes.close();
+      throw e;
     }
   }
 

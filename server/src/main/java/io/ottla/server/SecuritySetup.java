@@ -96,10 +96,9 @@ final class SecuritySetup implements AutoCloseable {
                         configuration.find(Settings.TLS_CLIENT_PERMISSIONS).orElse(Map.of()),
                         configuration.find(Settings.TLS_CLIENT_RATE_LIMITS).orElse(RateLimits.NONE),
                         clock));
-    boolean requiresAuthentication = !authenticators.isEmpty() || certificates.isPresent();
     security =
         new HttpServer.Security(
-            requiresAuthentication
+            configuration.hasAuthentication()
                 ? AuthenticatorChain.of(authenticators, certificates)
                 : AuthenticatorChain.OPEN,
             tokens,

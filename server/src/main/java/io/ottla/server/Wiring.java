@@ -273,8 +273,11 @@ final class Wiring {
                 settings,
                 NodeJoin.diskReserve(configuration),
                 configuration.get(Settings.DEV)),
-            () ->
-                NodeJoin.join(configuration, http, securitySetup.security().tokens(), isStopping));
+            () -> {
+              new AuthenticationMarker(new SystemDisk(), configuration).enforce();
+              return NodeJoin.join(
+                  configuration, http, securitySetup.security().tokens(), isStopping);
+            });
     tempDirectory.deleteStaleDirectories(); // safe now that the data directories are locked
     var endpointPolicy =
         new EndpointPolicy(

@@ -315,4 +315,9 @@ public final class Membership {
     statuses().forEach((node, status) -> builds.put(node, status.build()));
     return builds;
   }
+
+  /** Returns whether the clients of any reachable node must authenticate. */
+  public boolean anyRequiresAuthentication() {
+    return statuses().values().stream().anyMatch(NodeStatus::requiresAuthentication);
+  }
 }

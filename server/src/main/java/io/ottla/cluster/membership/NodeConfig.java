@@ -44,14 +44,16 @@ public record NodeConfig(
   }
 
   /**
-   * Settings that affect broker placement.
+   * Settings that also concern the other nodes.
    *
    * @param zone failure domain of this node; nodes in the same zone may fail together
    * @param lostAfter how long a node may be unreachable before its brokers are rebuilt on other
    *     nodes
+   * @param requiresAuthentication whether the clients of this node must authenticate
    */
-  public record NodePolicy(String zone, Duration lostAfter) {
-    public static final NodePolicy DEFAULT = new NodePolicy("", Duration.ofMinutes(30));
+  public record NodePolicy(String zone, Duration lostAfter, boolean requiresAuthentication) {
+    public static final NodePolicy DEFAULT =
+        new NodePolicy("", Duration.ofMinutes(30), /* requiresAuthentication= */ false);
   }
 
   /** Reads the tokens that a standalone server had before its migration to multiple nodes. */

@@ -18,6 +18,7 @@ import java.util.UUID;
  * @param joinAddresses the peer addresses that the node was started with, sorted
  * @param reachablePeers the peer addresses that currently respond to the node
  * @param url the URL advertised to clients
+ * @param requiresAuthentication whether the node's clients must authenticate
  * @param quorum the node's role in the controller quorum, and how current its view is
  * @param migration the node's progress in a migration from one server to three nodes
  * @param brokers the node's brokers, and the groups that they are leaders of
@@ -31,6 +32,7 @@ record NodeStatus(
     List<String> joinAddresses,
     List<String> reachablePeers,
     String url,
+    boolean requiresAuthentication,
     Build build,
     QuorumStatus quorum,
     MigrationStatus migration,
@@ -68,6 +70,7 @@ record NodeStatus(
         joinAddresses,
         reachablePeers,
         url,
+        requiresAuthentication,
         build,
         quorum,
         migration,

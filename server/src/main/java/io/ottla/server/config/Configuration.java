@@ -128,6 +128,13 @@ public final class Configuration {
     return Optional.ofNullable(values.get(setting)).map(value -> (T) value.parsed());
   }
 
+  /** Returns whether clients must authenticate, with a token, a JWT or a certificate. */
+  public boolean hasAuthentication() {
+    return find(Settings.TOKENS).isPresent()
+        || find(Settings.OIDC_ISSUER).isPresent()
+        || find(Settings.TLS_CLIENT_CA).isPresent();
+  }
+
   /**
    * Renders these settings as the lines of a configuration file. A comment after each value shows
    * its origin.

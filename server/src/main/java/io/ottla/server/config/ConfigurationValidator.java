@@ -43,6 +43,12 @@ final class ConfigurationValidator {
           configuration.errorMessage(
               Settings.DEV, "runs a single server, so peer must not be set"));
     }
+    if (configuration.get(Settings.DISABLE_AUTHENTICATION) && configuration.hasAuthentication()) {
+      errors.add(
+          configuration.errorMessage(
+              Settings.DISABLE_AUTHENTICATION,
+              "cannot be combined with tokens, oidc.issuer or tls.client_ca"));
+    }
     checkDataDirectories(configuration, errors);
     checkBucket(configuration, errors);
     return errors;
@@ -74,9 +80,7 @@ final class ConfigurationValidator {
     if (configuration.find(Settings.TLS_CERT).isEmpty()) {
       missing.add(Settings.TLS_CERT.flag() + " with " + Settings.TLS_KEY.flag());
     }
-    if (configuration.find(Settings.TOKENS).isEmpty()
-        && configuration.find(Settings.OIDC_ISSUER).isEmpty()
-        && configuration.find(Settings.TLS_CLIENT_CA).isEmpty()) {
+    if (!configuration.hasAuthentication()) {
       missing.add(
           "%s (or %s, or %s)"
               .formatted(

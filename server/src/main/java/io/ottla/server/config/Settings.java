@@ -109,6 +109,14 @@ public final class Settings {
           "The token file. If set, requests must be authenticated. Create tokens with ./ottla"
               + " token.");
 
+  public static final Setting<Boolean> DISABLE_AUTHENTICATION =
+      define(
+          "disable_authentication",
+          ValueType.bool(),
+          "false",
+          "Start without authentication, although the data directory has had it or other nodes have"
+              + " it.");
+
   public static final Setting<Path> TLS_CERT =
       defineOptional(
           "tls.cert",

@@ -98,6 +98,7 @@ class DeploymentBootstrapTest {
           joinList,
           List.of(),
           "http://" + address,
+          /* requiresAuthentication= */ false,
           Build.CURRENT,
           QuorumStatus.NONE,
           MigrationStatus.NONE,

@@ -66,6 +66,7 @@ class IncarnationTrackerTest {
           List.of(),
           List.of(),
           "",
+          /* requiresAuthentication= */ false,
           Build.CURRENT,
           QuorumStatus.NONE,
           MigrationStatus.NONE,

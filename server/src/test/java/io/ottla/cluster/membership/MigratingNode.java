@@ -171,6 +171,7 @@ final class MigratingNode {
         config.joinAddresses(),
         List.of(),
         config.url(),
+        /* requiresAuthentication= */ false,
         Build.CURRENT,
         QuorumStatus.NONE,
         migration.map(SingleNodeMigration::status).orElse(MigrationStatus.NONE),

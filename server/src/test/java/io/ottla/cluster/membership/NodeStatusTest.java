@@ -46,6 +46,7 @@ class NodeStatusTest {
         List.of(),
         List.of(),
         "http://10.0.0.2:8080",
+        /* requiresAuthentication= */ false,
         Build.CURRENT,
         QuorumStatus.NONE,
         MigrationStatus.NONE,

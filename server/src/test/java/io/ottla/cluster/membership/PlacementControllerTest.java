@@ -235,6 +235,7 @@ class PlacementControllerTest {
         List.of(joinList),
         List.of(),
         "",
+        /* requiresAuthentication= */ false,
         Build.CURRENT,
         new QuorumStatus(appliedIndex, OptionalLong.of(0), true, 0, Set.of(), FeatureLevel.LATEST),
         MigrationStatus.NONE,

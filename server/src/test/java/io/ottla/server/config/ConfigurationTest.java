@@ -175,6 +175,40 @@ class ConfigurationTest {
   }
 
   @Test
+  void identityKeysRequireHttpsUnlessTheyAreOnThisMachine() throws Exception {
+    String issuer = "--oidc-issuer=http://id.example.org";
+
+    assertRejected(issuer, "--insecure").hasMessageContaining("--oidc-issuer must use https");
+    assertRejected(issuer, "--oidc-keys=HTTP://10.0.0.1/keys")
+        .hasMessageContaining("--oidc-keys must use https");
+    for (String keys :
+        List.of("keys.json", "https://id.example.org/keys", "http://[::1]:80/keys")) {
+      assertThat(TestConfigurations.of(issuer, "--oidc-keys=" + keys).find(Settings.OIDC_KEYS))
+          .contains(keys);
+    }
+  }
+
+  @Test
+  void rateLimitsAreRejectedIfTheyWouldHaveNoEffect() {
+    String issuer = "--oidc-issuer=https://id.example.org";
+
+    assertRejected(issuer, "--oidc-rate-limits=requests=1")
+        .hasMessageContaining("requests_per_second");
+    assertRejected(issuer, "--oidc-rate-limits=sent_bytes_per_second=1")
+        .hasMessageContaining("at least 1024");
+    assertRejected("--oidc-rate-limits=requests_per_second=1")
+        .hasMessageContaining("requires oidc.issuer");
+    assertRejected("--tls-client-rate-limits=requests_per_second=1")
+        .hasMessageContaining("requires tls.client_ca");
+  }
+
+  @Test
+  void authenticationCannotBeBothConfiguredAndDisabled() {
+    assertRejected("--disable-authentication", "--tokens=tokens.json")
+        .hasMessageContaining("cannot be combined with");
+  }
+
+  @Test
   void clientCertificatesRequireTls() {
     assertRejected("--tls-client-ca", "ca.pem").hasMessageContaining("requires tls.cert to be set");
     assertRejected("--tls-client-permissions", "shop=operator")

@@ -5,11 +5,11 @@ import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** Reads a configuration without a command. */
-final class TestConfigurations {
+public final class TestConfigurations {
   private TestConfigurations() {}
 
   /** Returns the configuration for the given flags, without environment variables. */
-  static Configuration of(String... flags) throws InvalidConfigurationException {
+  public static Configuration of(String... flags) throws InvalidConfigurationException {
     return read(Map.of(), flags);
   }
 

@@ -1,0 +1,72 @@
+package io.ottla.server;
+
+import io.ottla.platform.disk.Disk;
+import io.ottla.server.config.Configuration;
+import io.ottla.server.config.Settings;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The empty file {@code .authentication-required} in each data directory, which keeps a server from
+ * losing its authentication together with a setting (decision 107). Immutable. The data directories
+ * must be locked.
+ */
+record AuthenticationMarker(Disk disk, Configuration configuration) {
+  private static final Logger LOG = LoggerFactory.getLogger(AuthenticationMarker.class);
+
+  /** No log directory starts with a dot. */
+  private static final String NAME = ".authentication-required";
+
+  /**
+   * Durably creates the markers if authentication is configured, and deletes them if it is
+   * explicitly disabled.
+   *
+   * @throws IOException if neither is the case and a directory has a marker
+   */
+  void enforce() throws IOException {
+    if (configuration.hasAuthentication()) {
+      create();
+      return;
+    }
+    for (Path directory : configuration.get(Settings.DATA_DIR)) {
+      if (disk.exists(directory.resolve(NAME))) {
+        if (!configuration.get(Settings.DISABLE_AUTHENTICATION)) {
+          throw refusal(directory + " has been used with authentication");
+        }
+        disk.delete(directory.resolve(NAME));
+        disk.forceDirectory(directory);
+        LOG.warn("authentication is no longer required: dataDir={}", directory);
+      }
+    }
+  }
+
+  /**
+   * Applies the requirement of the other nodes to this one, whose directories may be new. A refused
+   * node gets the markers, so that it is also refused while the others are unreachable.
+   *
+   * @throws IOException unless authentication is configured or explicitly disabled
+   */
+  void enforceForPeers() throws IOException {
+    if (!configuration.hasAuthentication() && !configuration.get(Settings.DISABLE_AUTHENTICATION)) {
+      create();
+      throw refusal("other nodes of this deployment require authentication");
+    }
+  }
+
+  private void create() throws IOException {
+    for (Path directory : configuration.get(Settings.DATA_DIR)) {
+      if (!disk.exists(directory.resolve(NAME))) {
+        disk.writeDurably(directory.resolve(NAME), new byte[0]);
+      }
+    }
+  }
+
+  private static IOException refusal(String reason) {
+    return new IOException(
+        reason
+            + ", but none is configured: set --tokens, --oidc-issuer or --tls-client-ca. To give"
+            + " every client full access instead, start with --disable-authentication");
+  }
+}
