@@ -98,15 +98,21 @@ final class NodeJoin {
 
   /** Loads this node's TLS identity for peer connections; empty if they do not use TLS. */
   static Optional<PeerTls> loadPeerTls(Configuration configuration) throws IOException {
-    Optional<Path> directory = configuration.find(Settings.PEER_TLS);
-    return directory.isEmpty()
-        ? Optional.empty()
-        : Optional.of(
-            PeerTls.open(
+    Optional<PeerFiles> files = peerFiles(configuration);
+    return files.isEmpty() ? Optional.empty() : Optional.of(PeerTls.open(files.get()));
+  }
+
+  /** Returns the TLS files for peer connections; empty if they do not use TLS. */
+  static Optional<PeerFiles> peerFiles(Configuration configuration) {
+    return configuration
+        .find(Settings.PEER_TLS)
+        .map(
+            directory ->
                 new PeerFiles(
-                    directory.get().resolve("node.pem"),
-                    directory.get().resolve("node-key.pem"),
-                    directory.get().resolve("ca.pem"))));
+                    directory.resolve("node.pem"),
+                    directory.resolve("node-key.pem"),
+                    directory.resolve("ca.pem"),
+                    configuration.find(Settings.TLS_CLIENT_CA)));
   }
 
   /**

@@ -5,6 +5,7 @@ import io.ottla.content.filter.Filter;
 import io.ottla.http.server.HttpServer;
 import io.ottla.http.wire.head.AllowedOrigins;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.replication.rpc.PeerFiles;
 import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.Authenticator;
 import io.ottla.security.authentication.AuthenticatorChain;
@@ -148,7 +149,11 @@ final class SecuritySetup implements AutoCloseable {
     }
     TlsIdentity identity =
         TlsIdentity.start(
-            new TlsFiles(certificate.get(), key.get(), configuration.find(Settings.TLS_CLIENT_CA)));
+            new TlsFiles(
+                certificate.get(),
+                key.get(),
+                configuration.find(Settings.TLS_CLIENT_CA),
+                NodeJoin.peerFiles(configuration).map(PeerFiles::authorities)));
     resources.add(identity);
     return Optional.of(identity);
   }

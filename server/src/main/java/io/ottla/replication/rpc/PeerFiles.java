@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The PEM files for TLS between nodes. Immutable.
@@ -12,9 +13,17 @@ import java.util.List;
  * @param certificate the node's certificate chain, leaf first
  * @param key the certificate's unencrypted private key
  * @param authorities the CA certificates trusted for all nodes of the deployment
+ * @param clientAuthorities the CA certificates for clients, which must not be trusted for nodes;
+ *     empty if clients have no certificates
  */
-public record PeerFiles(Path certificate, Path key, Path authorities) {
-  /** Returns the modification times of the three files. */
+public record PeerFiles(
+    Path certificate, Path key, Path authorities, Optional<Path> clientAuthorities) {
+  /** Creates the files of a node whose clients have no certificates. */
+  public PeerFiles(Path certificate, Path key, Path authorities) {
+    this(certificate, key, authorities, Optional.empty());
+  }
+
+  /** Returns the modification times of the node's own three files. */
   List<FileTime> lastModifiedTimes() throws IOException {
     return List.of(
         Files.getLastModifiedTime(certificate),

@@ -2,6 +2,7 @@ package io.ottla.replication.rpc;
 
 import io.ottla.security.tls.CertifiedKey;
 import io.ottla.security.tls.Pem;
+import io.ottla.security.tls.SeparateAuthorities;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.Socket;
@@ -67,6 +68,9 @@ public final class PeerTls {
     List<FileTime> modifiedTimes = files.lastModifiedTimes();
     CertifiedKey certifiedKey = CertifiedKey.read(files.certificate(), files.key());
     certifiedKey.checkCanReplace(currentKey, Instant.now());
+    if (files.clientAuthorities().isPresent()) {
+      SeparateAuthorities.require(files.clientAuthorities().get(), files.authorities());
+    }
     try {
       KeyStore keyStore = emptyStore();
       keyStore.setKeyEntry(

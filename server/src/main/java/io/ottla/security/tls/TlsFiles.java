@@ -10,5 +10,13 @@ import java.util.Optional;
  * @param key the unencrypted private key
  * @param clientAuthorities the CA certificates for verifying clients; empty if client certificates
  *     are not used
+ * @param nodeAuthorities the CA certificates for nodes, which must not cover clients; empty without
+ *     TLS between nodes
  */
-public record TlsFiles(Path certificate, Path key, Optional<Path> clientAuthorities) {}
+public record TlsFiles(
+    Path certificate, Path key, Optional<Path> clientAuthorities, Optional<Path> nodeAuthorities) {
+  /** Creates the files of a server without TLS between nodes. */
+  public TlsFiles(Path certificate, Path key, Optional<Path> clientAuthorities) {
+    this(certificate, key, clientAuthorities, Optional.empty());
+  }
+}

@@ -110,6 +110,9 @@ public final class TlsIdentity implements AutoCloseable {
 
   private void loadAuthorities(Path file) throws IOException {
     List<X509Certificate> certificates = Pem.readCertificates(file);
+    if (files.nodeAuthorities().isPresent()) {
+      SeparateAuthorities.require(file, files.nodeAuthorities().get());
+    }
     authorities.replace(certificates);
     LOG.info("loaded client CA certificates: count={}", certificates.size());
   }
