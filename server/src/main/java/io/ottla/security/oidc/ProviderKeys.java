@@ -4,6 +4,7 @@ import com.nimbusds.jose.KeySourceException;
 import com.nimbusds.jose.jwk.JWKSet;
 import com.nimbusds.jose.jwk.source.JWKSetCacheRefreshEvaluator;
 import com.nimbusds.jose.jwk.source.JWKSetSource;
+import com.nimbusds.jose.jwk.source.JWKSetUnavailableException;
 import com.nimbusds.jose.proc.SecurityContext;
 import java.io.IOException;
 import java.net.URI;
@@ -51,7 +52,9 @@ final class ProviderKeys implements JWKSetSource<SecurityContext> {
     try {
       return JWKSet.parse(jwksLocation.isPresent() ? load(jwksLocation.get()) : discoverKeys());
     } catch (IOException | ParseException | JacksonException | IllegalArgumentException e) {
-      throw new KeySourceException("cannot load the keys of " + issuer + ": " + e.getMessage(), e);
+      // Only for this type does Nimbus keep using the previous keys.
+      throw new JWKSetUnavailableException(
+          "cannot load the keys of " + issuer + ": " + e.getMessage(), e);
     }
   }
 

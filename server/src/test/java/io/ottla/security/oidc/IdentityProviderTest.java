@@ -14,6 +14,8 @@ import com.nimbusds.jose.jwk.Curve;
 import com.nimbusds.jose.jwk.ECKey;
 import com.nimbusds.jose.jwk.JWKSet;
 import com.nimbusds.jose.jwk.gen.ECKeyGenerator;
+import com.nimbusds.jose.jwk.source.JWKSetCacheRefreshEvaluator;
+import com.nimbusds.jose.jwk.source.OutageTolerantJWKSetSource;
 import com.nimbusds.jose.util.Base64URL;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.PlainJWT;
@@ -35,9 +37,11 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Date;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -205,11 +209,10 @@ class IdentityProviderTest {
       principals.add(provider.authenticate(tokens.getLast()).orElseThrow());
     }
 
-    assertThat(tokens)
-        .anySatisfy(
-            token ->
-                assertThat(provider.authenticate(token).orElseThrow())
-                    .isNotSameAs(principals.get(tokens.indexOf(token))));
+    Set<Principal> instances = Collections.newSetFromMap(new IdentityHashMap<>());
+    instances.addAll(principals);
+    tokens.forEach(token -> instances.add(provider.authenticate(token).orElseThrow()));
+    assertThat(instances.size() - tokens.size()).as("tokens that were verified again").isPositive();
   }
 
   /** The address 0.0.0.0 reaches the test's server, although it is not a loopback address. */
@@ -248,6 +251,20 @@ class IdentityProviderTest {
           .isEqualTo(isUsed);
     } finally {
       issuer.stop(0);
+    }
+  }
+
+  @Test
+  void failureToLoadTheKeysCountsAsAnOutage() throws Exception {
+    Path file = directory.resolve("keys.json");
+    var source = new ProviderKeys(ISSUER, Optional.of(file.toString()));
+    try (var keys = new OutageTolerantJWKSetSource<>(source, 1000, null)) {
+      JWKSet loaded = keys.getJWKSet(JWKSetCacheRefreshEvaluator.noRefresh(), 0, null);
+
+      Files.delete(file);
+
+      assertThat(keys.getJWKSet(JWKSetCacheRefreshEvaluator.noRefresh(), 1, null).getKeys())
+          .isEqualTo(loaded.getKeys());
     }
   }
 
