@@ -60,4 +60,25 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- Lists the unpacked libraries in the SBOM. -->
+      <id>sbom</id>
+      <dependencies>
+        <dependency>
+          <groupId>org.webjars.npm</groupId>
+          <artifactId>preact</artifactId>
+          <version>${preact.version}</version>
+          <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+        </dependency>
+        <dependency>
+          <groupId>org.webjars.npm</groupId>
+          <artifactId>uplot</artifactId>
+          <version>${uplot.version}</version>
+          <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>

@@ -71,4 +71,25 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- Lists the unpacked libraries in the SBOM. -->
+      <id>sbom</id>
+      <dependencies>
+        <dependency>
+          <groupId>org.apache.ratis</groupId>
+          <artifactId>ratis-common</artifactId>
+          <version>${ratis.version}</version>
+          <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.ratis</groupId>
+          <artifactId>ratis-server</artifactId>
+          <version>${ratis.version}</version>
+          <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>

@@ -16,26 +16,29 @@ jobs:
     container: {image: "buildpack-deps:bookworm", options: --privileged --init}
     steps:
       # The upgrade test builds an earlier commit.
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with: {persist-credentials: false, fetch-depth: 0}
       - uses: ./.github/actions/debian
       - name: Compare the versions with the tag
         run: distribution/release "${GITHUB_REF_NAME#v}" --check
       - run: .ci/release
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
         if: failure()
         with: {name: release-gate, path: target/release-gate}
 
+  dependencies:
+    uses: ./.github/workflows/dependencies.yml
+
   release:
-    needs: release-gate
+    needs: [release-gate, dependencies]
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     permissions:
       contents: write
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with: {persist-credentials: false}
-      - uses: actions/setup-java@v5
+      - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0
         with: {distribution: temurin, java-version: "25"}
       - name: Install Python's build tools
         run: sudo apt-get update && sudo apt-get install -y python3-build python3-setuptools python3-wheel
