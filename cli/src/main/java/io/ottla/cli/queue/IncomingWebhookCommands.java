@@ -99,7 +99,7 @@ public final class IncomingWebhookCommands {
         names = "--id-from",
         paramLabel = "SOURCE",
         description =
-            "Header or JSON Pointer with the event's id, or body:sha256; '' for none. Default: a"
+            "Header, JSON Pointer or body:sha256 for the event's id; '' for none. Default: a"
                 + " signed id.")
     private @Nullable String idFrom;
 
