@@ -23,4 +23,4 @@ jobs:
         with: {distribution: temurin, java-version: "25"}
       - uses: mamba-org/setup-micromamba@add3a49764cedee8ee24e82dfde87f5bc2914462 # v2.0.7
         with: {init-shell: none}
-      - run: qa/checks/dependencies
+      - run: distribution/scan
