@@ -70,10 +70,12 @@ final class NodeJoin {
                   ReplicationSettings.production(),
                   new NodeConfig.NodePolicy(
                       configuration.find(Settings.ZONE).orElse(""),
-                      configuration.get(Settings.NODE_LOST_AFTER))),
+                      configuration.get(Settings.NODE_LOST_AFTER),
+                      configuration.hasAuthentication())),
               isStopping,
               http::setStartupStatus);
       nodes.setServing(false); // until the HTTP and Kafka servers have started
+      requireAuthenticationOfPeers(configuration, nodes);
       return Optional.of(nodes);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -81,17 +83,36 @@ final class NodeJoin {
     }
   }
 
+  /** Closes this node and throws if it would serve its data without authentication. */
+  private static void requireAuthenticationOfPeers(Configuration configuration, Nodes nodes)
+      throws IOException {
+    try {
+      if (nodes.members().anyRequiresAuthentication()) {
+        new AuthenticationMarker(new SystemDisk(), configuration).enforceForPeers();
+      }
+    } catch (IOException e) {
+      nodes.close();
+      throw e;
+    }
+  }
+
   /** Loads this node's TLS identity for peer connections; empty if they do not use TLS. */
   static Optional<PeerTls> loadPeerTls(Configuration configuration) throws IOException {
-    Optional<Path> directory = configuration.find(Settings.PEER_TLS);
-    return directory.isEmpty()
-        ? Optional.empty()
-        : Optional.of(
-            PeerTls.open(
+    Optional<PeerFiles> files = peerFiles(configuration);
+    return files.isEmpty() ? Optional.empty() : Optional.of(PeerTls.open(files.get()));
+  }
+
+  /** Returns the TLS files for peer connections; empty if they do not use TLS. */
+  static Optional<PeerFiles> peerFiles(Configuration configuration) {
+    return configuration
+        .find(Settings.PEER_TLS)
+        .map(
+            directory ->
                 new PeerFiles(
-                    directory.get().resolve("node.pem"),
-                    directory.get().resolve("node-key.pem"),
-                    directory.get().resolve("ca.pem"))));
+                    directory.resolve("node.pem"),
+                    directory.resolve("node-key.pem"),
+                    directory.resolve("ca.pem"),
+                    configuration.find(Settings.TLS_CLIENT_CA)));
   }
 
   /**

@@ -5,10 +5,12 @@ import io.ottla.content.filter.Filter;
 import io.ottla.http.server.HttpServer;
 import io.ottla.http.wire.head.AllowedOrigins;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.replication.rpc.PeerFiles;
 import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.Authenticator;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.authentication.ClientCertificates;
+import io.ottla.security.authentication.RateLimits;
 import io.ottla.security.oidc.IdentityProvider;
 import io.ottla.security.oidc.ProviderConfig;
 import io.ottla.security.tls.TlsFiles;
@@ -93,11 +95,11 @@ final class SecuritySetup implements AutoCloseable {
                     new ClientCertificates(
                         identity.clientAuthorities(),
                         configuration.find(Settings.TLS_CLIENT_PERMISSIONS).orElse(Map.of()),
+                        configuration.find(Settings.TLS_CLIENT_RATE_LIMITS).orElse(RateLimits.NONE),
                         clock));
-    boolean requiresAuthentication = !authenticators.isEmpty() || certificates.isPresent();
     security =
         new HttpServer.Security(
-            requiresAuthentication
+            configuration.hasAuthentication()
                 ? AuthenticatorChain.of(authenticators, certificates)
                 : AuthenticatorChain.OPEN,
             tokens,
@@ -135,7 +137,8 @@ final class SecuritySetup implements AutoCloseable {
                     configuration.get(Settings.OIDC_AUDIENCE),
                     configuration.find(Settings.OIDC_KEYS),
                     configuration.get(Settings.OIDC_CLAIM),
-                    configuration.find(Settings.OIDC_PERMISSIONS).orElse(Map.of())));
+                    configuration.find(Settings.OIDC_PERMISSIONS).orElse(Map.of()),
+                    configuration.find(Settings.OIDC_RATE_LIMITS).orElse(RateLimits.NONE)));
   }
 
   private Optional<TlsIdentity> startTls(Configuration configuration) throws IOException {
@@ -146,7 +149,11 @@ final class SecuritySetup implements AutoCloseable {
     }
     TlsIdentity identity =
         TlsIdentity.start(
-            new TlsFiles(certificate.get(), key.get(), configuration.find(Settings.TLS_CLIENT_CA)));
+            new TlsFiles(
+                certificate.get(),
+                key.get(),
+                configuration.find(Settings.TLS_CLIENT_CA),
+                NodeJoin.peerFiles(configuration).map(PeerFiles::authorities)));
     resources.add(identity);
     return Optional.of(identity);
   }

@@ -9,6 +9,7 @@ import io.ottla.cluster.membership.NodeConfig;
 import io.ottla.content.filter.Filter;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Grant;
+import io.ottla.security.oidc.ProviderConfig;
 import io.ottla.storage.bucket.BucketUrl;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -31,6 +32,8 @@ final class ConfigurationValidator {
     List<String> errors = new ArrayList<>();
     checkHost(configuration, errors);
     checkTls(configuration, errors);
+    checkIdentityKeys(configuration, errors);
+    checkRequires(configuration, Settings.OIDC_RATE_LIMITS, Settings.OIDC_ISSUER, errors);
     checkFilters(configuration, errors);
     checkPeers(configuration, errors);
     checkAdvertised(configuration, errors);
@@ -39,6 +42,12 @@ final class ConfigurationValidator {
       errors.add(
           configuration.errorMessage(
               Settings.DEV, "runs a single server, so peer must not be set"));
+    }
+    if (configuration.get(Settings.DISABLE_AUTHENTICATION) && configuration.hasAuthentication()) {
+      errors.add(
+          configuration.errorMessage(
+              Settings.DISABLE_AUTHENTICATION,
+              "cannot be combined with tokens, oidc.issuer or tls.client_ca"));
     }
     checkDataDirectories(configuration, errors);
     checkBucket(configuration, errors);
@@ -71,9 +80,7 @@ final class ConfigurationValidator {
     if (configuration.find(Settings.TLS_CERT).isEmpty()) {
       missing.add(Settings.TLS_CERT.flag() + " with " + Settings.TLS_KEY.flag());
     }
-    if (configuration.find(Settings.TOKENS).isEmpty()
-        && configuration.find(Settings.OIDC_ISSUER).isEmpty()
-        && configuration.find(Settings.TLS_CLIENT_CA).isEmpty()) {
+    if (!configuration.hasAuthentication()) {
       missing.add(
           "%s (or %s, or %s)"
               .formatted(
@@ -139,6 +146,22 @@ final class ConfigurationValidator {
     }
     checkRequires(configuration, Settings.TLS_CLIENT_CA, Settings.TLS_CERT, errors);
     checkRequires(configuration, Settings.TLS_CLIENT_PERMISSIONS, Settings.TLS_CLIENT_CA, errors);
+    checkRequires(configuration, Settings.TLS_CLIENT_RATE_LIMITS, Settings.TLS_CLIENT_CA, errors);
+  }
+
+  /** Checks that nobody on the network can replace the keys that verify JWTs. */
+  private static void checkIdentityKeys(Configuration configuration, List<String> errors) {
+    Setting<String> source =
+        configuration.find(Settings.OIDC_KEYS).isPresent()
+            ? Settings.OIDC_KEYS
+            : Settings.OIDC_ISSUER;
+    if (!configuration.find(source).map(ProviderConfig::isSecureSource).orElse(true)) {
+      errors.add(
+          configuration.errorMessage(
+              source,
+              "must use https or a loopback address, because the provider's keys are loaded from"
+                  + " it. Alternatively, set oidc.keys to a file"));
+    }
   }
 
   /**

@@ -2,6 +2,7 @@ package io.ottla.server.config;
 
 import io.ottla.cluster.listener.AdvertisedAddress;
 import io.ottla.cluster.listener.ExtraListener;
+import io.ottla.security.authentication.RateLimits;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.storage.bucket.BucketUrl;
 import java.net.InetAddress;
@@ -115,6 +116,14 @@ public final class Settings {
           "The token file. If set, requests must be authenticated. Create tokens with ./ottla"
               + " token.");
 
+  public static final Setting<Boolean> DISABLE_AUTHENTICATION =
+      define(
+          "disable_authentication",
+          ValueType.bool(),
+          "false",
+          "Start without authentication, although the data directory has had it or other nodes have"
+              + " it.");
+
   public static final Setting<Path> TLS_CERT =
       defineOptional(
           "tls.cert",
@@ -137,6 +146,12 @@ public final class Settings {
           "tls.client_permissions",
           ValueType.mapTo(ValueType.permissions()),
           "Maps names in client certificates to permissions.");
+
+  public static final Setting<RateLimits> TLS_CLIENT_RATE_LIMITS =
+      defineOptional(
+          "tls.client_rate_limits",
+          ValueType.rateLimits(),
+          "The limits for each subject of a client certificate, such as requests_per_second=100.");
 
   public static final Setting<List<String>> ALLOWED_HOSTS =
       defineOptional(
@@ -241,6 +256,12 @@ public final class Settings {
           "oidc.permissions",
           ValueType.mapTo(ValueType.permissions()),
           "Maps values of the claim in oidc.claim to permissions.");
+
+  public static final Setting<RateLimits> OIDC_RATE_LIMITS =
+      defineOptional(
+          "oidc.rate_limits",
+          ValueType.rateLimits(),
+          "The limits for each subject of the provider, such as requests_per_second=100.");
 
   public static final Setting<Map<String, String>> FILTERS =
       defineOptional(
