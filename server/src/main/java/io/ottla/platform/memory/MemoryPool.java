@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * A heap quota from which requests reserve memory. The pool only does accounting and allocates
  * nothing; reservations are estimates that never understate actual usage. Thread-safe.
  */
-public final class MemoryPool {
+public sealed class MemoryPool permits FairShare {
   /** Interval between reservation attempts. {@link #reclaimer} has to run before each retry. */
   private static final long RETRY_INTERVAL_NANOS = Duration.ofMillis(10).toNanos();
 
@@ -17,6 +17,9 @@ public final class MemoryPool {
   private final Runnable reclaimer;
   private final @Nullable MemoryPool parent;
   private final AtomicLong reservedBytes = new AtomicLong();
+
+  /** Null until the first {@link FairShare} is created, which most pools never have. */
+  private volatile @Nullable OwnerAccounts accounts;
 
   /** Creates a pool with the given capacity. */
   public MemoryPool(long limitBytes) {
@@ -48,6 +51,25 @@ public final class MemoryPool {
     return new MemoryPool(limitBytes / 100 * percent, shareReclaimer, this);
   }
 
+  /** Returns a share of this pool for one client of an owner. Its memory is never taken away. */
+  public FairShare shareOf(Claimant claimant) {
+    return new FairShare(accounts(), claimant, null);
+  }
+
+  /** Returns a share of this pool for a client that is evicted if it stalls while others wait. */
+  public FairShare shareOf(Claimant claimant, EvictableClient client) {
+    return new FairShare(accounts(), claimant, client);
+  }
+
+  synchronized OwnerAccounts accounts() {
+    OwnerAccounts current = accounts;
+    if (current == null) {
+      current = new OwnerAccounts(this);
+      accounts = current;
+    }
+    return current;
+  }
+
   /** Reserves memory without blocking. Returns false and reserves nothing if not enough is free. */
   public boolean tryReserve(long bytes) {
     if (reservedBytes.addAndGet(bytes) <= limitBytes
@@ -73,6 +95,10 @@ public final class MemoryPool {
         && System.nanoTime() - startNanos < timeout.toNanos()
         && !Thread.currentThread().isInterrupted()) {
       reclaimer.run();
+      OwnerAccounts owners = accounts;
+      if (owners != null) {
+        owners.evictIfDue(null, Claimant.UNRESTRICTED, bytes);
+      }
       LockSupport.parkNanos(RETRY_INTERVAL_NANOS);
       if (tryReserve(bytes)) {
         return true;
@@ -94,7 +120,8 @@ public final class MemoryPool {
     return reservedBytes.get();
   }
 
-  long limitBytes() {
+  /** Returns the most that can be reserved at a time. */
+  public long limitBytes() {
     return limitBytes;
   }
 

@@ -1,5 +1,6 @@
 package io.ottla.security.authorization;
 
+import io.ottla.platform.memory.Claimant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -27,6 +28,12 @@ public record Permissions(
 
   /** Allows no action. */
   public static final Permissions NONE = of(List.of());
+
+  /** The part of a transient resource for an owner that may send or receive batches of events. */
+  private static final int BULK_PERCENT = 67;
+
+  /** The part for an owner that may only describe, register schemas, or read as an end user. */
+  private static final int LIGHT_PERCENT = 25;
 
   public Permissions {
     grants = List.copyOf(grants);
@@ -130,6 +137,15 @@ public record Permissions(
       }
     }
     return Optional.of(names);
+  }
+
+  /** Returns the owner's claim to transient resources, such as memory and connections. */
+  public Claimant claimant() {
+    if (owner.equals(Owner.ANONYMOUS)) {
+      return isEmpty() ? Claimant.UNAUTHENTICATED : Claimant.UNRESTRICTED;
+    }
+    boolean isBulk = allows(Action.PRODUCE) || allows(Action.CONSUME);
+    return new Claimant(owner.id(), isBulk ? BULK_PERCENT : LIGHT_PERCENT);
   }
 
   /** Returns whether there is neither a role nor a grant. */

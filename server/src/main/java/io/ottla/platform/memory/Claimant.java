@@ -1,0 +1,41 @@
+package io.ottla.platform.memory;
+
+/**
+ * The owner for whom a transient resource is held, and how much of it that owner may hold.
+ * Immutable.
+ *
+ * @param owner identifies the account. Claimants with the same owner share it
+ * @param percent the part of a resource that the owner may hold, from 1 to 100. It applies to what
+ *     other owners leave of a {@link MemoryPool}, and to all permits of a {@link FairPermits}
+ */
+public record Claimant(String owner, int percent) {
+  /** The server's own tasks, and the only owner of a server without authentication. */
+  public static final Claimant UNRESTRICTED = new Claimant("unrestricted", 100);
+
+  /** All clients that have not authenticated. */
+  public static final Claimant UNAUTHENTICATED = new Claimant("unauthenticated", 25);
+
+  private static final ScopedValue<Claimant> CURRENT = ScopedValue.newInstance();
+
+  /** Validates the percentage. */
+  public Claimant {
+    if (percent < 1 || percent > 100) {
+      throw new IllegalArgumentException("the percentage must be from 1 to 100: " + percent);
+    }
+  }
+
+  /** Returns the claimant whose request this thread serves, or else {@link #UNRESTRICTED}. */
+  public static Claimant current() {
+    return CURRENT.orElse(UNRESTRICTED);
+  }
+
+  /** Runs an operation on this thread, during which {@link #current} returns this claimant. */
+  public <T, X extends Throwable> T call(ScopedValue.CallableOp<T, X> operation) throws X {
+    return ScopedValue.where(CURRENT, this).call(operation);
+  }
+
+  /** Returns this claimant's part of a non-negative amount, rounded down. */
+  long partOf(long amount) {
+    return amount / 100 * percent + amount % 100 * percent / 100;
+  }
+}

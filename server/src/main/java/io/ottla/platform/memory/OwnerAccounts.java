@@ -1,0 +1,192 @@
+package io.ottla.platform.memory;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Divides one {@link MemoryPool} among owners. Thread-safe. Its monitor guards all accounts, and is
+ * not held while a client is called.
+ *
+ * <p>An owner's limit is a percentage of what the others leave, so it needs no list of owners, and
+ * shrinks as the pool fills (A. K. Choudhury and E. L. Hahne, "Dynamic queue length thresholds for
+ * shared-memory packet switches", 1998). Memory that is reserved directly from the pool counts as
+ * held by others.
+ *
+ * <h2>Invariants</h2>
+ *
+ * <ol>
+ *   <li>The pool's capacity is never exceeded.
+ *   <li>A reservation succeeds if and only if its owner then holds at most its percentage of the
+ *       memory that others do not hold. So {@code n} owners with {@code p} percent leave at least
+ *       {@code (1 - p/100)^n} of the pool free.
+ *   <li>A client is evicted only for a reservation that waits, and only after it has stalled for
+ *       {@link #GRACE_PERIOD}. It belongs to the waiting owner, or to one that holds more.
+ *       Unauthenticated clients evict only each other.
+ *   <li>The clients of the largest owner are evicted first, and among those the slowest.
+ *   <li>An owner that holds nothing has no account.
+ * </ol>
+ */
+final class OwnerAccounts {
+  static final Duration GRACE_PERIOD = Duration.ofSeconds(1);
+
+  /** Keeps many waiting requests of one owner from examining all clients again and again. */
+  private static final long SCAN_INTERVAL_NANOS = Duration.ofMillis(10).toNanos();
+
+  private final MemoryPool pool;
+  private final Map<String, Account> accounts = new HashMap<>();
+
+  private static final class Account {
+    final Map<FairShare, Long> bytesByShare = new HashMap<>();
+    long bytes;
+    long nextScanNanos = System.nanoTime();
+  }
+
+  /** A snapshot of a share that holds memory. */
+  private record Holder(FairShare share, long bytes, long ownerBytes) {}
+
+  private record StalledHolder(Holder holder, Duration stalledTime) {}
+
+  OwnerAccounts(MemoryPool pool) {
+    this.pool = pool;
+  }
+
+  long capacityBytes() {
+    return pool.limitBytes();
+  }
+
+  synchronized boolean tryReserve(FairShare share, Claimant claimant, long bytes) {
+    if (bytes == 0) {
+      return true;
+    }
+    long ownBytes = heldBy(claimant);
+    if (!fits(claimant, ownBytes + bytes, pool.reservedBytes() - ownBytes)
+        || !pool.tryReserve(bytes)) {
+      return false;
+    }
+    Account account = accounts.computeIfAbsent(claimant.owner(), _ -> new Account());
+    account.bytes += bytes;
+    account.bytesByShare.merge(share, bytes, Long::sum);
+    return true;
+  }
+
+  private boolean fits(Claimant claimant, long ownBytes, long otherBytes) {
+    return ownBytes <= claimant.partOf(Math.max(0, capacityBytes() - otherBytes));
+  }
+
+  synchronized void release(FairShare share, long bytes) {
+    if (bytes == 0) {
+      return;
+    }
+    Account account = accounts.get(share.owner());
+    long remainingBytes = heldBy(share) - bytes;
+    if (account == null || remainingBytes < 0) {
+      throw new IllegalStateException("released more memory than was reserved");
+    }
+    account.bytesByShare.compute(share, (_, _) -> remainingBytes == 0 ? null : remainingBytes);
+    account.bytes -= bytes;
+    if (account.bytes == 0) {
+      accounts.remove(share.owner());
+    }
+    pool.release(bytes);
+  }
+
+  synchronized long heldBy(FairShare share) {
+    Account account = accounts.get(share.owner());
+    return account == null ? 0 : account.bytesByShare.getOrDefault(share, 0L);
+  }
+
+  private synchronized long heldBy(Claimant claimant) {
+    Account account = accounts.get(claimant.owner());
+    return account == null ? 0 : account.bytes;
+  }
+
+  /** Returns whether half of both the pool and the owner's limit would remain free. */
+  synchronized boolean leavesHalfFree(Claimant claimant, long bytes) {
+    long ownBytes = heldBy(claimant);
+    return pool.leavesHalfFree(bytes)
+        && fits(claimant, 2 * (ownBytes + bytes), pool.reservedBytes() - ownBytes);
+  }
+
+  synchronized int ownerCount() {
+    return accounts.size();
+  }
+
+  /** Calls {@link #evict}, unless that has just found nobody for the same owner. */
+  void evictIfDue(@Nullable FairShare waiting, Claimant claimant, long bytes) {
+    Account account;
+    synchronized (this) {
+      account = accounts.get(claimant.owner());
+      if (account != null && System.nanoTime() - account.nextScanNanos < 0) {
+        return;
+      }
+    }
+    if (!evict(waiting, claimant, bytes) && account != null) {
+      synchronized (this) {
+        account.nextScanNanos = System.nanoTime() + SCAN_INTERVAL_NANOS;
+      }
+    }
+  }
+
+  /**
+   * Evicts stalled clients until their memory would let the reservation succeed, or none is left.
+   *
+   * @param waiting the share that lacks the memory, which is never evicted; null for the pool
+   *     itself
+   * @return whether a client was evicted
+   */
+  boolean evict(@Nullable FairShare waiting, Claimant claimant, long bytes) {
+    long ownBytes;
+    long otherBytes;
+    List<Holder> holders;
+    synchronized (this) {
+      ownBytes = heldBy(claimant);
+      otherBytes = pool.reservedBytes() - ownBytes;
+      holders = evictableBy(claimant, ownBytes);
+    }
+    boolean hasEvicted = false;
+    for (Holder holder : stalledInOrder(holders)) {
+      if (fits(claimant, ownBytes + bytes, otherBytes)) {
+        break;
+      }
+      boolean isOwn = holder.share().owner().equals(claimant.owner());
+      // The memory of others does not help an owner that is at its limit for an empty pool.
+      if (!holder.share().equals(waiting) && (isOwn || fits(claimant, ownBytes + bytes, 0))) {
+        holder.share().evict();
+        hasEvicted = true;
+        ownBytes -= isOwn ? holder.bytes() : 0;
+        otherBytes -= isOwn ? 0 : holder.bytes();
+      }
+    }
+    return hasEvicted;
+  }
+
+  private List<Holder> evictableBy(Claimant claimant, long ownBytes) {
+    boolean mayEvictOthers = !claimant.owner().equals(Claimant.UNAUTHENTICATED.owner());
+    List<Holder> holders = new ArrayList<>();
+    accounts.forEach(
+        (owner, account) -> {
+          if (owner.equals(claimant.owner()) || (mayEvictOthers && account.bytes > ownBytes)) {
+            account.bytesByShare.forEach(
+                (share, bytes) -> holders.add(new Holder(share, bytes, account.bytes)));
+          }
+        });
+    return holders;
+  }
+
+  private static List<Holder> stalledInOrder(List<Holder> holders) {
+    return holders.stream()
+        .map(holder -> new StalledHolder(holder, holder.share().stalledTime()))
+        .filter(stalled -> stalled.stalledTime().compareTo(GRACE_PERIOD) >= 0)
+        .sorted(
+            Comparator.comparingLong((StalledHolder stalled) -> stalled.holder().ownerBytes())
+                .thenComparing(StalledHolder::stalledTime)
+                .reversed())
+        .map(StalledHolder::holder)
+        .toList();
+  }
+}
