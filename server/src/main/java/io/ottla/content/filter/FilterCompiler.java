@@ -18,6 +18,7 @@ import dev.cel.parser.CelStandardMacro;
 import dev.cel.runtime.CelEvaluationException;
 import dev.cel.runtime.CelRuntime;
 import dev.cel.runtime.CelRuntimeFactory;
+import io.ottla.platform.memory.FairPermits;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
@@ -25,7 +26,6 @@ import io.ottla.platform.result.ServiceResult;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Semaphore;
 
 /** Compiles filters with cel-java, which is initialized on first use. Thread-safe. */
 final class FilterCompiler {
@@ -38,7 +38,7 @@ final class FilterCompiler {
   /**
    * A long filter can take tens of milliseconds, during which a virtual thread is not preempted.
    */
-  private static final Semaphore PERMITS = new Semaphore(FilterThrottle.MAX_PROCESSORS, true);
+  private static final FairPermits PERMITS = new FairPermits(FilterThrottle.MAX_PROCESSORS);
 
   private static final CelOptions OPTIONS =
       CelOptions.current()
@@ -103,11 +103,8 @@ final class FilterCompiler {
   }
 
   private static ServiceResult<Filter> compileThrottled(String text) {
-    PERMITS.acquireUninterruptibly();
-    try {
+    try (var _ = PERMITS.acquire()) {
       return compile(text, false);
-    } finally {
-      PERMITS.release();
     }
   }
 

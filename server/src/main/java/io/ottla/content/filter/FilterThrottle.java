@@ -1,23 +1,24 @@
 package io.ottla.content.filter;
 
+import io.ottla.platform.memory.FairPermits;
 import java.time.Duration;
-import java.util.concurrent.Semaphore;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Limits the evaluation of filters to half of the processors. Virtual threads are not preempted, so
  * a few scans could otherwise occupy all carrier threads. This also bounds the number of large
  * values that are parsed at once.
  *
- * <p>Scans hold one of the process's permits for about two milliseconds at a time, and get them in
- * arrival order. The first few small events of a scan need no permit, so that live events do not
- * wait behind long scans.
+ * <p>Scans hold one of the process's permits for about two milliseconds at a time, and owners take
+ * turns. The first few small events of a scan need no permit, so that live events do not wait
+ * behind long scans.
  *
  * <p>Each scan uses its own instance. Not thread-safe.
  */
 public final class FilterThrottle {
   static final int MAX_PROCESSORS = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
 
-  private static final Semaphore PERMITS = new Semaphore(MAX_PROCESSORS, true);
+  private static final FairPermits PERMITS = new FairPermits(MAX_PROCESSORS);
   private static final long TIME_SLICE_NANOS = Duration.ofMillis(2).toNanos();
   private static final int UNTHROTTLED_BYTES = 16 * 1024;
 
@@ -25,7 +26,7 @@ public final class FilterThrottle {
   private static final int EVALUATION_OVERHEAD_BYTES = 512;
 
   private long evaluatedBytes;
-  private boolean hasPermit;
+  private FairPermits.@Nullable Permit permit;
   private long sliceStartNanos = System.nanoTime();
 
   /** Blocks until the caller may evaluate a filter on the event. */
@@ -36,12 +37,11 @@ public final class FilterThrottle {
   /** Blocks until the caller may evaluate a filter on an event of the given size. */
   public void beforeEvaluating(long eventBytes) {
     evaluatedBytes += EVALUATION_OVERHEAD_BYTES + eventBytes;
-    if (hasPermit) {
+    if (permit != null) {
       yieldIfSliceEnded();
     }
-    if (!hasPermit && evaluatedBytes > UNTHROTTLED_BYTES) {
-      PERMITS.acquireUninterruptibly();
-      hasPermit = true;
+    if (permit == null && evaluatedBytes > UNTHROTTLED_BYTES) {
+      permit = PERMITS.acquire();
       sliceStartNanos = System.nanoTime();
     }
   }
@@ -71,9 +71,9 @@ public final class FilterThrottle {
    * block. The scan can continue afterwards.
    */
   public void release() {
-    if (hasPermit) {
-      hasPermit = false;
-      PERMITS.release();
+    if (permit != null) {
+      permit.close();
+      permit = null;
     }
   }
 

@@ -1,10 +1,10 @@
 package io.ottla.content.schema;
 
 import com.google.common.base.Throwables;
+import io.ottla.platform.memory.FairPermits;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Semaphore;
 
 /** What the formats share: permits for expensive operations, and the translation of errors. */
 abstract sealed class AbstractSchema implements ParsedSchema
@@ -22,8 +22,8 @@ abstract sealed class AbstractSchema implements ParsedSchema
   private static final int MAX_WEIGHT_BYTES = 15 << 20;
 
   /** Virtual threads are not preempted, and one operation can need tens of megabytes. */
-  private static final Semaphore PERMITS =
-      new Semaphore(Math.clamp(Runtime.getRuntime().availableProcessors() / 2, 1, 2), true);
+  private static final FairPermits PERMITS =
+      new FairPermits(Math.clamp(Runtime.getRuntime().availableProcessors() / 2, 1, 2));
 
   private final SchemaSource source;
   private final String normalForm;
@@ -43,8 +43,7 @@ abstract sealed class AbstractSchema implements ParsedSchema
 
   static ParsedSchema parse(SchemaSource source) throws InvalidSchemaException {
     source.checkLimits();
-    PERMITS.acquireUninterruptibly();
-    try {
+    try (var _ = PERMITS.acquire()) {
       ParsedSchema schema =
           switch (source.format()) {
             case AVRO -> AvroSchema.of(source);
@@ -67,8 +66,6 @@ abstract sealed class AbstractSchema implements ParsedSchema
     } catch (StackOverflowError e) {
       // Brackets are counted beforehand, but a library can also recurse along a chain of names.
       throw new InvalidSchemaException("the schema is nested too deeply", e);
-    } finally {
-      PERMITS.release();
     }
   }
 
@@ -102,14 +99,11 @@ abstract sealed class AbstractSchema implements ParsedSchema
         && source.references().equals(other.source.references())) {
       return List.of();
     }
-    PERMITS.acquireUninterruptibly();
-    try {
+    try (var _ = PERMITS.acquire()) {
       var budget = new Budget("the comparison", MAX_COMPARISON_STEPS, MAX_COMPARISON_DEPTH);
       return compare(other, budget).stream().map(Messages::abbreviate).toList();
     } catch (LimitExceededException e) {
       return List.of("compatibility cannot be shown, because " + e.getMessage());
-    } finally {
-      PERMITS.release();
     }
   }
 

@@ -5,16 +5,16 @@ import io.ottla.http.problem.ProblemException;
 import io.ottla.http.wire.head.MediaType;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.http.wire.response.SlowClientMonitor;
+import io.ottla.platform.memory.Claimant;
+import io.ottla.platform.memory.FairPermits;
 import io.ottla.security.authorization.Action;
-import io.ottla.security.authorization.EndUserPermits;
 import io.ottla.security.authorization.Permissions;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 
 /**
  * An entry in the route table: a method, a path and a handler for each supported body type. Path
@@ -101,10 +101,21 @@ public record Route(
     return of("GET", path, new ListingHandler(handler));
   }
 
-  /** Returns a copy that requires the given permission. */
+  /**
+   * Returns a copy that requires the given permission. Its handlers run as the {@link Claimant} of
+   * the caller, or of all unauthenticated clients if no permission is required.
+   */
   public Route requires(Permission required) {
+    Map<MediaType, BodyHandler> charged = new HashMap<>();
+    handlers.forEach((type, handler) -> charged.put(type, ChargedHandlers.of(handler, required)));
     return new Route(
-        method, segments, handlers, isSafe, servedBy, Optional.of(required), deduplication);
+        method,
+        segments,
+        Map.copyOf(charged),
+        isSafe,
+        servedBy,
+        Optional.of(required),
+        deduplication);
   }
 
   /** Returns a copy that requires permission for the action on at least one resource. */
@@ -187,8 +198,7 @@ public record Route(
     private static final Duration PERMIT_TIMEOUT = Duration.ofSeconds(30);
 
     private final RequestHandler handler;
-    private final Semaphore permits = new Semaphore(MAX_CONCURRENT, true);
-    private final EndUserPermits endUserPermits = new EndUserPermits();
+    private final FairPermits permits = new FairPermits(MAX_CONCURRENT);
 
     ListingHandler(RequestHandler handler) {
       this.handler = handler;
@@ -197,27 +207,7 @@ public record Route(
     @Override
     public Reply handle(Request request)
         throws InvalidJsonException, ProblemException, InterruptedException {
-      long deadlineNanos = System.nanoTime() + PERMIT_TIMEOUT.toNanos();
-      Semaphore endUserPermit = endUserPermits.forRequest(request.permissions());
-      acquire(endUserPermit, deadlineNanos);
-      try {
-        return handleWithSharedPermit(request, deadlineNanos);
-      } finally {
-        endUserPermit.release();
-      }
-    }
-
-    private static void acquire(Semaphore semaphore, long deadlineNanos)
-        throws ProblemException, InterruptedException {
-      if (!semaphore.tryAcquire(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS)) {
-        throw ProblemException.overloaded();
-      }
-    }
-
-    private Reply handleWithSharedPermit(Request request, long deadlineNanos)
-        throws InvalidJsonException, ProblemException, InterruptedException {
-      acquire(permits, deadlineNanos);
-      try {
+      try (var _ = permits.tryAcquire(PERMIT_TIMEOUT).orElseThrow(ProblemException::overloaded)) {
         Reply reply = handler.handle(request);
         boolean isReserved =
             !(reply instanceof Reply.Buffered buffered)
@@ -230,8 +220,6 @@ public record Route(
           throw ProblemException.overloaded();
         }
         return reply;
-      } finally {
-        permits.release();
       }
     }
   }

@@ -8,6 +8,7 @@ import io.ottla.content.schema.ParsedSchema;
 import io.ottla.content.schema.QuickValidation;
 import io.ottla.content.schema.SchemaViolationException;
 import io.ottla.content.schema.WireFormat;
+import io.ottla.platform.memory.FairPermits;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
@@ -32,7 +33,6 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Semaphore;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -50,13 +50,12 @@ final class ValueValidator {
    * separate from the buffers of {@link BatchValidator}, so that a costly schema does not delay
    * topics without validation.
    */
-  private static final Semaphore MEMORY_PERMITS =
-      new Semaphore(
+  private static final FairPermits MEMORY_PERMITS =
+      new FairPermits(
           Math.clamp(
               Runtime.getRuntime().maxMemory() / 16 / DecodedSize.MAX_BYTES,
               1,
-              Runtime.getRuntime().availableProcessors()),
-          true);
+              Runtime.getRuntime().availableProcessors()));
 
   /** The most records that are sorted by schema at once. Each needs 20 bytes. */
   private static final int MAX_SORTED_RECORDS = 256 * 1024;
@@ -228,10 +227,7 @@ final class ValueValidator {
     budget.beginBatch();
     boolean needsPermit =
         batch.compression() != Compression.NONE || batch.recordCount() > MAX_RECORDS_WITHOUT_PERMIT;
-    if (needsPermit) {
-      MEMORY_PERMITS.acquireUninterruptibly();
-    }
-    try {
+    try (var _ = needsPermit ? MEMORY_PERMITS.acquire() : null) {
       RecordScanner records = batch.scanner();
       var incomplete = new BitSet();
       for (int first = 0; first < batch.recordCount(); first += MAX_SORTED_RECORDS) {
@@ -250,10 +246,6 @@ final class ValueValidator {
               "a batch without Protobuf's message indexes is limited to 4 MiB uncompressed", "");
     } catch (CorruptBatchException e) {
       return violation("the batch cannot be read: " + e.getMessage(), "");
-    } finally {
-      if (needsPermit) {
-        MEMORY_PERMITS.release();
-      }
     }
   }
 

@@ -9,6 +9,7 @@ import io.ottla.cluster.api.TieredTopics;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.fetch.reader.HeldParts;
 import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.service.fetch.reader.RecentBatches;
 import io.ottla.service.fetch.reader.RecordCollector;
@@ -354,6 +355,11 @@ public final class Jobs {
   }
 
   private <T> ServiceResult<T> read(QueuePartition partition, JobMatcher matcher, Read<T> read) {
+    return HeldParts.call(() -> readWithPermit(partition, matcher, read));
+  }
+
+  private <T> ServiceResult<T> readWithPermit(
+      QueuePartition partition, JobMatcher matcher, Read<T> read) {
     try {
       return ServiceResult.ok(read.from(new JobReader(partition, matcher, batchCache)));
     } catch (JobLookupException e) {

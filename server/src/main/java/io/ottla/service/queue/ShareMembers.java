@@ -20,6 +20,11 @@ import org.jspecify.annotations.Nullable;
 public final class ShareMembers {
   private static final int MAX_CACHE_BYTES = 4 << 20;
 
+  /** Estimated heap size of an entry with its key, without the text that the client chooses. */
+  private static final int ENTRY_BYTES = 512;
+
+  private static final int STRING_BYTES = 48;
+
   /** A share group member, as of its last heartbeat. */
   public record ShareMember(String id, String clientId, String host, List<String> topics) {}
 
@@ -30,10 +35,18 @@ public final class ShareMembers {
       Caffeine.newBuilder()
           .expireAfterWrite(Duration.ofSeconds(45))
           .maximumWeight(MAX_CACHE_BYTES)
-          .<ShareMemberKey, ShareMember>weigher((_, member) -> 4 * member.toString().length())
+          .<ShareMemberKey, ShareMember>weigher((_, member) -> weightOf(member))
           .executor(Runnable::run)
           .build()
           .asMap();
+
+  private static int weightOf(ShareMember member) {
+    int chars = member.id().length() + member.clientId().length();
+    for (String topic : member.topics()) {
+      chars += topic.length();
+    }
+    return ENTRY_BYTES + STRING_BYTES * member.topics().size() + Character.BYTES * chars;
+  }
 
   public Optional<ShareMember> find(ServingCluster cluster, String queue, Owner owner, String id) {
     return Optional.ofNullable(members.get(new ShareMemberKey(cluster.id(), queue, owner, id)));

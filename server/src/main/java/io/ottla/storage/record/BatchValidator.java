@@ -1,12 +1,12 @@
 package io.ottla.storage.record;
 
+import io.ottla.platform.memory.FairPermits;
 import io.ottla.storage.record.BatchValidationResult.Invalid;
 import io.ottla.storage.record.BatchValidationResult.Reason;
 import io.ottla.storage.record.BatchValidationResult.Valid;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedDeque;
-import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -79,6 +79,12 @@ public final class BatchValidator {
     if (compression == Compression.NONE) {
       return validateRecords(payload);
     }
+    try (var _ = ScratchBufferPool.PERMITS.acquire()) {
+      return decompressAndValidate(compression, payload);
+    }
+  }
+
+  private BatchValidationResult decompressAndValidate(Compression compression, ByteBuffer payload) {
     GrowableBuffer scratch = ScratchBufferPool.acquire();
     try {
       Codec.of(compression).decompress(payload, scratch);
@@ -208,14 +214,13 @@ public final class BatchValidator {
     /** Larger buffers are discarded on release. */
     private static final int MAX_POOLED_BYTES = 4 << 20;
 
-    private static final Semaphore PERMITS = new Semaphore(MAX_BUFFERS);
+    static final FairPermits PERMITS = new FairPermits(MAX_BUFFERS);
     private static final ConcurrentLinkedDeque<GrowableBuffer> IDLE = new ConcurrentLinkedDeque<>();
 
     private ScratchBufferPool() {}
 
-    /** Returns an empty buffer, blocking while all are in use. Hold it for one batch only. */
+    /** Returns an empty buffer. The caller must hold a permit, for one batch only. */
     static GrowableBuffer acquire() {
-      PERMITS.acquireUninterruptibly();
       GrowableBuffer pooled = IDLE.pollFirst();
       return pooled == null ? new GrowableBuffer(INITIAL_BYTES, DecodedSize.MAX_BYTES) : pooled;
     }
@@ -226,7 +231,6 @@ public final class BatchValidator {
         scratch.setLength(0);
         IDLE.addFirst(scratch);
       }
-      PERMITS.release();
     }
   }
 }

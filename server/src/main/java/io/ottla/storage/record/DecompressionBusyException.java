@@ -1,5 +1,6 @@
 package io.ottla.storage.record;
 
+import io.ottla.platform.memory.FairPermits;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
@@ -13,6 +14,12 @@ import java.util.concurrent.locks.ReentrantLock;
 public final class DecompressionBusyException extends IOException {
   private static final long serialVersionUID = 1L;
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+  /**
+   * The right to compete for a slot after a first attempt has failed, so that owners take turns
+   * however many readers each has.
+   */
+  private static final FairPermits TURNS = new FairPermits(4);
 
   private final ReentrantLock slot;
 
@@ -34,15 +41,27 @@ public final class DecompressionBusyException extends IOException {
    */
   public static <T> T retry(Read<T> read) throws IOException {
     long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
-    while (true) {
+    try {
+      return read.run();
+    } catch (DecompressionBusyException busy) {
+      Duration remaining = Duration.ofNanos(deadlineNanos - System.nanoTime());
+      try (var _ = TURNS.tryAcquire(remaining).orElseThrow(() -> busy)) {
+        return repeat(read, busy, deadlineNanos);
+      }
+    }
+  }
+
+  private static <T> T repeat(Read<T> read, DecompressionBusyException first, long deadlineNanos)
+      throws IOException {
+    DecompressionBusyException busy = first;
+    while (busy.awaitSlot(deadlineNanos - System.nanoTime())) {
       try {
         return read.run();
       } catch (DecompressionBusyException e) {
-        if (!e.awaitSlot(deadlineNanos - System.nanoTime())) {
-          throw e;
-        }
+        busy = e;
       }
     }
+    throw busy;
   }
 
   private boolean awaitSlot(long timeoutNanos) {

@@ -13,7 +13,6 @@ import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
-import io.ottla.security.authorization.Owner;
 import io.ottla.service.admin.schema.Registration;
 import io.ottla.service.admin.schema.SchemaPlanner;
 import io.ottla.service.admin.schema.SchemaPlanner.Plan;
@@ -42,10 +41,6 @@ record RegistryRequest(Request http, Schemas schemas) {
   /** Returns the subject in the path, or {@link SchemaRegistry#DEFAULTS} if there is none. */
   String subject() {
     return http.pathParameters().size() > 1 ? http.pathParameter(1) : SchemaRegistry.DEFAULTS;
-  }
-
-  Owner caller() {
-    return http.permissions().owner();
   }
 
   int schemaId() throws ProblemException {

@@ -81,11 +81,7 @@ final class SubjectHandlers {
     SubjectVersion version =
         orProblem(
             SchemaQueries.lookUp(
-                registry,
-                wanted.subject(),
-                wanted.definition(),
-                request.flag("deleted"),
-                request.caller()));
+                registry, wanted.subject(), wanted.definition(), request.flag("deleted")));
     return describe(request, registry, version);
   }
 
@@ -117,7 +113,7 @@ final class SubjectHandlers {
     List<String> reasons =
         orProblem(
             SchemaQueries.incompatibilities(
-                registry, candidate.subject(), candidate.definition(), versions, request.caller()));
+                registry, candidate.subject(), candidate.definition(), versions));
     return reply(new Verdict(reasons.isEmpty(), reasons));
   }
 

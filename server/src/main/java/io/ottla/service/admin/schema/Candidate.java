@@ -5,10 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.ottla.cluster.api.CompiledSchemas;
 import io.ottla.content.filter.FilterThrottle;
 import io.ottla.content.schema.ParsedSchema;
+import io.ottla.platform.memory.FairPermits;
 import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceResult;
-import io.ottla.security.authorization.Owner;
 import io.ottla.state.schema.Compatibility;
 import io.ottla.state.schema.RegisteredSchema;
 import io.ottla.state.schema.SchemaDefinition;
@@ -38,7 +38,9 @@ final class Candidate {
   private static final int MAX_TEXT_EXPANSION = 3;
 
   private static final int UNCOUNTED_TEXT_CHARS = 1024;
-  private static final CheckPermits PERMITS = new CheckPermits(TIMEOUT);
+
+  /** Through references, a small request can need megabytes, and a transitive check seconds. */
+  private static final FairPermits PERMITS = new FairPermits(2);
 
   private final SchemaRegistry registry;
   private final SchemaDefinition definition;
@@ -72,13 +74,13 @@ final class Candidate {
   static <T> ServiceResult<T> use(
       SchemaRegistry registry,
       SchemaDefinition definition,
-      Owner caller,
       Function<Candidate, ServiceResult<T>> function) {
-    return PERMITS.call(
-        caller,
-        () ->
-            CompiledSchemas.parse(registry, definition)
-                .then(parsed -> function.apply(new Candidate(registry, definition, parsed))));
+    try (var permit = PERMITS.tryAcquire(TIMEOUT).orElse(null)) {
+      return permit == null
+          ? ServiceResult.rejected(ErrorCode.OVERLOADED, "too many schemas are being checked")
+          : CompiledSchemas.parse(registry, definition)
+              .then(parsed -> function.apply(new Candidate(registry, definition, parsed)));
+    }
   }
 
   /** Fails if listings would return far more than the registry stores. */

@@ -84,7 +84,6 @@ public final class SchemaPlanner {
     return Candidate.use(
         registry,
         request.definition(),
-        permissions.owner(),
         candidate ->
             candidate
                 .findIn(acceptable)

@@ -5,7 +5,6 @@ import io.ottla.content.schema.SchemaFormat;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
-import io.ottla.security.authorization.Owner;
 import io.ottla.state.schema.RegisteredSchema;
 import io.ottla.state.schema.SchemaDefinition;
 import io.ottla.state.schema.SchemaRegistry;
@@ -65,24 +64,19 @@ public final class SchemaQueries {
       SchemaRegistry registry,
       String subject,
       SchemaDefinition definition,
-      boolean includeDeleted,
-      Owner caller) {
+      boolean includeDeleted) {
     return versions(registry, subject, includeDeleted)
-        .then(versions -> lookUp(registry, versions, definition, caller));
+        .then(versions -> lookUp(registry, versions, definition));
   }
 
   private static ServiceResult<SubjectVersion> lookUp(
-      SchemaRegistry registry,
-      List<SubjectVersion> versions,
-      SchemaDefinition definition,
-      Owner caller) {
+      SchemaRegistry registry, List<SubjectVersion> versions, SchemaDefinition definition) {
     Optional<SubjectVersion> identical = findIdentical(versions, definition);
     return identical.isPresent()
         ? ServiceResult.ok(identical.get())
         : Candidate.use(
             registry,
             definition,
-            caller,
             candidate -> require(candidate.findIn(versions), ErrorCode.SCHEMA_NOT_FOUND, "Schema"));
   }
 
@@ -99,12 +93,10 @@ public final class SchemaQueries {
       SchemaRegistry registry,
       String subject,
       SchemaDefinition definition,
-      List<SubjectVersion> versions,
-      Owner caller) {
+      List<SubjectVersion> versions) {
     return Candidate.use(
         registry,
         definition,
-        caller,
         candidate -> candidate.incompatibilities(versions, registry.compatibility(subject)));
   }
 

@@ -42,14 +42,13 @@ public final class BatchReader {
   private static final long MAX_TAIL_DISTANCE = 4_096;
 
   private static final long TAIL_CACHE_BYTES = 24L * 1024 * 1024;
-  private static final long MAX_PARTIAL_BATCHES = 1_000;
+  private static final long PARTIAL_BATCHES_BYTES = Runtime.getRuntime().maxMemory() / 8;
   private static final Duration PARTIAL_BATCH_TTL = Duration.ofSeconds(30);
 
   private final AsyncCache<CacheKey, DecodedBatch> tailCache =
       Caffeine.newBuilder()
           .maximumWeight(TAIL_CACHE_BYTES)
-          .<CacheKey, DecodedBatch>weigher(
-              (_, batch) -> (int) Math.min(Integer.MAX_VALUE, batch.memoryBytes()))
+          .weigher((CacheKey _, DecodedBatch batch) -> weightOf(batch))
           .executor(Runnable::run)
           .buildAsync();
 
@@ -60,7 +59,8 @@ public final class BatchReader {
   private final Cache<CacheKey, DecodedBatch> partialBatches =
       Caffeine.newBuilder()
           .softValues()
-          .maximumSize(MAX_PARTIAL_BATCHES)
+          .maximumWeight(PARTIAL_BATCHES_BYTES)
+          .weigher((CacheKey _, DecodedBatch batch) -> weightOf(batch))
           .expireAfterWrite(PARTIAL_BATCH_TTL)
           .scheduler(Scheduler.systemScheduler())
           .executor(Runnable::run)
@@ -84,6 +84,10 @@ public final class BatchReader {
     CacheKey withOffset(long otherOffset) {
       return new CacheKey(clusterId, topicId, partition, otherOffset);
     }
+  }
+
+  private static int weightOf(DecodedBatch batch) {
+    return (int) Math.min(Integer.MAX_VALUE, batch.memoryBytes());
   }
 
   /** The state of one read. Not thread-safe. */
@@ -248,11 +252,8 @@ public final class BatchReader {
     if (progress.isDone()) {
       return progress.toResult();
     }
-    scans.logReadPermits().acquireUninterruptibly();
-    try {
+    try (var _ = scans.logReadPermits().acquire()) {
       return readThroughCache(reader, progress, isCacheable);
-    } finally {
-      scans.logReadPermits().release();
     }
   }
 
@@ -334,8 +335,9 @@ public final class BatchReader {
   private static RecordRead readAndDecode(
       PartitionReader reader, ReadProgress progress, DecodeListener listener) throws IOException {
     CacheKey start = progress.start;
-    return switch (reader.read(
-        start.topicId(), start.partition(), start.offset(), progress.collector.readSizeBytes())) {
+    return switch (progress.collector.read(
+        reader, start.topicId(), start.partition(), start.offset())) {
+      case null -> progress.toResult();
       case PartitionRead.Batches read -> {
         progress.offsets = read.offsets(); // The partition may have grown.
         int readBytes = read.bytes().remaining();

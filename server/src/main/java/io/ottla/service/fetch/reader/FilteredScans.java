@@ -2,6 +2,7 @@ package io.ottla.service.fetch.reader;
 
 import io.ottla.content.filter.Filter.Verdict;
 import io.ottla.content.filter.ReadFilter;
+import io.ottla.platform.memory.FairPermits;
 import io.ottla.security.authentication.QuotaTracker;
 import io.ottla.security.authorization.EndUserPermits;
 import io.ottla.security.authorization.Permissions;
@@ -9,7 +10,6 @@ import java.time.Duration;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.UUID;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
@@ -29,7 +29,7 @@ public final class FilteredScans {
   private static final long MAX_EMPTY_PASS_DELAY_NANOS = Duration.ofMillis(500).toNanos();
 
   private final Duration timeLimit;
-  private final Semaphore logReadPermits = new Semaphore(MAX_CONCURRENT_LOG_READS, true);
+  private final FairPermits logReadPermits = new FairPermits(MAX_CONCURRENT_LOG_READS);
   private final EndUserPermits endUserPermits = new EndUserPermits();
   private final AtomicLong nextEmptyPassNanos = new AtomicLong(System.nanoTime());
   private final Map<Verdict, LongAdder> evaluations = new EnumMap<>(Verdict.class);
@@ -72,7 +72,7 @@ public final class FilteredScans {
     evaluations.get(verdict).increment();
   }
 
-  Semaphore logReadPermits() {
+  FairPermits logReadPermits() {
     return logReadPermits;
   }
 

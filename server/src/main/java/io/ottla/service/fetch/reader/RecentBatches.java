@@ -28,20 +28,20 @@ public final class RecentBatches {
   private static final long MAX_DECODED_BYTES = 512 * 1024;
   private static final int MAX_PARTITIONS = 100;
 
-  /** A partition keeps this many reads, whatever their size. */
+  /** The number of reads that a partition keeps unless its reader is scattered. */
   private static final int MIN_READS = 4;
 
   private static final int MAX_SCATTERED_READS = 256;
 
-  /** The memory for the further reads of all partitions, of which each may use a quarter. */
-  private static final long MAX_SCATTERED_BYTES =
+  /** The memory for the reads of all partitions, of which each may use a quarter. */
+  private static final long MAX_CACHED_BYTES =
       Math.min(Runtime.getRuntime().maxMemory() / 8, 1 << 30);
 
   /** The latest reads of each partition, newest first. */
   private final Cache<CacheKey, List<Read>> cache =
       Caffeine.newBuilder()
           .softValues()
-          .maximumWeight(MAX_SCATTERED_BYTES)
+          .maximumWeight(MAX_CACHED_BYTES)
           .weigher((CacheKey _, List<Read> reads) -> weightOf(reads))
           .expireAfterWrite(Duration.ofSeconds(30))
           .scheduler(Scheduler.systemScheduler())
@@ -56,8 +56,8 @@ public final class RecentBatches {
       long baseOffset, long nextOffset, long memoryBytes, List<DecodedBatch> batches) {}
 
   private static int weightOf(List<Read> reads) {
-    long scatteredBytes = reads.stream().skip(MIN_READS).mapToLong(Read::memoryBytes).sum();
-    return (int) Math.max(scatteredBytes, MAX_SCATTERED_BYTES / MAX_PARTITIONS);
+    long bytes = reads.stream().mapToLong(Read::memoryBytes).sum();
+    return Math.clamp(bytes, Math.toIntExact(MAX_CACHED_BYTES / MAX_PARTITIONS), Integer.MAX_VALUE);
   }
 
   /**
@@ -130,8 +130,7 @@ public final class RecentBatches {
     long bytes = newest.memoryBytes();
     for (Read read : older) {
       bytes += read.memoryBytes();
-      if (reads.size() == maxReads
-          || (reads.size() >= MIN_READS && bytes > MAX_SCATTERED_BYTES / 4)) {
+      if (reads.size() == maxReads || bytes > MAX_CACHED_BYTES / 4) {
         break;
       }
       reads.add(read);

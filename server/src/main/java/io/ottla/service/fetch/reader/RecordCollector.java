@@ -8,6 +8,8 @@ import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
+import io.ottla.state.partition.PartitionRead;
+import io.ottla.state.partition.PartitionReader;
 import io.ottla.storage.record.BatchPart;
 import io.ottla.storage.record.DecodedSize;
 import io.ottla.storage.record.DecodedValue;
@@ -15,11 +17,14 @@ import io.ottla.storage.record.DecompressionBusyException;
 import io.ottla.storage.record.Header;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.StoredRecord;
+import io.ottla.storage.segment.ReadTarget;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,7 +47,7 @@ public final class RecordCollector {
   private static final int MAX_ESCAPE_BYTES = 6;
 
   private static final long MAX_RESERVATION_STEP_BYTES = 256 * 1024;
-  private static final long MAX_UNRESERVED_BYTES = 32 * 1024;
+  private static final int MAX_UNRESERVED_BYTES = 32 * 1024;
   private static final Duration MEMORY_TIMEOUT = Duration.ofSeconds(5);
 
   /** The size of a filtered read, which is unrelated to that of the response. */
@@ -173,10 +178,7 @@ public final class RecordCollector {
       return true;
     }
     long bytes = readBytes + batch.memoryBytesOutside(0, 0);
-    if (bytes <= MAX_UNRESERVED_BYTES || (empty && memory.wouldExceedCapacity(bytes))) {
-      return true;
-    }
-    if (!ensureUnusedMemory(bytes)) {
+    if (needsReservation(bytes) && !ensureUnusedMemory(bytes)) {
       stop(memoryExhaustedError());
       return false;
     }
@@ -205,9 +207,43 @@ public final class RecordCollector {
     return collectedBytes;
   }
 
-  /** Returns the number of bytes to request in the next read, at least 1. */
-  int readSizeBytes() {
-    return scan == null ? Math.clamp(remainingBytes, 1, RecordBatch.MAX_BYTES) : SCAN_READ_BYTES;
+  /**
+   * Reads the next batches from a log. A large buffer is reserved as in {@link #tryHold}, since the
+   * read may wait for the bucket. If that memory is lacking, reads as little as possible.
+   *
+   * @return null if memory is exhausted, which ends the response
+   */
+  @Nullable PartitionRead read(PartitionReader reader, UUID topicId, int partition, long offset)
+      throws IOException {
+    if (scan != null) { // Filtered reads have permits instead.
+      return reader.read(topicId, partition, offset, SCAN_READ_BYTES);
+    }
+    int maxBytes = Math.clamp(remainingBytes, 1, RecordBatch.MAX_BYTES);
+    while (true) {
+      try {
+        return reader.read(topicId, partition, offset, maxBytes, this::allocate);
+      } catch (ReadTarget.TargetFullException e) {
+        if (maxBytes <= MAX_UNRESERVED_BYTES) {
+          recordShortage(e.requiredBytes());
+          stop(memoryExhaustedError());
+          return null;
+        }
+        maxBytes = MAX_UNRESERVED_BYTES;
+      }
+    }
+  }
+
+  private ByteBuffer allocate(int bytes) throws ReadTarget.TargetFullException {
+    if (needsReservation(bytes) && !tryEnsureUnusedMemory(bytes)) {
+      throw new ReadTarget.TargetFullException(bytes);
+    }
+    return ByteBuffer.allocate(bytes);
+  }
+
+  /** Memory that could never be reserved must not keep a reader from its first record. */
+  private boolean needsReservation(long bytes) {
+    return bytes > MAX_UNRESERVED_BYTES
+        && !(empty && memory.wouldExceedCapacity(bytes - unusedReservedBytes));
   }
 
   /**
@@ -344,8 +380,24 @@ public final class RecordCollector {
     return true;
   }
 
-  /** Grows the reservation in exponentially larger steps, without blocking. */
+  /**
+   * Like {@link #tryEnsureUnusedMemory}, but lets {@link #awaitMemory} wait for what is lacking.
+   */
   private boolean ensureUnusedMemory(long bytes) {
+    boolean isReserved = tryEnsureUnusedMemory(bytes);
+    if (!isReserved) {
+      recordShortage(bytes);
+    }
+    return isReserved;
+  }
+
+  private void recordShortage(long bytes) {
+    lacksMemory = empty;
+    firstRecordBytes = Math.max(firstRecordBytes, bytes);
+  }
+
+  /** Grows the reservation in exponentially larger steps, without blocking. */
+  private boolean tryEnsureUnusedMemory(long bytes) {
     if (unusedReservedBytes < bytes) {
       long missingBytes = bytes - unusedReservedBytes;
       reservationStepBytes = Math.min(2 * reservationStepBytes, MAX_RESERVATION_STEP_BYTES);
@@ -354,8 +406,6 @@ public final class RecordCollector {
       } else if (memory.tryReserve(missingBytes)) {
         unusedReservedBytes += missingBytes;
       } else {
-        lacksMemory = empty;
-        firstRecordBytes = Math.max(firstRecordBytes, bytes);
         return false;
       }
     }

@@ -25,7 +25,6 @@ import io.ottla.state.schema.SchemaRegistry;
 import io.ottla.state.schema.SubjectVersion;
 import io.ottla.testkit.Golden;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -207,17 +206,6 @@ class SchemaPlannerTest {
                     new Registration("s", definition, OptionalInt.empty(), OptionalInt.empty())))
         .asString()
         .contains("much larger than its descriptor");
-  }
-
-  @Test
-  void oneOwnerCannotTakeAllPermitsForChecks() {
-    var permits = new CheckPermits(Duration.ZERO);
-    Owner busy = Owner.of("token", "busy");
-    Owner other = Owner.of("token", "other");
-    Supplier<ServiceResult<Integer>> check = () -> ServiceResult.ok(1);
-
-    assertRejected(permits.call(busy, () -> permits.call(busy, check)), ErrorCode.OVERLOADED);
-    assertThat(permits.call(busy, () -> permits.call(other, check))).isEqualTo(check.get());
   }
 
   @Test

@@ -19,6 +19,7 @@ import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatchBuilder;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
+import io.ottla.storage.segment.ReadTarget;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
 import java.lang.reflect.Proxy;
@@ -30,6 +31,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the memory that readers hold, and how they get past large and oversized batches. */
@@ -40,6 +42,8 @@ class BatchReaderTest {
       new BatchReader(new FilteredScans(FilteredScans.DEFAULT_TIME_LIMIT));
   private final ByteBuffer log = ByteBuffer.allocate(4 << 20);
   private long endOffset;
+  private int readCount;
+  private Runnable afterAllocation = () -> {};
   private WeakReference<byte[]> lastReadBuffer = new WeakReference<>(null);
 
   @Test
@@ -119,6 +123,60 @@ class BatchReaderTest {
   }
 
   @Test
+  void largeReadBufferIsReservedWhileTheLogFillsIt() throws IOException {
+    append(RawBatches.of(Compression.NONE, 1_000, 1_000, 0));
+    var pool = new MemoryPool(5_000_000);
+    List<Long> reservedDuringReads = new ArrayList<>();
+    afterAllocation = () -> reservedDuringReads.add(pool.reservedBytes());
+
+    var limits = new ReadLimits(1, 1 << 20, Duration.ZERO, new MemoryReservation(pool));
+
+    assertThat(offsetsOf(read(0, limits))).containsExactly(0L);
+    assertThat(reservedDuringReads).singleElement().matches(bytes -> bytes >= log.position());
+  }
+
+  @Test
+  void readerWaitsForTheMemoryOfItsReadBuffer() throws IOException {
+    append(RawBatches.of(Compression.NONE, 1_000, 1_000, 0));
+    var otherResponse = new ArrayList<MemoryReservation>();
+    var pool = new MemoryPool(5_000_000, () -> otherResponse.getFirst().close());
+    otherResponse.add(new MemoryReservation(pool));
+    assertThat(otherResponse.getFirst().tryReserve(4_500_000)).isTrue();
+
+    var limits = new ReadLimits(1, 1 << 20, Duration.ZERO, new MemoryReservation(pool));
+
+    assertThat(offsetsOf(read(0, limits))).containsExactly(0L);
+    assertThat(otherResponse.getFirst().reservedBytes()).isZero();
+  }
+
+  @Test
+  @Tag("merge")
+  void cachesOfPartsHoldAtMostAnEighthOfTheHeap() throws IOException {
+    append(RawBatches.of(Compression.ZSTD, 3, 1_000_000, 0));
+    int partitions = Math.toIntExact(Runtime.getRuntime().maxMemory() / 8 / 3_000_000) + 2;
+    var recentBatches = new RecentBatches();
+    var limits = new ReadLimits(1, 1 << 20, Duration.ZERO);
+    List<Integer> readsOfSecondPass = new ArrayList<>();
+
+    for (boolean isQueue : List.of(true, false)) {
+      for (int offset = 0; offset < 2; offset++) {
+        readCount = 0;
+        for (int i = 0; i < partitions; i++) {
+          if (isQueue) {
+            var _ = recentBatches.batchAt(reader(), ID, new PartitionId(ID, i), offset, false);
+          } else {
+            var collector = new RecordCollector(new LaggingSchemas(), limits);
+            var _ = batchReader.read(reader(), ID, ID, i, offset, collector);
+          }
+        }
+      }
+      readsOfSecondPass.add(readCount);
+    }
+
+    assertThat(readsOfSecondPass).doesNotContain(0);
+  }
+
+  @Test
   void readsEveryRecordOfALargeBatchOnce() throws IOException {
     append(RawBatches.of(Compression.LZ4, 40_000, 200, 1));
     append(RawBatches.of(Compression.NONE, 40_000, 0, 0));
@@ -178,13 +236,20 @@ class BatchReaderTest {
                 switch (method.getName()) {
                   case "offsets" -> Optional.of(offsets);
                   case "compactableBelow" -> Long.MAX_VALUE;
-                  case "read" -> new PartitionRead.Batches(bytesFrom((long) arguments[2]), offsets);
+                  case "read" ->
+                      new PartitionRead.Batches(
+                          bytesFrom(
+                              (long) arguments[2],
+                              arguments.length > 4 ? (ReadTarget) arguments[4] : ReadTarget.HEAP),
+                          offsets);
                   default -> throw new UnsupportedOperationException(method.getName());
                 });
   }
 
-  private ByteBuffer bytesFrom(long offset) {
-    ByteBuffer bytes = ByteBuffer.allocate(log.position());
+  private ByteBuffer bytesFrom(long offset, ReadTarget target) throws IOException {
+    readCount++;
+    ByteBuffer bytes = target.allocate(log.position());
+    afterAllocation.run();
     for (RecordBatch batch : RecordBatches.iterate(log.duplicate().flip())) {
       if (batch.nextOffset() > offset) {
         bytes.put(batch.bytes());

@@ -1,0 +1,38 @@
+package io.ottla.http.routing;
+
+import io.ottla.http.json.InvalidJsonException;
+import io.ottla.http.problem.ProblemException;
+import io.ottla.http.routing.Route.BodyHandler;
+import io.ottla.http.routing.Route.Permission;
+import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.memory.Claimant;
+
+/** Runs handlers as their caller's {@link Claimant}, whose permits they then use. Stateless. */
+final class ChargedHandlers {
+  private ChargedHandlers() {}
+
+  static BodyHandler of(BodyHandler handler, Permission required) {
+    return switch (handler) {
+      case BodyHandler.Buffered(RequestHandler buffered, int maxBodyBytes) ->
+          new BodyHandler.Buffered(request -> handle(buffered, request, required), maxBodyBytes);
+      case BodyHandler.Streaming(StreamingRequestHandler streaming) ->
+          new BodyHandler.Streaming(
+              (request, body) -> handle(_ -> streaming.handle(request, body), request, required));
+    };
+  }
+
+  private static Reply handle(RequestHandler handler, Request request, Permission required)
+      throws InvalidJsonException, ProblemException, InterruptedException {
+    Claimant claimant =
+        required instanceof Permission.None
+            ? Claimant.UNAUTHENTICATED
+            : request.permissions().claimant();
+    try {
+      return claimant.call(() -> handler.handle(request));
+    } catch (InvalidJsonException | ProblemException | InterruptedException | RuntimeException e) {
+      throw e;
+    } catch (Exception e) {
+      throw new IllegalStateException("a handler threw an exception that it does not declare", e);
+    }
+  }
+}
