@@ -1,5 +1,6 @@
 package io.ottla.kafka.request;
 
+import io.ottla.platform.memory.FairPermits;
 import java.time.Duration;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -22,6 +23,9 @@ public record Api<T extends ApiMessage>(
 
   /** Size limit in bytes for requests with records. */
   public static final int LARGE_REQUEST_BYTES = 16 << 20;
+
+  private static final int MAX_CONCURRENT_LISTINGS = 4;
+  private static final Duration LISTING_TIMEOUT = Duration.ofSeconds(30);
 
   /** Validates that the generated classes support the version range. */
   public Api {
@@ -55,5 +59,29 @@ public record Api<T extends ApiMessage>(
             call.broker().cluster().confirmLeaders(Duration.ZERO)
                 ? handler.handle(call)
                 : new Response.Close("this node cannot confirm its leadership"));
+  }
+
+  /**
+   * Like {@link #ofRead}, for an API that gathers the server's data before it can reserve memory
+   * for the response. Few of its requests are handled at a time.
+   */
+  public static <T extends ApiMessage> Api<T> ofListing(
+      ApiKeys key, int minVersion, int maxVersion, Handler<T> handler) {
+    return ofRead(key, minVersion, maxVersion, withPermits(handler));
+  }
+
+  /**
+   * Returns a handler that handles four requests at a time, for which owners take turns. It closes
+   * the connection of a request that has waited for 30 seconds.
+   */
+  public static <T extends ApiMessage> Handler<T> withPermits(Handler<T> handler) {
+    var permits = new FairPermits(MAX_CONCURRENT_LISTINGS);
+    return call -> {
+      try (var permit = permits.tryAcquire(LISTING_TIMEOUT).orElse(null)) {
+        return permit == null
+            ? new Response.Close("too many requests of this API are waiting")
+            : handler.handle(call);
+      }
+    };
   }
 }

@@ -1,6 +1,6 @@
 package io.ottla.kafka.request;
 
-import io.ottla.platform.memory.MemoryReservation;
+import io.ottla.kafka.wire.RequestBudget;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -12,13 +12,13 @@ import org.apache.kafka.common.protocol.ApiMessage;
  * @param version the API version of both the request and the response
  * @param body the parsed request. Byte fields are slices of the request frame, which is not reused
  * @param broker the broker that received the request
- * @param memory for what a handler retains in addition to the request, until the response is sent
+ * @param budget for what a handler allocates beyond one result per element of the request
  */
 public record Call<T extends ApiMessage>(
-    short version, T body, ListenerBroker broker, Client client, MemoryReservation memory) {
+    short version, T body, ListenerBroker broker, Client client, RequestBudget budget) {
   /** Creates a call that did not arrive over a connection, and so has no memory limit. */
   public Call(short version, T body, ListenerBroker broker, Client client) {
-    this(version, body, broker, client, MemoryReservation.unbounded());
+    this(version, body, broker, client, RequestBudget.unbounded());
   }
 
   /** Returns the deployment's services. */

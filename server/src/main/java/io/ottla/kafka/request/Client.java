@@ -27,6 +27,9 @@ public record Client(
   /** A session that ends when its connection closes. */
   public interface ConnectionSession {
 
+    /** Returns the number of partitions that the session remembers. Any thread may call this. */
+    int partitionCount();
+
     /** Ends the session and releases its resources. */
     void end();
   }

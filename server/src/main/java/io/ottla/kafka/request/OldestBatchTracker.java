@@ -67,6 +67,11 @@ public final class OldestBatchTracker {
     return seenBefore;
   }
 
+  /** Returns the number of tracked partitions. Another thread may get an earlier value. */
+  public int partitionCount() {
+    return lowestSequences.size();
+  }
+
   /** Discards a partition's state. Must be called for every batch that is not recorded. */
   public void reset(PartitionName partition) {
     lowestSequences.remove(partition);

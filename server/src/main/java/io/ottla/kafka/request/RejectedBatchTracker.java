@@ -39,6 +39,11 @@ public final class RejectedBatchTracker {
     expectedGaps.remove(partition);
   }
 
+  /** Returns the number of tracked partitions. */
+  public synchronized int partitionCount() {
+    return expectedGaps.size();
+  }
+
   /** Records a sequence gap, and returns whether an earlier rejection accounts for it. */
   public synchronized boolean consumeExpectedGap(PartitionName partition) {
     Integer remaining = expectedGaps.remove(partition);

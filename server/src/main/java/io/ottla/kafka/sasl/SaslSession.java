@@ -164,6 +164,9 @@ public final class SaslSession {
    * prevents name enumeration.
    */
   private static final class ScramTokenMechanism implements Mechanism {
+    /** An unfinished exchange retains several copies of the client's first message. */
+    private static final int MAX_MESSAGE_BYTES = 1024;
+
     private final AuthenticatorChain authenticators;
     private final ScramMechanism mechanism;
     private @Nullable PendingExchange pending;
@@ -177,6 +180,10 @@ public final class SaslSession {
 
     @Override
     public SaslStep evaluate(byte[] message) {
+      if (pending == null && message.length > MAX_MESSAGE_BYTES) {
+        return new SaslStep.Failed(
+            "The SCRAM client-first message exceeds " + MAX_MESSAGE_BYTES + " bytes.");
+      }
       String text = new String(message, UTF_8);
       return pending == null ? handleClientFirst(text) : handleClientFinal(pending, text);
     }

@@ -6,6 +6,7 @@ import io.ottla.kafka.request.RejectedBatchTracker;
 import io.ottla.kafka.request.Response;
 import io.ottla.kafka.sasl.SaslSession;
 import io.ottla.kafka.wire.TransportLayer;
+import io.ottla.platform.memory.Claimant;
 import io.ottla.security.authentication.Authentication;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.authentication.Principal;
@@ -61,7 +62,10 @@ final class ConnectionAuthenticator {
    * @param isStillValid checks whether its credentials are still valid
    */
   private record Identity(
-      Principal principal, QuotaTracker quotaTracker, BooleanSupplier isStillValid) {}
+      Principal principal,
+      Claimant claimant,
+      QuotaTracker quotaTracker,
+      BooleanSupplier isStillValid) {}
 
   ConnectionAuthenticator(
       AuthenticatorChain authenticators, TransportLayer transport, Services services) {
@@ -75,7 +79,12 @@ final class ConnectionAuthenticator {
   }
 
   private void setIdentity(Principal principal, BooleanSupplier isStillValid) {
-    identity = new Identity(principal, authenticators.quotaTrackerFor(principal), isStillValid);
+    identity =
+        new Identity(
+            principal,
+            principal.permissions().claimant(),
+            authenticators.quotaTrackerFor(principal),
+            isStillValid);
   }
 
   /** Authenticates the client by its TLS certificate, if it presented an acceptable one. */
@@ -98,6 +107,12 @@ final class ConnectionAuthenticator {
   /** Returns the principal's permissions. An unauthenticated client has none. */
   Permissions permissions() {
     return principal().map(Principal::permissions).orElse(Permissions.NONE);
+  }
+
+  /** Returns the owner for whom the connection holds transient resources. */
+  Claimant claimant() {
+    Identity current = identity;
+    return current == null ? Claimant.UNAUTHENTICATED : current.claimant();
   }
 
   boolean isAuthenticated() {
@@ -137,6 +152,13 @@ final class ConnectionAuthenticator {
             oldestBatches,
             rejectedBatches,
             session);
+  }
+
+  /** Returns the number of partitions for which the connection keeps state between requests. */
+  int rememberedPartitions() {
+    return oldestBatches.partitionCount()
+        + rejectedBatches.partitionCount()
+        + session.get().map(Client.ConnectionSession::partitionCount).orElse(0);
   }
 
   /** Ends the share session, if any. Called when the connection closes. */

@@ -2,6 +2,7 @@ package io.ottla.kafka.server;
 
 import io.ottla.kafka.wire.ConnectionTimers;
 import io.ottla.platform.concurrent.RecurringTask;
+import io.ottla.platform.memory.MemoryPool;
 import io.ottla.security.authentication.ClientSubnet;
 import io.ottla.security.authentication.PerOwnerLimiter;
 import io.ottla.service.monitoring.KafkaRequestMetrics;
@@ -12,7 +13,6 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,7 +35,7 @@ final class ConnectionQuotas implements AutoCloseable {
   private final ConnectionLimits limits;
   private final KafkaRequestMetrics metrics;
   private final Set<KafkaConnection> connections = ConcurrentHashMap.newKeySet();
-  private final AtomicInteger openCount = new AtomicInteger();
+  private final MemoryPool places;
   private final PerOwnerLimiter<ClientSubnet> countsBySubnet = new PerOwnerLimiter<>();
 
   /** Time of the last warning per subnet, evicted in insertion order. Guarded by itself. */
@@ -71,6 +71,7 @@ final class ConnectionQuotas implements AutoCloseable {
   private ConnectionQuotas(ConnectionLimits limits, KafkaRequestMetrics metrics) {
     this.limits = limits;
     this.metrics = metrics;
+    this.places = new MemoryPool(limits.maxConnections());
   }
 
   static ConnectionQuotas start(ConnectionLimits limits, KafkaRequestMetrics metrics) {
@@ -79,18 +80,26 @@ final class ConnectionQuotas implements AutoCloseable {
     return quotas;
   }
 
-  /** Registers a connection. Returns false if the total or per-address limit has been reached. */
+  /** Returns the pool in which each connection reserves one unit. */
+  MemoryPool places() {
+    return places;
+  }
+
+  /**
+   * Registers a connection, and may block as {@link ConnectionResources#tryOpen} does. Returns
+   * false if the total or per-address limit has been reached.
+   */
   boolean tryRegister(KafkaConnection connection) {
     InetAddress address = connection.transport().remoteAddress().getAddress();
-    if (openCount.incrementAndGet() > limits.maxConnections()) {
-      openCount.decrementAndGet();
-      warnClosed(connection.transport().remoteAddress(), "too many connections");
-      return false;
-    }
+
     if (!address.isLoopbackAddress()
         && !countsBySubnet.tryAcquire(ClientSubnet.of(address), limits.maxPerAddress())) {
-      openCount.decrementAndGet();
       warnClosed(connection.transport().remoteAddress(), "too many connections from this address");
+      return false;
+    }
+    if (!connection.tryOpen()) {
+      releaseAddress(address);
+      warnClosed(connection.transport().remoteAddress(), "too many connections");
       return false;
     }
     connections.add(connection);
@@ -102,12 +111,14 @@ final class ConnectionQuotas implements AutoCloseable {
   /** Unregisters a connection for which {@link #tryRegister} succeeded. */
   void unregister(KafkaConnection connection) {
     connections.remove(connection);
-    InetAddress address = connection.transport().remoteAddress().getAddress();
+    releaseAddress(connection.transport().remoteAddress().getAddress());
+    metrics.addConnections(-1);
+  }
+
+  private void releaseAddress(InetAddress address) {
     if (!address.isLoopbackAddress()) {
       countsBySubnet.release(ClientSubnet.of(address));
     }
-    openCount.decrementAndGet();
-    metrics.addConnections(-1);
   }
 
   /** Logs why a connection is being closed, at most once per minute for each client subnet. */

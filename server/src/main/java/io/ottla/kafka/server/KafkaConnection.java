@@ -5,6 +5,7 @@ import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.ListenerBroker;
 import io.ottla.kafka.request.Response;
+import io.ottla.kafka.wire.BudgetExceededException;
 import io.ottla.kafka.wire.ConnectionTimers;
 import io.ottla.kafka.wire.ErrorResponses;
 import io.ottla.kafka.wire.FrameHeader;
@@ -15,10 +16,11 @@ import io.ottla.kafka.wire.RequestInput;
 import io.ottla.kafka.wire.ResponseBuffer;
 import io.ottla.kafka.wire.TransportLayer;
 import io.ottla.kafka.wire.WrongPortResponse;
+import io.ottla.platform.memory.Claimant;
+import io.ottla.platform.memory.EvictableClient;
 import io.ottla.service.monitoring.KafkaRequestMetrics;
 import java.io.EOFException;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -43,7 +45,7 @@ import org.slf4j.LoggerFactory;
  * disconnects. Another fetch does not end the wait, because two pipelined fetches would keep waking
  * each other in a busy loop.
  */
-final class KafkaConnection {
+final class KafkaConnection implements EvictableClient {
   private static final Logger LOG = LoggerFactory.getLogger(KafkaConnection.class);
 
   /** Sentinel for the in-flight count: the connection has drained and accepts no more requests. */
@@ -60,7 +62,8 @@ final class KafkaConnection {
   private final PendingResponses pending = new PendingResponses();
   private final AtomicInteger inFlight = new AtomicInteger();
   private final ConnectionAuthenticator authenticator;
-  private final long openedNanos = System.nanoTime();
+  private final ConnectionResources resources;
+  private volatile long openedNanos = System.nanoTime();
   private volatile boolean closed;
   private volatile boolean shuttingDown;
 
@@ -74,10 +77,34 @@ final class KafkaConnection {
     this.transport = transport;
     this.broker = broker;
     this.context = context;
-    this.frameReader = new FrameReader(transport, timers, context.config().requestMemory());
     this.authenticator =
         new ConnectionAuthenticator(
             context.config().authenticators(), transport, context.services());
+    this.resources = new ConnectionResources(context, authenticator.claimant(), this);
+    this.frameReader = new FrameReader(transport, timers, resources::newBudget);
+  }
+
+  /**
+   * See {@link ConnectionResources#tryOpen}. After it has succeeded, {@link #run} must be called.
+   */
+  boolean tryOpen() {
+    boolean isOpen = resources.tryOpen(() -> closed);
+    openedNanos = System.nanoTime(); // the client is not to blame for that wait
+    return isOpen;
+  }
+
+  /** A client counts as stalled for as long as it has not authenticated. */
+  @Override
+  public Duration stalledTime() {
+    return authenticator.isAuthenticated() ? timers.stalledTime() : age();
+  }
+
+  @Override
+  public void evict() {
+    context
+        .connectionQuotas()
+        .warnClosed(transport.remoteAddress(), "it was too slow while other clients were waiting");
+    close();
   }
 
   /** Returns the timers that track how long the connection has been waiting for its client. */
@@ -109,6 +136,8 @@ final class KafkaConnection {
       frameReader.handshake();
       authenticator.authenticateByCertificate();
       serve();
+    } catch (BudgetExceededException e) {
+      context.connectionQuotas().warnClosed(transport.remoteAddress(), e.getMessage());
     } catch (InvalidFrameException e) {
       context.metrics().recordRejectedConnection();
       reject(e);
@@ -123,6 +152,7 @@ final class KafkaConnection {
       close();
       // A share fetch that is still running may acquire records, which the session must release.
       pending.close(authenticator::endSession);
+      resources.close();
     }
   }
 
@@ -148,6 +178,7 @@ final class KafkaConnection {
   }
 
   private @Nullable RequestFrame readFrame() throws IOException {
+    resources.assignTo(authenticator.claimant());
     return frameReader.next(
         key -> authenticator.maxRequestBytes(context.apis().maxFrameBytes(key)));
   }
@@ -162,7 +193,7 @@ final class KafkaConnection {
         }
         byte[] bytes = new byte[message.bytes().remaining()];
         message.bytes().get(bytes);
-        ResponseBuffer.ofSaslToken(authenticator.handleRawSaslToken(bytes))
+        ResponseBuffer.ofSaslToken(authenticator.handleRawSaslToken(bytes), message.budget())
             .writeTo(transport, timers);
       }
     }
@@ -231,7 +262,7 @@ final class KafkaConnection {
       } else {
         pending.awaitEmpty();
       }
-      Response response = handle(api, request);
+      Response response = handleAsOwner(api, request);
       if (response instanceof Response.Pending deferred) {
         request.deferred = deferred;
       } else if (pending.isEmpty()) {
@@ -251,6 +282,17 @@ final class KafkaConnection {
       pending.add(request);
     }
     return api.key() == ApiKeys.SASL_HANDSHAKE && header.version() == 0;
+  }
+
+  private Response handleAsOwner(Api<?> api, ReceivedRequest request)
+      throws IOException, InterruptedException {
+    try {
+      return request.claimant.call(() -> handle(api, request));
+    } catch (IOException | InterruptedException | RuntimeException e) {
+      throw e;
+    } catch (Exception e) {
+      throw new IllegalStateException("a handler threw an exception that it does not declare", e);
+    }
   }
 
   private <T extends ApiMessage> Response handle(Api<T> api, ReceivedRequest request)
@@ -277,12 +319,12 @@ final class KafkaConnection {
     String clientId;
     T body = newRequest(api);
     try {
-      RequestInput input = new RequestInput(request.frame);
+      RequestInput input = RequestInput.of(request.frame);
       clientId = header.readClientId(api.key(), input);
       // Like Kafka, ignore trailing bytes after the last field. librdkafka sends them.
       body.read(input, header.version());
-    } catch (UncheckedIOException e) {
-      throw e.getCause();
+    } catch (BudgetExceededException e) {
+      throw e;
     } catch (RuntimeException e) { // the parsers throw various exception types
       throw new InvalidFrameException(
           "cannot parse %s version %d: %s".formatted(api.key().name, header.version(), e));
@@ -306,7 +348,7 @@ final class KafkaConnection {
                     body,
                     broker,
                     authenticator.client(clientId),
-                    request.frame.handlerMemory()))
+                    request.frame.budget()))
         : saslResponse;
   }
 
@@ -351,6 +393,7 @@ final class KafkaConnection {
     private final RequestFrame frame;
     private final long startNanos;
     private final Duration throttleTime = throttle;
+    private final Claimant claimant = resources.claimant();
 
     /** The request fields for the audit log; empty unless this is an administrative change. */
     private String auditFields = "";
@@ -372,7 +415,7 @@ final class KafkaConnection {
 
     @Override
     public Response await() throws InterruptedException {
-      return Objects.requireNonNull(deferred).response().await();
+      return claimant.call(Objects.requireNonNull(deferred).response()::await);
     }
 
     @Override
@@ -398,6 +441,7 @@ final class KafkaConnection {
         case Response.Pending _ ->
             throw new IllegalStateException("cannot write a response that is still pending");
       }
+      resources.reserveState(authenticator.rememberedPartitions());
     }
 
     private void write(AbstractResponse body) throws IOException {
@@ -410,7 +454,8 @@ final class KafkaConnection {
       // An ApiVersions request with an unsupported version gets a version 0 response (KIP-511).
       short version = header.version() <= api.maxVersion() ? header.version() : 0;
       ResponseBuffer response =
-          ResponseBuffer.of(header.correlationId(), api.key(), version, body.data());
+          ResponseBuffer.of(
+              header.correlationId(), api.key(), version, body.data(), frame.budget());
       response.writeTo(transport, timers);
       metrics().sentBytes().add(response.sizeBytes());
       if (error != Errors.NONE) {
@@ -437,6 +482,9 @@ final class KafkaConnection {
 
     @Override
     public void fail(Throwable cause) {
+      if (cause instanceof BudgetExceededException) {
+        context.connectionQuotas().warnClosed(transport.remoteAddress(), cause.getMessage());
+      }
       LOG.debug(
           "failed to send response: client={} reason={}",
           transport.remoteAddress(),

@@ -103,8 +103,7 @@ public final class KafkaListener implements AutoCloseable {
   private void acceptLoop() {
     while (!closed) {
       try {
-        SocketChannel socket = channel.accept();
-        Thread.ofVirtual().name("kafka-client").start(() -> serve(socket));
+        open(channel.accept());
       } catch (ClosedChannelException e) {
         return;
       } catch (IOException e) {
@@ -114,25 +113,33 @@ public final class KafkaListener implements AutoCloseable {
     }
   }
 
-  private void serve(SocketChannel socket) {
-    try (socket) {
+  /** May block for a place among the connections, so that further clients wait in the backlog. */
+  private void open(SocketChannel socket) throws IOException {
+    try {
       socket.setOption(StandardSocketOptions.TCP_NODELAY, true);
       socket.setOption(StandardSocketOptions.SO_KEEPALIVE, true);
       socket.setOption(StandardSocketOptions.SO_SNDBUF, SEND_BUFFER_BYTES);
       KafkaConnection connection = new KafkaConnection(createTransport(socket), broker, context);
-      if (context.connectionQuotas().tryRegister(connection)) {
-        try {
-          connections.add(connection);
-          if (!closed) {
-            connection.run();
-          }
-        } finally {
-          connections.remove(connection);
-          context.connectionQuotas().unregister(connection);
-        }
+      connections.add(connection);
+      if (!closed && context.connectionQuotas().tryRegister(connection)) {
+        Thread.ofVirtual().name("kafka-client").start(() -> serve(connection));
+        return;
       }
+      connections.remove(connection);
     } catch (IOException e) {
       LOG.debug("client disconnected during connection setup: port={}", port, e);
+    } catch (RuntimeException e) {
+      LOG.error("failed to set up connection: port={}", port, e);
+    }
+    socket.close();
+  }
+
+  private void serve(KafkaConnection connection) {
+    try {
+      connection.run();
+    } finally {
+      connections.remove(connection);
+      context.connectionQuotas().unregister(connection);
     }
   }
 
@@ -151,6 +158,8 @@ public final class KafkaListener implements AutoCloseable {
     }
     try {
       channel.close();
+      connections.forEach(
+          KafkaConnection::initiateShutdown); // frees a place for a waiting acceptor
       acceptorExit.join(); // the port stays bound until a blocked accept has returned
     } catch (IOException e) {
       LOG.warn("failed to close listener: port={}", port, e);

@@ -1,6 +1,7 @@
 package io.ottla.kafka.server;
 
 import io.ottla.kafka.request.Response;
+import io.ottla.kafka.wire.BudgetExceededException;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Queue;
@@ -204,7 +205,7 @@ final class PendingResponses {
         unwritten.onComplete().run(); // release its buffers
       }
       return true;
-    } catch (IOException | InterruptedException e) {
+    } catch (IOException | InterruptedException | BudgetExceededException e) {
       request.fail(e);
     } catch (RuntimeException | Error e) { // or the reader would wait for this thread forever
       LOG.error("failed to respond to request", e);

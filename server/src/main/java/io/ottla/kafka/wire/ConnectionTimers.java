@@ -12,6 +12,7 @@ public final class ConnectionTimers {
 
   private volatile long idleSince = UNSET;
   private volatile long requestSince = UNSET;
+  private volatile long readChunkSince = UNSET;
   private volatile long chunkSince = UNSET;
   private volatile long lastResponseAt = now();
 
@@ -34,8 +35,19 @@ public final class ConnectionTimers {
     idleSince = UNSET;
   }
 
+  /** Records that the next chunk of a request is about to be read. */
+  void onReadChunkStart() {
+    readChunkSince = now();
+  }
+
+  /** Records that reading a request waits for the server, and no longer for the client. */
+  void onReadPause() {
+    readChunkSince = UNSET;
+  }
+
   /** Records that reading a request has completed or failed. */
   void onRequestEnd() {
+    readChunkSince = UNSET;
     requestSince = UNSET;
     idleSince = UNSET;
   }
@@ -63,6 +75,16 @@ public final class ConnectionTimers {
   /** Returns the time spent reading the current request; zero if none is being read. */
   public Duration requestReadTime() {
     return elapsedSince(requestSince);
+  }
+
+  /**
+   * Returns the time that the client has taken for the current 64 KiB of a request or a response,
+   * whichever is longer; zero if neither is being transferred.
+   */
+  public Duration stalledTime() {
+    Duration read = elapsedSince(readChunkSince);
+    Duration write = chunkWriteTime();
+    return read.compareTo(write) > 0 ? read : write;
   }
 
   /** Returns the time spent writing the current response chunk; zero if none is being written. */

@@ -1,12 +1,12 @@
 package io.ottla.kafka.wire;
 
 import io.ottla.kafka.wire.InvalidFrameException.DetectedProtocol;
-import io.ottla.platform.memory.MemoryPool;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * int size | short api key | short version | int correlation id | …      size excludes itself
  * }</pre>
  *
- * <p>The declared size is untrusted. The buffer starts small, or at twice the size of the previous
- * request, and grows only as bytes actually arrive.
+ * <p>The declared size is untrusted. The whole size is reserved once the first 4 KiB have arrived,
+ * so that a request never holds memory while it waits for more to receive the rest.
  */
 public final class FrameReader {
   /** Minimum request size: API key, version and correlation id. */
@@ -33,7 +33,6 @@ public final class FrameReader {
   private static final int READ_AHEAD_BYTES = 512;
 
   private static final int INITIAL_BUFFER_BYTES = 4 * 1024;
-  private static final int GROWTH_FACTOR = 4;
   private static final int TLS_HANDSHAKE = 0x1603;
 
   /** The first four bytes of each HTTP method and of the HTTP/2 connection preface. */
@@ -42,12 +41,10 @@ public final class FrameReader {
 
   private final TransportLayer transport;
   private final ConnectionTimers timers;
-  private final MemoryPool memory;
+  private final Supplier<RequestBudget> budgets;
 
   /** Bytes received but not yet consumed, between position and limit. */
   private final ByteBuffer readAhead = ByteBuffer.allocate(READ_AHEAD_BYTES).limit(0);
-
-  private int lastFrameBytes;
 
   /** Supplies the request size limit of each API. */
   @FunctionalInterface
@@ -59,12 +56,13 @@ public final class FrameReader {
   /**
    * Creates a reader.
    *
-   * @param memory the request memory pool shared by all connections
+   * @param budgets returns an empty budget for each request
    */
-  public FrameReader(TransportLayer transport, ConnectionTimers timers, MemoryPool memory) {
+  public FrameReader(
+      TransportLayer transport, ConnectionTimers timers, Supplier<RequestBudget> budgets) {
     this.transport = transport;
     this.timers = timers;
-    this.memory = memory;
+    this.budgets = budgets;
   }
 
   /**
@@ -84,7 +82,8 @@ public final class FrameReader {
    *
    * @return the request, which the caller must close, or null if the client closed the connection
    * @throws InvalidFrameException if the data is not a Kafka request, or is too large
-   * @throws IOException if the connection closes mid-request, or memory cannot be reserved
+   * @throws IOException if the connection closes mid-request
+   * @throws BudgetExceededException if memory cannot be reserved
    */
   public @Nullable RequestFrame next(SizeLimit limit) throws IOException {
     timers.onIdle();
@@ -136,32 +135,36 @@ public final class FrameReader {
   }
 
   private RequestFrame readBody(int size) throws IOException {
-    RequestFrame frame = new RequestFrame(memory);
-    boolean isComplete = false;
+    ByteBuffer body = ByteBuffer.allocate(Math.min(size, INITIAL_BUFFER_BYTES));
+    int bufferedBytes = Math.min(readAhead.remaining(), size);
+    body.put(readAhead.slice(readAhead.position(), bufferedBytes));
+    readAhead.position(readAhead.position() + bufferedBytes);
+    readFully(body);
+
+    RequestBudget budget = budgets.get();
     try {
-      ByteBuffer body =
-          ByteBuffer.allocate(Math.min(size, Math.max(INITIAL_BUFFER_BYTES, 2 * lastFrameBytes)));
-      frame.reserve(body.capacity());
-      int bufferedBytes = Math.min(readAhead.remaining(), size);
-      body.put(readAhead.slice(readAhead.position(), bufferedBytes));
-      readAhead.position(readAhead.position() + bufferedBytes);
-      while (body.position() < size) {
-        if (!body.hasRemaining()) {
-          int capacity = (int) Math.min(size, (long) GROWTH_FACTOR * body.capacity());
-          frame.reserve(capacity - body.capacity());
-          body = ByteBuffer.allocate(capacity).put(body.flip());
-        }
-        if (transport.read(body) < 0) {
-          throw new EOFException("connection closed in the middle of a request");
-        }
+      timers.onReadPause();
+      budget.admit(size);
+      if (size > body.capacity()) {
+        body = ByteBuffer.allocate(size).put(body.flip());
+        readFully(body);
       }
-      frame.complete(body.flip());
-      lastFrameBytes = size;
-      isComplete = true;
-      return frame;
-    } finally {
-      if (!isComplete) {
-        frame.close();
+      return new RequestFrame(body.flip(), budget);
+    } catch (IOException | RuntimeException e) {
+      budget.close();
+      throw e;
+    }
+  }
+
+  private void readFully(ByteBuffer target) throws IOException {
+    int chunkEnd = target.position();
+    while (target.hasRemaining()) {
+      if (target.position() >= chunkEnd) {
+        chunkEnd = target.position() + TransportLayer.MAX_TRANSFER_BYTES;
+        timers.onReadChunkStart();
+      }
+      if (transport.read(target) < 0) {
+        throw new EOFException("connection closed in the middle of a request");
       }
     }
   }

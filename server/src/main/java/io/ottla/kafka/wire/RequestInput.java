@@ -1,108 +1,160 @@
 package io.ottla.kafka.wire;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.util.List;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Readable;
+import org.apache.kafka.common.protocol.types.RawTaggedField;
 
 /**
- * Input for Kafka's generated parsers that reserves memory for the values read, because a parsed
- * object can be much larger than its encoding. Not thread-safe.
+ * Input for Kafka's generated parsers that charges a {@link RequestBudget} for what they are about
+ * to allocate, because a parsed object can be much larger than its encoding. Not thread-safe.
  *
- * <p>For example, each element in a list of a million empty names takes two bytes on the wire, but
- * about a hundred on the heap.
+ * <p>A parser reads the length of an array, compares it with {@link #remaining}, and then reads the
+ * elements, so that is where they are charged. Its only other call is for the number of tagged
+ * fields.
  */
 public final class RequestInput implements Readable {
-  /** Number of values read between memory reservations. */
-  private static final int VALUES_PER_RESERVATION = 1_024;
+  /**
+   * Estimated heap size of an element of a request, together with the objects that its handler and
+   * its response need for it.
+   */
+  private static final int HANDLED_ELEMENT_BYTES = 512;
 
-  /** Estimated heap footprint of one parsed value. */
-  private static final int VALUE_BYTES = 64;
+  /** Estimated heap size of an element that is only parsed, such as a name or a number. */
+  private static final int PLAIN_ELEMENT_BYTES = 64;
+
+  /** Hashed collections take quadratic time for equal keys, so the parser must yield. */
+  private static final int VALUES_PER_STEP = 256;
 
   private final Readable delegate;
-  private final RequestFrame frame;
-  private int unreservedValues;
+  private final RequestBudget budget;
+  private final boolean isHandled;
 
-  /** Creates an input over a complete request. */
-  public RequestInput(RequestFrame frame) {
-    this(new ByteBufferAccessor(frame.bytes().duplicate()), frame);
-  }
+  /** The length that the last value stands for, if an array follows. */
+  private int lastLength;
 
-  private RequestInput(Readable delegate, RequestFrame frame) {
+  private int values;
+
+  private RequestInput(Readable delegate, RequestBudget budget, boolean isHandled) {
     this.delegate = delegate;
-    this.frame = frame;
+    this.budget = budget;
+    this.isHandled = isHandled;
   }
 
-  private Readable countValue() {
-    if (++unreservedValues == VALUES_PER_RESERVATION) {
-      unreservedValues = 0;
-      try {
-        frame.reserve(VALUES_PER_RESERVATION * VALUE_BYTES);
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
+  /** Returns an input over a complete request. */
+  public static RequestInput of(RequestFrame frame) {
+    return new RequestInput(
+        new ByteBufferAccessor(frame.bytes().duplicate()), frame.budget(), true);
+  }
+
+  /** Returns an input over a message within a request, whose elements get no response. */
+  public static RequestInput ofEmbedded(ByteBuffer bytes, RequestBudget budget) {
+    return new RequestInput(new ByteBufferAccessor(bytes), budget, false);
+  }
+
+  private Readable nextValue() {
+    lastLength = 0;
+    if (++values % VALUES_PER_STEP == 0) {
+      budget.step();
     }
     return delegate;
   }
 
-  @Override
-  public byte readByte() {
-    return countValue().readByte();
+  private void reserveElements(int count) {
+    if (isHandled) {
+      budget.countRequestElements(count);
+    }
+    budget.reserve((long) count * (isHandled ? HANDLED_ELEMENT_BYTES : PLAIN_ELEMENT_BYTES));
   }
 
-  @Override
-  public short readShort() {
-    return countValue().readShort();
-  }
-
-  @Override
-  public int readInt() {
-    return countValue().readInt();
-  }
-
-  @Override
-  public long readLong() {
-    return countValue().readLong();
-  }
-
-  @Override
-  public double readDouble() {
-    return countValue().readDouble();
-  }
-
-  @Override
-  public byte[] readArray(int length) {
-    return countValue().readArray(length);
-  }
-
-  @Override
-  public int readUnsignedVarint() {
-    return countValue().readUnsignedVarint();
-  }
-
-  @Override
-  public ByteBuffer readByteBuffer(int length) {
-    return countValue().readByteBuffer(length);
-  }
-
-  @Override
-  public int readVarint() {
-    return countValue().readVarint();
-  }
-
-  @Override
-  public long readVarlong() {
-    return countValue().readVarlong();
+  /** Ignores a length that the parser is about to reject. */
+  private void reserveCopy(int length) {
+    if (length > 0 && length <= delegate.remaining()) {
+      budget.reserve(length);
+    }
   }
 
   @Override
   public int remaining() {
-    return delegate.remaining();
+    int remaining = delegate.remaining();
+    if (lastLength > 0 && lastLength <= remaining) {
+      reserveElements(lastLength);
+    }
+    lastLength = 0;
+    return remaining;
+  }
+
+  @Override
+  public int readInt() {
+    lastLength = nextValue().readInt();
+    return lastLength;
+  }
+
+  @Override
+  public int readUnsignedVarint() {
+    int value = nextValue().readUnsignedVarint();
+    lastLength = value - 1;
+    return value;
+  }
+
+  @Override
+  public byte[] readArray(int length) {
+    reserveCopy(length);
+    return nextValue().readArray(length);
+  }
+
+  /** Charges the bytes a second time, since each can become a character of two bytes. */
+  @Override
+  public String readString(int length) {
+    reserveCopy(length);
+    return Readable.super.readString(length);
+  }
+
+  @Override
+  public List<RawTaggedField> readUnknownTaggedField(
+      List<RawTaggedField> unknowns, int tag, int size) {
+    reserveElements(1);
+    return Readable.super.readUnknownTaggedField(unknowns, tag, size);
+  }
+
+  @Override
+  public byte readByte() {
+    return nextValue().readByte();
+  }
+
+  @Override
+  public short readShort() {
+    return nextValue().readShort();
+  }
+
+  @Override
+  public long readLong() {
+    return nextValue().readLong();
+  }
+
+  @Override
+  public double readDouble() {
+    return nextValue().readDouble();
+  }
+
+  @Override
+  public ByteBuffer readByteBuffer(int length) {
+    return nextValue().readByteBuffer(length);
+  }
+
+  @Override
+  public int readVarint() {
+    return nextValue().readVarint();
+  }
+
+  @Override
+  public long readVarlong() {
+    return nextValue().readVarlong();
   }
 
   @Override
   public Readable slice() {
-    return new RequestInput(delegate.slice(), frame);
+    return new RequestInput(delegate.slice(), budget, isHandled);
   }
 }

@@ -12,8 +12,8 @@ import org.apache.kafka.common.protocol.ObjectSerializationCache;
 import org.apache.kafka.common.protocol.Writable;
 
 /**
- * A serialized response. Record bytes are referenced, and all other fields are copied. Not
- * thread-safe.
+ * A serialized response. Record bytes are referenced, and all other fields are copied. It cannot be
+ * created without reserving its memory from the request's budget. Not thread-safe.
  *
  * <pre>{@code
  * int size | int correlation id | byte 0 (tag count, flexible headers only) | body
@@ -31,7 +31,8 @@ public final class ResponseBuffer implements Writable {
   /** Position of the first copied byte that is not yet part of a chunk. */
   private int chunkStart;
 
-  private ResponseBuffer(int copiedBytes, int sizeBytes) {
+  private ResponseBuffer(int copiedBytes, int sizeBytes, RequestBudget budget) {
+    budget.reserveResponse(copiedBytes, sizeBytes);
     this.copyBuffer = ByteBuffer.allocate(copiedBytes);
     this.out = new ByteBufferAccessor(copyBuffer);
     this.sizeBytes = sizeBytes;
@@ -40,9 +41,11 @@ public final class ResponseBuffer implements Writable {
   /**
    * Serializes a response.
    *
+   * @throws BudgetExceededException if its memory cannot be reserved
    * @throws RuntimeException if the body is not valid for the version, which indicates a server bug
    */
-  public static ResponseBuffer of(int correlationId, ApiKeys key, short version, ApiMessage body) {
+  public static ResponseBuffer of(
+      int correlationId, ApiKeys key, short version, ApiMessage body, RequestBudget budget) {
     MessageSizeAccumulator size = new MessageSizeAccumulator();
     ObjectSerializationCache cache = new ObjectSerializationCache();
     body.addSize(size, cache, version);
@@ -50,7 +53,7 @@ public final class ResponseBuffer implements Writable {
     int headerBytes = 2 * Integer.BYTES + (hasTags ? 1 : 0);
     ResponseBuffer response =
         new ResponseBuffer(
-            headerBytes + size.sizeExcludingZeroCopy(), headerBytes + size.totalSize());
+            headerBytes + size.sizeExcludingZeroCopy(), headerBytes + size.totalSize(), budget);
     response.writeInt(response.sizeBytes - Integer.BYTES);
     response.writeInt(correlationId);
     if (hasTags) {
@@ -62,9 +65,9 @@ public final class ResponseBuffer implements Writable {
   }
 
   /** Serializes a raw SASL token, which has a size prefix but no response header. */
-  public static ResponseBuffer ofSaslToken(byte[] token) {
+  public static ResponseBuffer ofSaslToken(byte[] token, RequestBudget budget) {
     int sizeBytes = Integer.BYTES + token.length;
-    ResponseBuffer response = new ResponseBuffer(sizeBytes, sizeBytes);
+    ResponseBuffer response = new ResponseBuffer(sizeBytes, sizeBytes, budget);
     response.writeInt(token.length);
     response.writeByteArray(token);
     response.endChunk();

@@ -1,12 +1,14 @@
 package io.ottla.service.fetch;
 
+import io.ottla.platform.memory.Claimant;
+import io.ottla.platform.memory.MemoryPool;
+import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.storage.segment.ReadTarget;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedDeque;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 
 /**
  * A memory pool for fetch responses. Memory is leased from the time of the read until the response
@@ -14,7 +16,7 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>Responses normally use recycled direct buffers, because large allocations put pressure on the
  * garbage collector. If slow clients hold all of these, other clients fall back to small chunks of
- * a heap reserve, and so keep making progress with smaller responses.
+ * a heap reserve, and so keep making progress with smaller responses. Owners share both fairly.
  */
 public final class ReadBufferPool {
   /** Capacity of one buffer: the per-partition response limit plus some headroom. */
@@ -23,8 +25,8 @@ public final class ReadBufferPool {
   /** The unit in which the heap reserve is accounted. */
   static final int CHUNK_BYTES = 64 * 1024;
 
-  private final Semaphore freeBuffers;
-  private final Semaphore freeChunks;
+  private final MemoryPool bufferMemory;
+  private final MemoryPool chunkMemory;
   private final ConcurrentLinkedDeque<ByteBuffer> idleBuffers = new ConcurrentLinkedDeque<>();
 
   /**
@@ -40,23 +42,23 @@ public final class ReadBufferPool {
       throw new IllegalArgumentException(
           "pool is too small for one response: buffers=%d chunks=%d".formatted(buffers, chunks));
     }
-    this.freeBuffers = new Semaphore(buffers);
-    this.freeChunks = new Semaphore(chunks);
+    this.bufferMemory = new MemoryPool((long) buffers * BUFFER_BYTES);
+    this.chunkMemory = new MemoryPool((long) chunks * CHUNK_BYTES);
   }
 
   /** Creates an empty lease for one response. The caller must close it. */
-  public BufferLease lease() {
-    return new BufferLease();
+  public BufferLease lease(Claimant claimant) {
+    return new BufferLease(claimant);
   }
 
   /** Returns the number of buffers available for leasing. */
-  int freeBuffers() {
-    return freeBuffers.availablePermits();
+  long freeBuffers() {
+    return (bufferMemory.limitBytes() - bufferMemory.reservedBytes()) / BUFFER_BYTES;
   }
 
   /** Returns the number of chunks available in the heap reserve. */
-  int freeChunks() {
-    return freeChunks.availablePermits();
+  long freeChunks() {
+    return (chunkMemory.limitBytes() - chunkMemory.reservedBytes()) / CHUNK_BYTES;
   }
 
   /**
@@ -66,13 +68,16 @@ public final class ReadBufferPool {
     private static final ByteBuffer EMPTY_BUFFER = ByteBuffer.allocate(0);
 
     private final List<ByteBuffer> pooledBuffers = new ArrayList<>();
-    private int bufferPermits;
-    private int chunkPermits;
+    private final MemoryReservation buffers;
+    private final MemoryReservation chunks;
     private ByteBuffer current = EMPTY_BUFFER;
     private int retainedBytes;
     private int lastSliceBytes;
 
-    private BufferLease() {}
+    private BufferLease(Claimant claimant) {
+      this.buffers = new MemoryReservation(bufferMemory.shareOf(claimant));
+      this.chunks = new MemoryReservation(chunkMemory.shareOf(claimant));
+    }
 
     @Override
     public ByteBuffer allocate(int bytes) throws TargetFullException {
@@ -96,12 +101,14 @@ public final class ReadBufferPool {
      * @return false if the timeout expires first
      */
     boolean grow(int bytes, long timeoutNanos) throws InterruptedException {
-      int permits = Math.ceilDiv(bytes, BUFFER_BYTES);
-      if (!freeBuffers.tryAcquire(permits, timeoutNanos, TimeUnit.NANOSECONDS)) {
+      long count = Math.ceilDiv(bytes, BUFFER_BYTES);
+      if (!buffers.reserve(count * BUFFER_BYTES, Duration.ofNanos(timeoutNanos))) {
+        if (Thread.interrupted()) {
+          throw new InterruptedException();
+        }
         return false;
       }
-      bufferPermits += permits;
-      if (permits > 1) {
+      if (count > 1) {
         switchTo(ByteBuffer.allocate(bytes));
         return true;
       }
@@ -116,11 +123,10 @@ public final class ReadBufferPool {
      * Allocates from the heap reserve without blocking. Returns false if too little of it is free.
      */
     boolean growFromReserve(int bytes) {
-      int permits = Math.ceilDiv(bytes, CHUNK_BYTES);
-      if (!freeChunks.tryAcquire(permits)) {
+      long count = Math.ceilDiv(bytes, CHUNK_BYTES);
+      if (!chunks.tryReserve(count * CHUNK_BYTES)) {
         return false;
       }
-      chunkPermits += permits;
       switchTo(ByteBuffer.allocate(bytes));
       return true;
     }
@@ -137,10 +143,8 @@ public final class ReadBufferPool {
       switchTo(EMPTY_BUFFER);
       pooledBuffers.forEach(idleBuffers::addFirst);
       pooledBuffers.clear();
-      freeBuffers.release(bufferPermits);
-      freeChunks.release(chunkPermits);
-      bufferPermits = 0;
-      chunkPermits = 0;
+      buffers.releaseAll();
+      chunks.releaseAll();
     }
   }
 }

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.FaultInjectingDisk;
+import io.ottla.platform.memory.Claimant;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.fetch.FetchBatches;
 import io.ottla.service.fetch.FetchBatches.FetchLimits;
@@ -199,7 +200,7 @@ class TieredStorageTest {
         LongStream.of(offsets)
             .mapToObj(offset -> new PartitionFetch(partition, offset, 10_000))
             .toList();
-    try (var lease = new ReadBufferPool(8, 64).lease()) {
+    try (var lease = new ReadBufferPool(8, 64).lease(Claimant.UNRESTRICTED)) {
       return server
           .services()
           .fetchBatches(Permissions.ALL)

@@ -6,6 +6,7 @@ import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Client;
 import io.ottla.kafka.request.Response;
+import io.ottla.kafka.wire.RequestBudget;
 import io.ottla.kafka.wire.ResponseBuffer;
 import io.ottla.security.authentication.Authentication;
 import io.ottla.security.authentication.Principal;
@@ -97,7 +98,7 @@ class EveryApiTest {
           try {
             ApiMessage response = handle(api, version, request, Permissions.ALL);
             if (response != null) {
-              ResponseBuffer.of(i, api.key(), version, response);
+              ResponseBuffer.of(i, api.key(), version, response, RequestBudget.unbounded());
             }
           } catch (Exception e) {
             failures.add(api.key() + " " + version + ": " + e);

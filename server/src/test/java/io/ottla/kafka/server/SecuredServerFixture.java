@@ -49,7 +49,7 @@ final class SecuredServerFixture implements AutoCloseable {
   private final KafkaServer kafka;
   private final HttpServer http;
 
-  private record NameAuthenticator(Map<String, String> permissionsByName) implements Authenticator {
+  record NameAuthenticator(Map<String, String> permissionsByName) implements Authenticator {
     @Override
     public Optional<Principal> authenticate(String name) {
       return Optional.ofNullable(permissionsByName.get(name))

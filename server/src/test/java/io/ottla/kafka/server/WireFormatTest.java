@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.wire.ConnectionTimers;
+import io.ottla.kafka.wire.RequestBudget;
 import io.ottla.kafka.wire.ResponseBuffer;
 import java.io.IOException;
 import java.io.InputStream;
@@ -40,7 +41,8 @@ class WireFormatTest {
   private static ByteBuffer serialize(ApiKeys key, short version, ApiMessage response)
       throws IOException {
     InMemoryTransportLayer transport = new InMemoryTransportLayer();
-    ResponseBuffer.of(1, key, version, response).writeTo(transport, new ConnectionTimers());
+    ResponseBuffer.of(1, key, version, response, RequestBudget.unbounded())
+        .writeTo(transport, new ConnectionTimers());
     ByteBuffer bytes = ByteBuffer.wrap(transport.writtenBytes());
     assertThat(bytes.getInt()).isEqualTo(bytes.remaining());
     assertThat(bytes.getInt()).isEqualTo(1);

@@ -3,6 +3,7 @@ package io.ottla.service.fetch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.platform.memory.Claimant;
 import io.ottla.storage.segment.ReadTarget;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;
@@ -13,7 +14,7 @@ class ReadBufferPoolTest {
 
   @Test
   void reusesOnlyBytesThatWereNotRetained() throws Exception {
-    try (ReadBufferPool.BufferLease lease = pool.lease()) {
+    try (ReadBufferPool.BufferLease lease = pool.lease(Claimant.UNRESTRICTED)) {
       assertThat(lease.grow(100, 0)).isTrue();
       ByteBuffer retained = lease.allocate(100).put(0, (byte) 1);
       lease.retain();
@@ -30,16 +31,30 @@ class ReadBufferPoolTest {
 
   @Test
   void exhaustedLeaseReportsRequiredBytes() {
-    assertThatThrownBy(() -> pool.lease().allocate(77))
+    assertThatThrownBy(() -> pool.lease(Claimant.UNRESTRICTED).allocate(77))
         .isInstanceOfSatisfying(
             ReadTarget.TargetFullException.class,
             exception -> assertThat(exception.requiredBytes()).isEqualTo(77));
   }
 
   @Test
+  void oneOwnerLeavesBuffersAndChunksToOthers() throws Exception {
+    ReadBufferPool.BufferLease slow = pool.lease(new Claimant("slow", 67));
+    for (int i = 0; i < 64; i++) {
+      var _ = slow.grow(1, 0);
+      var _ = slow.growFromReserve(1);
+    }
+
+    ReadBufferPool.BufferLease other = pool.lease(new Claimant("other", 67));
+
+    assertThat(other.grow(900_000, 0)).isTrue();
+    assertThat(other.growFromReserve(900_000)).isTrue();
+  }
+
+  @Test
   void leasesNeverExceedPoolCapacity() throws Exception {
-    ReadBufferPool.BufferLease large = pool.lease();
-    ReadBufferPool.BufferLease small = pool.lease();
+    ReadBufferPool.BufferLease large = pool.lease(Claimant.UNRESTRICTED);
+    ReadBufferPool.BufferLease small = pool.lease(Claimant.UNRESTRICTED);
 
     assertThat(large.grow(4 << 20, 0)).isTrue();
     assertThat(large.allocate(4 << 20).capacity()).isEqualTo(4 << 20);

@@ -51,6 +51,7 @@ final class AlterPartitionReassignments implements Handler<AlterPartitionReassig
     } else {
       long deadlineNanos = Administration.deadlineNanos(call.body().timeoutMs());
       for (ReassignableTopic topic : call.body().topics()) {
+        call.budget().step();
         ServiceResult<ApiError> result =
             System.nanoTime() - deadlineNanos > 0
                 ? Administration.timedOut()

@@ -32,7 +32,7 @@ public final class ClusterApis {
         Api.ofRead(ApiKeys.DESCRIBE_TOPIC_PARTITIONS, 0, 0, new DescribeTopicPartitions()),
         Api.of(ApiKeys.DESCRIBE_CLUSTER, 0, 2, Api.SMALL_REQUEST_BYTES, new DescribeCluster()),
         Api.ofRead(ApiKeys.DESCRIBE_QUORUM, 0, 2, new DescribeQuorum()),
-        Api.ofRead(ApiKeys.ELECT_LEADERS, 0, 2, new ElectLeaders()),
+        Api.ofListing(ApiKeys.ELECT_LEADERS, 0, 2, new ElectLeaders()),
         Api.of(ApiKeys.FIND_COORDINATOR, 0, 6, Api.SMALL_REQUEST_BYTES, new FindCoordinator()),
         Api.of(
             ApiKeys.LIST_PARTITION_REASSIGNMENTS,

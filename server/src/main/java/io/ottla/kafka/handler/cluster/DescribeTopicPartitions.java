@@ -76,7 +76,8 @@ final class DescribeTopicPartitions implements Handler<DescribeTopicPartitionsRe
             .setTopics(requested.isEmpty() ? null : requested)
             .setIncludeTopicAuthorizedOperations(true);
     MetadataResponseData metadata =
-        Metadata.buildResponse(new Call<>(METADATA_VERSION, request, call.broker(), call.client()));
+        Metadata.buildResponse(
+            new Call<>(METADATA_VERSION, request, call.broker(), call.client(), call.budget()));
     return new ArrayList<>(metadata.topics());
   }
 

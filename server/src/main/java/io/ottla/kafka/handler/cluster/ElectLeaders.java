@@ -45,6 +45,7 @@ final class ElectLeaders implements Handler<ElectLeadersRequestData> {
       // As in Kafka, a request for all partitions omits those that need no election.
       for (Topic topic : cluster.view().topics()) {
         if (isAuthorized(call, topic.name())) {
+          call.budget().reserveElements(1L + topic.partitions());
           var result =
               topicResult(call, topic.name(), IntStream.range(0, topic.partitions()).boxed());
           result

@@ -5,6 +5,7 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
+import io.ottla.kafka.wire.RequestBudget;
 import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.state.metadata.ClusterView;
@@ -119,7 +120,8 @@ final class Metadata implements Handler<MetadataRequestData> {
             cluster,
             brokers,
             new AuthorizationContext(permissions, Action.DESCRIBE),
-            call.version());
+            call.version(),
+            call.budget());
     for (MetadataResponseTopic topic : visibleTopics.topics(call.body())) {
       if (call.body().includeTopicAuthorizedOperations()
           && topic.errorCode() == Errors.NONE.code()) {
@@ -141,6 +143,7 @@ final class Metadata implements Handler<MetadataRequestData> {
     private final ServingCluster cluster;
     private final AuthorizationContext authorization;
     private final short version;
+    private final RequestBudget budget;
 
     /**
      * Confirmed before the view is read, so that if true, a topic missing from the view does not
@@ -155,10 +158,12 @@ final class Metadata implements Handler<MetadataRequestData> {
         ServingCluster cluster,
         Brokers brokers,
         AuthorizationContext authorization,
-        short version) {
+        short version,
+        RequestBudget budget) {
       this.cluster = cluster;
       this.authorization = authorization;
       this.version = version;
+      this.budget = budget;
       this.isViewCurrent = cluster.awaitCurrentView();
       this.view = cluster.view();
       this.partitions = new TopicPartitions(cluster, brokers);
@@ -229,6 +234,7 @@ final class Metadata implements Handler<MetadataRequestData> {
     }
 
     private MetadataResponseTopic describe(Topic topic) {
+      budget.reserveElements(1L + topic.partitions());
       return new MetadataResponseTopic()
           .setName(topic.name())
           .setTopicId(Brokers.toKafkaUuid(topic.id()))

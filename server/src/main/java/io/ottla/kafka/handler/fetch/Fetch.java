@@ -60,7 +60,7 @@ final class Fetch implements Handler<FetchRequestData> {
 
   private Response read(Call<FetchRequestData> call, PendingFetch fetch)
       throws InterruptedException {
-    ReadBufferPool.BufferLease lease = buffers.lease();
+    ReadBufferPool.BufferLease lease = buffers.lease(call.permissions().claimant());
     boolean succeeded = false;
     try {
       FetchResponseData response = new FetchResponses(call).build(fetch.read(lease));

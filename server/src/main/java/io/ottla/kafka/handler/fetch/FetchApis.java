@@ -20,7 +20,7 @@ public final class FetchApis {
     return List.of(
         Api.ofRead(ApiKeys.FETCH, 4, 18, new Fetch(new ReadBufferPool(BUFFER_COUNT, CHUNK_COUNT))),
         Api.ofRead(ApiKeys.LIST_OFFSETS, 1, 11, new ListOffsets()),
-        Api.ofRead(ApiKeys.DESCRIBE_PRODUCERS, 0, 0, new ProducerStates()),
+        Api.ofListing(ApiKeys.DESCRIBE_PRODUCERS, 0, 0, new ProducerStates()),
         Api.ofRead(ApiKeys.OFFSET_FOR_LEADER_EPOCH, 2, 4, new OffsetForLeaderEpoch()));
   }
 }

@@ -76,6 +76,7 @@ final class FetchResponses {
             .setLogStartOffset(batches.offsets().logStartOffset())
             .setAbortedTransactions(
                 call.body().isolationLevel() == READ_COMMITTED ? List.of() : null);
+        call.budget().addLeasedBytes(batches.bytes().remaining());
         Records.put(batches.bytes(), data);
       }
       case FetchedPartition.OutOfRange _ -> setError(data, Errors.OFFSET_OUT_OF_RANGE);

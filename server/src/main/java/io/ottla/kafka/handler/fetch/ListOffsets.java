@@ -1,5 +1,6 @@
 package io.ottla.kafka.handler.fetch;
 
+import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
@@ -36,12 +37,28 @@ final class ListOffsets implements Handler<ListOffsetsRequestData> {
   /** The first version whose response includes the leader epoch. */
   private static final short LEADER_EPOCH_VERSION = 4;
 
+  /** A lookup by timestamp reads the log, and may decompress a batch. */
+  private final Handler<ListOffsetsRequestData> withPermit = Api.withPermits(ListOffsets::list);
+
   @Override
-  public Response handle(Call<ListOffsetsRequestData> call) {
+  public Response handle(Call<ListOffsetsRequestData> call) throws InterruptedException {
+    boolean readsLog =
+        call.body().topics().stream()
+            .flatMap(topic -> topic.partitions().stream())
+            .map(partition -> offsetSpec(partition.timestamp()))
+            .anyMatch(
+                spec ->
+                    spec instanceof OffsetSpec.ForTimestamp
+                        || spec instanceof OffsetSpec.MaxTimestamp);
+    return readsLog ? withPermit.handle(call) : list(call);
+  }
+
+  private static Response list(Call<ListOffsetsRequestData> call) {
     List<ListOffsetsTopicResponse> topics = new ArrayList<>();
     for (ListOffsetsTopic topic : call.body().topics()) {
       List<ListOffsetsPartitionResponse> partitions = new ArrayList<>();
       for (ListOffsetsPartition partition : topic.partitions()) {
+        call.budget().step();
         partitions.add(listOffset(call, topic.name(), partition));
       }
       topics.add(new ListOffsetsTopicResponse().setName(topic.name()).setPartitions(partitions));

@@ -27,6 +27,7 @@ final class OffsetForLeaderEpoch implements Handler<OffsetForLeaderEpochRequestD
     for (OffsetForLeaderTopic topic : call.body().topics()) {
       List<EpochEndOffset> partitions = new ArrayList<>();
       for (OffsetForLeaderPartition partition : topic.partitions()) {
+        call.budget().step();
         partitions.add(findEndOffset(call, topic.topic(), partition));
       }
       response

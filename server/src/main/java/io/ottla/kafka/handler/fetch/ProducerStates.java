@@ -41,10 +41,12 @@ final class ProducerStates implements Handler<DescribeProducersRequestData> {
   }
 
   private static PartitionResponse describePartition(Call<?> call, RequestedPartition requested) {
+    call.budget().step();
     ProducersResult result =
         call.services()
             .findOffsets(call.permissions())
             .describeProducers(call.broker().cluster(), call.broker().brokerId(), requested);
+    call.budget().reserveElements(result.producers().size());
     return new PartitionResponse()
         .setPartitionIndex(requested.partition())
         .setErrorCode(result.unavailable().map(PartitionErrors::of).orElse(Errors.NONE).code())

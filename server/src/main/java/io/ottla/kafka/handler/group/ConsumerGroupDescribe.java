@@ -3,6 +3,7 @@ package io.ottla.kafka.handler.group;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
+import io.ottla.kafka.wire.RequestBudget;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.kafka.CoordinatedGroup;
@@ -47,6 +48,7 @@ final class ConsumerGroupDescribe implements Handler<ConsumerGroupDescribeReques
 
   private static DescribedGroup describe(
       Call<ConsumerGroupDescribeRequestData> call, String groupId) {
+    call.budget().step();
     Optional<Errors> coordinatorError = GroupErrors.checkCoordinator(call.broker(), groupId);
     if (coordinatorError.isPresent()) {
       return errorResult(groupId, coordinatorError.get(), coordinatorError.get().message());
@@ -60,7 +62,7 @@ final class ConsumerGroupDescribe implements Handler<ConsumerGroupDescribeReques
           errorResult(groupId, GroupErrors.of(error.code()), error.detail());
       case ServiceResult.Ok<CoordinatedGroup>(CoordinatedGroup group) ->
           GroupStates.type(group).equals(GroupStates.CONSUMER)
-              ? describe(group)
+              ? describe(group, call.budget())
                   .setAuthorizedOperations(
                       GroupOperations.of(
                           call.broker(),
@@ -81,7 +83,8 @@ final class ConsumerGroupDescribe implements Handler<ConsumerGroupDescribeReques
         .setErrorMessage(message);
   }
 
-  private static DescribedGroup describe(CoordinatedGroup group) {
+  private static DescribedGroup describe(CoordinatedGroup group, RequestBudget budget) {
+    GroupSizes.reserveDescription(group, budget);
     Group state = group.persisted();
     return new DescribedGroup()
         .setGroupId(state.name())

@@ -80,6 +80,7 @@ final class ConsumerGroupHeartbeat implements Handler<ConsumerGroupHeartbeatRequ
       Errors error = GroupErrors.of(result);
       return errorResponse(error, error.message());
     }
+    call.budget().reserveElements(heartbeat.get().assigned().map(Set::size).orElse(0));
     return new Response.Ready(
         new ConsumerGroupHeartbeatResponse(
             new ConsumerGroupHeartbeatResponseData()

@@ -1,5 +1,8 @@
 package io.ottla.kafka.handler.group;
 
+import io.ottla.kafka.wire.BudgetExceededException;
+import io.ottla.kafka.wire.RequestBudget;
+import io.ottla.kafka.wire.RequestInput;
 import io.ottla.state.group.classic.ClassicRequest.NamedTopicPartition;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -29,7 +32,7 @@ final class ConsumerProtocolCodec {
   private ConsumerProtocolCodec() {}
 
   /** Returns the subscribed topics, or an empty list if the data is not a consumer subscription. */
-  static List<String> decodeTopics(String protocolType, byte[] subscription) {
+  static List<String> decodeTopics(String protocolType, byte[] subscription, RequestBudget budget) {
     if (!protocolType.equals(PROTOCOL_TYPE)) {
       return List.of();
     }
@@ -38,21 +41,24 @@ final class ConsumerProtocolCodec {
       short version =
           (short)
               Math.min(bytes.getShort(), ConsumerProtocolSubscription.HIGHEST_SUPPORTED_VERSION);
-      return new ConsumerProtocolSubscription(new ByteBufferAccessor(bytes), version).topics();
+      return new ConsumerProtocolSubscription(RequestInput.ofEmbedded(bytes, budget), version)
+          .topics();
+    } catch (BudgetExceededException e) {
+      throw e;
     } catch (RuntimeException e) {
       return List.of();
     }
   }
 
   /** Returns the assigned partitions, or an empty list if the data is not a consumer assignment. */
-  static List<NamedTopicPartition> decodePartitions(byte[] assignment) {
+  static List<NamedTopicPartition> decodePartitions(byte[] assignment, RequestBudget budget) {
     List<NamedTopicPartition> partitions = new ArrayList<>();
     try {
       ByteBuffer bytes = ByteBuffer.wrap(assignment);
       short version =
           (short) Math.min(bytes.getShort(), ConsumerProtocolAssignment.HIGHEST_SUPPORTED_VERSION);
       for (var topic :
-          new ConsumerProtocolAssignment(new ByteBufferAccessor(bytes), version)
+          new ConsumerProtocolAssignment(RequestInput.ofEmbedded(bytes, budget), version)
               .assignedPartitions()) {
         topic
             .partitions()
@@ -60,6 +66,8 @@ final class ConsumerProtocolCodec {
                 partition -> partitions.add(new NamedTopicPartition(topic.topic(), partition)));
       }
       return List.copyOf(partitions);
+    } catch (BudgetExceededException e) {
+      throw e;
     } catch (RuntimeException e) {
       return List.of();
     }

@@ -28,6 +28,7 @@ final class DeleteGroups implements Handler<DeleteGroupsRequestData> {
         .distinct()
         .forEach(
             groupId -> {
+              call.budget().step();
               Errors error =
                   GroupErrors.checkCoordinator(call.broker(), groupId)
                       .orElseGet(() -> delete(call, groupId));

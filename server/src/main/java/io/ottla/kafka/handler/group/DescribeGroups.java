@@ -3,6 +3,7 @@ package io.ottla.kafka.handler.group;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
+import io.ottla.kafka.wire.RequestBudget;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -44,6 +45,7 @@ final class DescribeGroups implements Handler<DescribeGroupsRequestData> {
   }
 
   private static DescribedGroup describe(Call<DescribeGroupsRequestData> call, String groupId) {
+    call.budget().step();
     Optional<Errors> coordinatorError = GroupErrors.checkCoordinator(call.broker(), groupId);
     if (coordinatorError.isPresent()) {
       return new DescribedGroup().setGroupId(groupId).setErrorCode(coordinatorError.get().code());
@@ -54,7 +56,7 @@ final class DescribeGroups implements Handler<DescribeGroupsRequestData> {
             .describe(call.broker().cluster(), groupId);
     return switch (result) {
       case ServiceResult.Ok<CoordinatedGroup>(CoordinatedGroup group) ->
-          describe(group)
+          describe(group, call.budget())
               .setAuthorizedOperations(
                   GroupOperations.of(
                       call.broker(),
@@ -74,7 +76,8 @@ final class DescribeGroups implements Handler<DescribeGroupsRequestData> {
     };
   }
 
-  private static DescribedGroup describe(CoordinatedGroup group) {
+  private static DescribedGroup describe(CoordinatedGroup group, RequestBudget budget) {
+    GroupSizes.reserveDescription(group, budget);
     DescribedGroup description =
         new DescribedGroup()
             .setGroupId(group.persisted().name())

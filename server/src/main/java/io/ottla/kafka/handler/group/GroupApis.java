@@ -18,8 +18,8 @@ public final class GroupApis {
         Api.of(ApiKeys.OFFSET_COMMIT, 2, 10, Api.MEDIUM_REQUEST_BYTES, new OffsetCommit()),
         Api.of(ApiKeys.TXN_OFFSET_COMMIT, 0, 5, Api.SMALL_REQUEST_BYTES, new TxnOffsetCommit()),
         Api.ofRead(ApiKeys.OFFSET_FETCH, 1, 10, new OffsetFetch()),
-        Api.ofRead(ApiKeys.DESCRIBE_GROUPS, 0, 6, new DescribeGroups()),
-        Api.ofRead(ApiKeys.LIST_GROUPS, 0, 5, new ListGroups()),
+        Api.ofListing(ApiKeys.DESCRIBE_GROUPS, 0, 6, new DescribeGroups()),
+        Api.ofListing(ApiKeys.LIST_GROUPS, 0, 5, new ListGroups()),
         Api.of(ApiKeys.DELETE_GROUPS, 0, 3, Api.SMALL_REQUEST_BYTES, new DeleteGroups()),
         Api.of(ApiKeys.OFFSET_DELETE, 0, 0, Api.SMALL_REQUEST_BYTES, new OffsetDelete()),
         Api.of(
@@ -28,6 +28,6 @@ public final class GroupApis {
             1,
             Api.SMALL_REQUEST_BYTES,
             new ConsumerGroupHeartbeat()),
-        Api.ofRead(ApiKeys.CONSUMER_GROUP_DESCRIBE, 0, 1, new ConsumerGroupDescribe()));
+        Api.ofListing(ApiKeys.CONSUMER_GROUP_DESCRIBE, 0, 1, new ConsumerGroupDescribe()));
   }
 }

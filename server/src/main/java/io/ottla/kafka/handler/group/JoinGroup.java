@@ -69,7 +69,8 @@ final class JoinGroup implements Handler<JoinGroupRequestData> {
           new Protocol(
               protocol.name(),
               ByteBuffer.wrap(protocol.metadata()),
-              ConsumerProtocolCodec.decodeTopics(body.protocolType(), protocol.metadata())));
+              ConsumerProtocolCodec.decodeTopics(
+                  body.protocolType(), protocol.metadata(), call.budget())));
     }
     // Version 0 has no rebalance timeout, and uses the session timeout instead.
     int rebalanceTimeoutMs =
@@ -104,6 +105,8 @@ final class JoinGroup implements Handler<JoinGroupRequestData> {
     boolean hideLeadership = skipAssignment && call.version() < SKIP_ASSIGNMENT_VERSION;
     List<JoinGroupResponseMember> members = new ArrayList<>();
     if (!hideLeadership) {
+      call.budget().reserveElements(joined.members().size());
+      joined.members().forEach(peer -> call.budget().reserve(peer.metadata().remaining()));
       joined
           .members()
           .forEach(

@@ -11,6 +11,9 @@ import io.ottla.service.consumer.kafka.CoordinatedGroup;
 import io.ottla.service.queue.ServedQueue;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
 import org.apache.kafka.common.message.ListGroupsRequestData;
 import org.apache.kafka.common.message.ListGroupsResponseData;
 import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
@@ -36,8 +39,10 @@ final class ListGroups implements Handler<ListGroupsRequestData> {
               new ListGroupsResponse(
                   new ListGroupsResponseData().setErrorCode(GroupErrors.of(error.code()).code())));
         }
-        case ServiceResult.Ok<List<CoordinatedGroup>>(List<CoordinatedGroup> groups) ->
-            groups.stream().map(ListGroups::toListing).forEach(listings::add);
+        case ServiceResult.Ok<List<CoordinatedGroup>>(List<CoordinatedGroup> groups) -> {
+          call.budget().reserveElements(groups.size());
+          groups.stream().map(ListGroups::toListing).forEach(listings::add);
+        }
       }
     }
     for (ServedQueue queue :
@@ -45,14 +50,16 @@ final class ListGroups implements Handler<ListGroupsRequestData> {
             .queues(call.permissions(), Action.DESCRIBE)
             .listCached(call.broker().cluster())) {
       if (GroupErrors.checkCoordinator(call.broker(), queue.queue().name()).isEmpty()) {
+        call.budget().step();
+        call.budget().reserveElements(1);
         String state =
             call.services().shareMembers().membersOf(queue).isEmpty() ? "Empty" : "Stable";
         ListedGroup group = new ListedGroup().setProtocolType("share").setGroupType("share");
         listings.add(group.setGroupId(queue.queue().name()).setGroupState(state));
       }
     }
-    listings.removeIf(listing -> !matches(call.body().statesFilter(), listing.groupState()));
-    listings.removeIf(listing -> !matches(call.body().typesFilter(), listing.groupType()));
+    retain(listings, call.body().statesFilter(), ListedGroup::groupState);
+    retain(listings, call.body().typesFilter(), ListedGroup::groupType);
     return new Response.Ready(
         new ListGroupsResponse(new ListGroupsResponseData().setGroups(listings)));
   }
@@ -65,7 +72,13 @@ final class ListGroups implements Handler<ListGroupsRequestData> {
         .setGroupType(GroupStates.type(group));
   }
 
-  private static boolean matches(List<String> filter, String value) {
-    return filter.isEmpty() || filter.stream().anyMatch(value::equalsIgnoreCase);
+  /**
+   * Keeps the groups whose field is in the filter, ignoring case, or all if the filter is empty.
+   */
+  private static void retain(
+      List<ListedGroup> listings, List<String> filter, Function<ListedGroup, String> field) {
+    Set<String> values = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
+    values.addAll(filter);
+    listings.removeIf(listing -> !values.isEmpty() && !values.contains(field.apply(listing)));
   }
 }

@@ -3,12 +3,14 @@ package io.ottla.kafka.handler.group;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
+import io.ottla.kafka.wire.RequestBudget;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.kafka.GroupOffsets;
 import io.ottla.state.group.classic.ClassicRequest.NamedTopicPartition;
 import io.ottla.state.group.model.CommittedOffset;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -31,8 +33,8 @@ import org.apache.kafka.common.requests.OffsetFetchResponse;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles OffsetFetch. A partition without a committed offset is reported with offset -1.
- * Stateless.
+ * Handles OffsetFetch. A partition without a committed offset is reported with offset -1. A
+ * partition that a group names repeatedly is reported once. Stateless.
  */
 final class OffsetFetch implements Handler<OffsetFetchRequestData> {
   /** The first version that can query multiple groups. */
@@ -75,6 +77,7 @@ final class OffsetFetch implements Handler<OffsetFetchRequestData> {
 
   private static OffsetFetchResponseGroup fetch(
       Call<OffsetFetchRequestData> call, OffsetFetchRequestGroup group) {
+    call.budget().step();
     var response = new OffsetFetchResponseGroup().setGroupId(group.groupId());
     Optional<Errors> coordinatorError =
         GroupErrors.checkCoordinator(call.broker(), group.groupId());
@@ -101,7 +104,7 @@ final class OffsetFetch implements Handler<OffsetFetchRequestData> {
           response.setTopics(
               markUnstable(
                   group.topics() == null
-                      ? allOffsets(committed, names)
+                      ? allOffsets(committed, names, call.budget())
                       : requestedOffsets(group.topics(), committed, names, isAuthorized),
                   unstable.get(),
                   names));
@@ -132,7 +135,10 @@ final class OffsetFetch implements Handler<OffsetFetchRequestData> {
   }
 
   private static List<OffsetFetchResponseTopics> allOffsets(
-      SortedMap<NamedTopicPartition, CommittedOffset> committed, TopicNames names) {
+      SortedMap<NamedTopicPartition, CommittedOffset> committed,
+      TopicNames names,
+      RequestBudget budget) {
+    budget.reserveElements(committed.size());
     Map<String, List<OffsetFetchResponsePartitions>> byTopic = new LinkedHashMap<>();
     committed.forEach(
         (partition, offset) ->
@@ -150,6 +156,7 @@ final class OffsetFetch implements Handler<OffsetFetchRequestData> {
       SortedMap<NamedTopicPartition, CommittedOffset> committed,
       TopicNames names,
       Predicate<String> isAuthorized) {
+    Set<NamedTopicPartition> seen = new HashSet<>();
     return requested.stream()
         .map(
             topic -> {
@@ -162,6 +169,7 @@ final class OffsetFetch implements Handler<OffsetFetchRequestData> {
                   topic.name(),
                   topic.topicId(),
                   topic.partitionIndexes().stream()
+                      .filter(i -> isUnknown || seen.add(new NamedTopicPartition(name, i)))
                       .map(
                           i ->
                               partitionResponse(i, committed.get(new NamedTopicPartition(name, i))))

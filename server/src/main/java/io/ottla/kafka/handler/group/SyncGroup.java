@@ -3,6 +3,7 @@ package io.ottla.kafka.handler.group;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
+import io.ottla.kafka.wire.RequestBudget;
 import io.ottla.state.group.classic.ClassicRequest;
 import io.ottla.state.group.classic.ClassicRequest.Assignment;
 import io.ottla.state.group.classic.ClassicRequest.RequestingMember;
@@ -38,7 +39,8 @@ final class SyncGroup implements Handler<SyncGroupRequestData> {
                     entry.memberId(),
                     new Assignment(
                         ByteBuffer.wrap(entry.assignment()),
-                        ConsumerProtocolCodec.decodePartitions(entry.assignment()))));
+                        ConsumerProtocolCodec.decodePartitions(
+                            entry.assignment(), call.budget()))));
     var request =
         new ClassicRequest.Sync(
             body.groupId(),
@@ -52,13 +54,14 @@ final class SyncGroup implements Handler<SyncGroupRequestData> {
     return new Response.Ready(
         new SyncGroupResponse(
             GroupErrors.value(result)
-                .map(SyncGroup::successResponse)
+                .map(synced -> successResponse(synced, call.budget()))
                 .orElseGet(
                     () ->
                         new SyncGroupResponseData().setErrorCode(GroupErrors.of(result).code()))));
   }
 
-  private static SyncGroupResponseData successResponse(SyncResult synced) {
+  private static SyncGroupResponseData successResponse(SyncResult synced, RequestBudget budget) {
+    budget.reserve(synced.assignment().remaining());
     // A member without partitions has a zero-length assignment, which some clients cannot parse.
     boolean isEmpty =
         !synced.assignment().hasRemaining()

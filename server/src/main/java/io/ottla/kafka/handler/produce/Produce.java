@@ -56,6 +56,7 @@ final class Produce implements Handler<ProduceRequestData> {
       response.beginTopic(topic);
       validator.beginTopic(topic);
       for (PartitionProduceData partition : topic.partitionData()) {
+        call.budget().step();
         var name =
             new OldestBatchTracker.PartitionName(topic.name(), topic.topicId(), partition.index());
         switch (hasValidAcks

@@ -123,7 +123,7 @@ final class ProduceValidator {
       case BatchValidationResult.Valid _ ->
           throw new IllegalStateException("a missing batch passed validation");
       case BatchValidationResult.Rewritten(ByteBuffer rewritten, var valid) ->
-          call.memory().tryReserve(rewritten.remaining())
+          call.budget().tryReserve(rewritten.remaining())
               ? admit(new Batch(topic, index, rewritten, valid), dataGroup)
               : new ProduceValidation.Rejected(
                   Errors.NOT_ENOUGH_REPLICAS,

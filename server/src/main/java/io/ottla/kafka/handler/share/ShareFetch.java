@@ -102,7 +102,7 @@ final class ShareFetch {
             acquires ? Math.clamp(request.maxRecords(), 0, ServedQueue.MAX_EVENTS_PER_REQUEST) : 0,
             Math.clamp(request.maxBytes(), 1, FetchBatches.MAX_PARTITION_BYTES),
             Duration.ofMillis(Math.clamp(request.maxWaitMs(), 0, FetchBatches.MAX_WAIT.toMillis())),
-            new MemoryReservation(responseMemory));
+            new MemoryReservation(responseMemory.shareOf(call.permissions().claimant())));
     CompletableFuture<Boolean> waitEnded = new CompletableFuture<>();
     return new Response.Pending(
         () -> {
@@ -279,7 +279,7 @@ final class ShareFetch {
   }
 
   /** Writes one batch for each run of consecutive offsets with the same delivery count. */
-  private static void putRecords(List<QueueEvent> events, PartitionData response) {
+  private void putRecords(List<QueueEvent> events, PartitionData response) {
     List<ByteBuffer> batches = new ArrayList<>();
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE);
     for (int i = 0; i < events.size(); i++) {
@@ -307,6 +307,7 @@ final class ShareFetch {
     ByteBuffer records =
         ByteBuffer.allocate(batches.stream().mapToInt(ByteBuffer::remaining).sum());
     batches.forEach(records::put);
+    call.budget().addLeasedBytes(records.capacity());
     Records.put(records.flip(), response);
   }
 

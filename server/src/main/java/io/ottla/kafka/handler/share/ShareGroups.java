@@ -10,6 +10,7 @@ import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Client;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
+import io.ottla.kafka.wire.RequestBudget;
 import io.ottla.platform.memory.MemoryPool;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
@@ -22,9 +23,11 @@ import io.ottla.service.queue.ShareMembers;
 import io.ottla.service.queue.ShareMembers.ShareMember;
 import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Topic;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -50,6 +53,9 @@ public final class ShareGroups {
   private static final int HEARTBEAT_INTERVAL_MS = 5000;
   private static final int RESPONSE_MEMORY_BYTES = 32 << 20;
 
+  /** Estimated heap size of a partition number in a list. */
+  private static final int PARTITION_BYTES = 24;
+
   private ShareGroups() {}
 
   /**
@@ -64,10 +70,10 @@ public final class ShareGroups {
     Handler<ShareFetchRequestData> fetch = call -> ShareFetch.fetch(call, responseMemory);
     return List.of(
         Api.of(ApiKeys.SHARE_GROUP_HEARTBEAT, 1, 1, Api.SMALL_REQUEST_BYTES, heartbeat),
-        Api.ofRead(ApiKeys.SHARE_GROUP_DESCRIBE, 1, 1, ShareGroups::describe),
+        Api.ofListing(ApiKeys.SHARE_GROUP_DESCRIBE, 1, 1, ShareGroups::describe),
         Api.of(ApiKeys.SHARE_FETCH, 1, 2, Api.SMALL_REQUEST_BYTES, fetch),
         Api.of(ApiKeys.SHARE_ACKNOWLEDGE, 1, 2, Api.SMALL_REQUEST_BYTES, ShareFetch::acknowledge),
-        Api.ofRead(ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS, 0, 1, ShareOffsets::describe),
+        Api.ofListing(ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS, 0, 1, ShareOffsets::describe),
         Api.of(
             ApiKeys.ALTER_SHARE_GROUP_OFFSETS, 0, 0, Api.SMALL_REQUEST_BYTES, ShareOffsets::alter),
         Api.of(
@@ -128,7 +134,7 @@ public final class ShareGroups {
           .add(
               new ShareGroupHeartbeatResponseData.TopicPartitions()
                   .setTopicId(toKafkaUuid(topic.id()))
-                  .setPartitions(partitions(topic)));
+                  .setPartitions(partitions(topic, call.budget())));
     }
     boolean isMember = request.memberEpoch() >= 0;
     response.setMemberEpoch(isMember ? EPOCH : -1).setAssignment(isMember ? assignment : null);
@@ -196,13 +202,16 @@ public final class ShareGroups {
     return Optional.of("%s=%s topics=%s".formatted(action, after.name(), after.topics()));
   }
 
-  private static List<Integer> partitions(Topic topic) {
+  private static List<Integer> partitions(Topic topic, RequestBudget budget) {
+    budget.reserveElements(1);
+    budget.reserve((long) PARTITION_BYTES * topic.partitions());
     return IntStream.range(0, topic.partitions()).boxed().toList();
   }
 
   private static Response describe(Call<ShareGroupDescribeRequestData> call) {
     var response = new ShareGroupDescribeResponseData();
     for (String name : new LinkedHashSet<>(call.body().groupIds())) {
+      call.budget().step();
       DescribedGroup group = new DescribedGroup().setGroupId(name);
       var result =
           queuesIfCoordinator(call, name, Action.DESCRIBE)
@@ -217,15 +226,18 @@ public final class ShareGroups {
   private static void describeGroup(
       DescribedGroup group, Call<ShareGroupDescribeRequestData> call, ServedQueue queue) {
     for (ShareMember member : call.services().shareMembers().membersOf(queue)) {
+      call.budget().step();
+      call.budget().reserveElements(1);
+      Set<String> subscribed = new HashSet<>(member.topics());
       var description = new ShareGroupDescribeResponseData.Member().setMemberId(member.id());
       description.setMemberEpoch(EPOCH).setClientId(member.clientId()).setClientHost(member.host());
       for (Topic topic :
-          queue
-              .filtered(partition -> member.topics().contains(partition.topic().name()))
-              .topics()) {
+          queue.filtered(partition -> subscribed.contains(partition.topic().name())).topics()) {
         var assignment =
             new ShareGroupDescribeResponseData.TopicPartitions().setTopicName(topic.name());
-        assignment.setTopicId(toKafkaUuid(topic.id())).setPartitions(partitions(topic));
+        assignment
+            .setTopicId(toKafkaUuid(topic.id()))
+            .setPartitions(partitions(topic, call.budget()));
         description.assignment().topicPartitions().add(assignment);
         description.subscribedTopicNames().add(topic.name());
       }

@@ -8,6 +8,7 @@ import io.ottla.cluster.api.QueueQuery;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Response;
+import io.ottla.kafka.wire.RequestBudget;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Action;
 import io.ottla.service.queue.QueuePartition;
@@ -15,9 +16,13 @@ import io.ottla.service.queue.Queues;
 import io.ottla.service.queue.ServedQueue;
 import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Topic;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;
@@ -28,6 +33,7 @@ import org.apache.kafka.common.message.DeleteShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.DeleteShareGroupOffsetsResponseData;
 import org.apache.kafka.common.message.DeleteShareGroupOffsetsResponseData.DeleteShareGroupOffsetsResponseTopic;
 import org.apache.kafka.common.message.DescribeShareGroupOffsetsRequestData;
+import org.apache.kafka.common.message.DescribeShareGroupOffsetsRequestData.DescribeShareGroupOffsetsRequestGroup;
 import org.apache.kafka.common.message.DescribeShareGroupOffsetsResponseData;
 import org.apache.kafka.common.message.DescribeShareGroupOffsetsResponseData.DescribeShareGroupOffsetsResponseGroup;
 import org.apache.kafka.common.message.DescribeShareGroupOffsetsResponseData.DescribeShareGroupOffsetsResponsePartition;
@@ -48,33 +54,48 @@ final class ShareOffsets {
       if (groups.putIfAbsent(requested.groupId(), group) != null) {
         continue;
       }
-      Predicate<QueuePartition> isRequested =
-          partition ->
-              requested.topics() == null
-                  || requested.topics().stream()
-                      .filter(topic -> topic.topicName().equals(partition.topic().name()))
-                      .anyMatch(topic -> topic.partitions().contains(partition.key().partition()));
+      call.budget().step();
       var lookup =
           queuesIfCoordinator(call, requested.groupId(), Action.DESCRIBE)
               .then(queues -> queues.find(call.broker().cluster(), requested.groupId()))
               .then(ServedQueue::awaitReady);
       valueOrSetError(lookup, group::setErrorCode, group::setErrorMessage)
           .ifPresent(
-              queue ->
-                  queue
-                      .topics()
-                      .forEach(
-                          t -> group.topics().add(describeTopic(t, queue.filtered(isRequested)))));
+              queue -> {
+                ServedQueue selected = queue.filtered(selection(requested));
+                queue
+                    .topics()
+                    .forEach(
+                        topic -> group.topics().add(describeTopic(topic, selected, call.budget())));
+              });
     }
     var response =
         new DescribeShareGroupOffsetsResponseData().setGroups(List.copyOf(groups.values()));
     return new Response.Ready(new DescribeShareGroupOffsetsResponse(response));
   }
 
+  private static Predicate<QueuePartition> selection(
+      DescribeShareGroupOffsetsRequestGroup requested) {
+    if (requested.topics() == null) {
+      return _ -> true;
+    }
+    Map<String, Set<Integer>> byTopic = new HashMap<>();
+    for (var topic : requested.topics()) {
+      byTopic.computeIfAbsent(topic.topicName(), _ -> new HashSet<>()).addAll(topic.partitions());
+    }
+    return partition ->
+        byTopic
+            .getOrDefault(partition.topic().name(), Set.of())
+            .contains(partition.key().partition());
+  }
+
   private static DescribeShareGroupOffsetsResponseTopic describeTopic(
-      Topic topic, ServedQueue queue) {
+      Topic topic, ServedQueue queue, RequestBudget budget) {
+    budget.reserveElements(1);
     var topicResponse = new DescribeShareGroupOffsetsResponseTopic();
     for (QueuePartition partition : queue.forTopic(topic).partitions()) {
+      budget.step();
+      budget.reserveElements(1);
       var lag = partition.query(new QueueQuery.CountEvents()).map(counts -> counts.unfinished());
       var partitionResponse =
           new DescribeShareGroupOffsetsResponsePartition().setLag(lag.orElse(-1L));
@@ -101,6 +122,7 @@ final class ShareOffsets {
     for (var topic : call.body().topics()) {
       var topicResult = new AlterShareGroupOffsetsResponseTopic().setTopicName(topic.topicName());
       for (var requested : topic.partitions()) {
+        call.budget().step();
         Errors error =
             queue
                 .flatMap(
@@ -138,10 +160,11 @@ final class ShareOffsets {
     String group = call.body().groupId();
     List<String> topicNames =
         call.body().topics().stream().map(topic -> topic.topicName()).toList();
+    Set<String> removed = new HashSet<>(topicNames);
     UnaryOperator<Queue> removeTopics =
         current ->
             current.with(
-                current.sources().stream().filter(s -> !topicNames.contains(s.topic())).toList());
+                current.sources().stream().filter(s -> !removed.contains(s.topic())).toList());
     var result =
         queuesIfCoordinator(call, group, Action.MANAGE_QUEUE)
             .then(queues -> alterIfNoMembers(call, queues, group, removeTopics));

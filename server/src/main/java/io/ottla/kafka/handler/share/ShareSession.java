@@ -46,6 +46,11 @@ final class ShareSession implements Client.ConnectionSession {
   }
 
   @Override
+  public int partitionCount() {
+    return partitions.size();
+  }
+
+  @Override
   public void end() {
     Ack releaseAll =
         new Ack(AckType.RELEASE, leaseId, 0, Long.MAX_VALUE, 0, "the worker's share session ended");

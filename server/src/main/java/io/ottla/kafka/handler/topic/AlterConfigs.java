@@ -30,6 +30,7 @@ final class AlterConfigs implements Handler<AlterConfigsRequestData> {
     }
     var response = new AlterConfigsResponseData();
     for (AlterConfigsResource resource : call.body().resources()) {
+      call.budget().step();
       ResourceOutcome outcome =
           SettingChanges.alter(
               call,

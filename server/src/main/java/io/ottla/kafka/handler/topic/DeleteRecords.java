@@ -40,6 +40,7 @@ final class DeleteRecords implements Handler<DeleteRecordsRequestData> {
     for (DeleteRecordsTopic topic : call.body().topics()) {
       var topicResult = new DeleteRecordsTopicResult().setName(topic.name());
       for (DeleteRecordsPartition partition : topic.partitions()) {
+        call.budget().step();
         topicResult.partitions().add(delete(call, topic.name(), partition, deadlineNanos));
       }
       response.topics().add(topicResult);

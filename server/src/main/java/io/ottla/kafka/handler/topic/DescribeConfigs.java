@@ -35,6 +35,9 @@ final class DescribeConfigs implements Handler<DescribeConfigsRequestData> {
   /** The resource types for broker loggers and client metrics, which have no configs in Ottla. */
   private static final List<Byte> TYPES_WITHOUT_CONFIGS = List.of(BROKER_LOGGER, CLIENT_METRICS);
 
+  /** Estimated heap size of one config in a response, with a synonym. */
+  private static final int CONFIG_BYTES = 160;
+
   private final boolean autoCreateTopics;
 
   DescribeConfigs(boolean autoCreateTopics) {
@@ -46,6 +49,7 @@ final class DescribeConfigs implements Handler<DescribeConfigsRequestData> {
     var response = new DescribeConfigsResponseData();
     // Deduplicate resources, so that a small request cannot produce a huge response.
     for (DescribeConfigsResource resource : new LinkedHashSet<>(call.body().resources())) {
+      call.budget().step();
       var result =
           new DescribeConfigsResult()
               .setResourceType(resource.resourceType())
@@ -64,6 +68,7 @@ final class DescribeConfigs implements Handler<DescribeConfigsRequestData> {
                         .setErrorCode(errorOf(resource, error).code())
                         .setErrorMessage(error.detail());
               });
+      call.budget().reserve((long) CONFIG_BYTES * result.configs().size());
     }
     return new Response.Ready(new DescribeConfigsResponse(response));
   }

@@ -11,7 +11,9 @@ import io.ottla.service.admin.TopicDescription;
 import io.ottla.service.admin.TopicDescription.PartitionDescription;
 import io.ottla.service.admin.TopicDescription.ReplicaDescription;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.function.IntPredicate;
 import org.apache.kafka.common.message.DescribeLogDirsRequestData;
 import org.apache.kafka.common.message.DescribeLogDirsRequestData.DescribableLogDirTopic;
 import org.apache.kafka.common.message.DescribeLogDirsRequestData.DescribableLogDirTopicCollection;
@@ -67,9 +69,12 @@ final class DescribeLogDirs implements Handler<DescribeLogDirsRequestData> {
       Call<DescribeLogDirsRequestData> call, List<TopicDescription> topics) {
     List<DescribeLogDirsTopic> hosted = new ArrayList<>();
     for (TopicDescription topic : topics) {
+      call.budget().step();
+      IntPredicate isRequested = selection(call.body().topics(), topic.name());
       List<DescribeLogDirsPartition> partitions = new ArrayList<>();
       for (PartitionDescription partition : topic.partitions()) {
-        if (isRequested(call.body().topics(), topic.name(), partition.partition())) {
+        if (isRequested.test(partition.partition())) {
+          call.budget().reserveElements(1);
           for (ReplicaDescription replica : partition.replicaDetails()) {
             if (call.broker().cluster().advertisedId(replica.broker())
                 == call.broker().brokerId()) {
@@ -90,13 +95,15 @@ final class DescribeLogDirs implements Handler<DescribeLogDirsRequestData> {
     return hosted;
   }
 
-  /** Returns whether the request includes a partition. A null topic collection selects all. */
-  private static boolean isRequested(
-      @Nullable DescribableLogDirTopicCollection requestedTopics, String topic, int partition) {
+  /** Returns the requested partitions of a topic. A null topic collection selects all. */
+  private static IntPredicate selection(
+      @Nullable DescribableLogDirTopicCollection requestedTopics, String topic) {
     if (requestedTopics == null) {
-      return true;
+      return _ -> true;
     }
     DescribableLogDirTopic requestedTopic = requestedTopics.find(topic);
-    return requestedTopic != null && requestedTopic.partitions().contains(partition);
+    return requestedTopic == null
+        ? _ -> false
+        : new HashSet<>(requestedTopic.partitions())::contains;
   }
 }

@@ -43,6 +43,7 @@ final class IncrementalAlterConfigs implements Handler<IncrementalAlterConfigsRe
     }
     var response = new IncrementalAlterConfigsResponseData();
     for (AlterConfigsResource resource : call.body().resources()) {
+      call.budget().step();
       ResourceOutcome outcome =
           resource.resourceType() == ShareGroupConfigs.GROUP
               ? alterGroup(call, resource)

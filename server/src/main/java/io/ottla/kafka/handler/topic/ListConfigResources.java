@@ -46,9 +46,13 @@ final class ListConfigResources implements Handler<ListConfigResourcesRequestDat
       return new Response.Close("the metadata on this node may be stale");
     } else {
       for (byte type : new LinkedHashSet<>(types.isEmpty() ? ALL_TYPES : types)) {
-        names(call, authorization, type)
-            .map(name -> new ConfigResource().setResourceType(type).setResourceName(name))
-            .forEach(response.configResources()::add);
+        List<String> names = names(call, authorization, type).toList();
+        call.budget().reserveElements(names.size());
+        for (String name : names) {
+          response
+              .configResources()
+              .add(new ConfigResource().setResourceType(type).setResourceName(name));
+        }
       }
     }
     return new Response.Ready(new ListConfigResourcesResponse(response));

@@ -56,8 +56,8 @@ public final class TransactionApis {
         Api.of(
             ApiKeys.ADD_OFFSETS_TO_TXN, 0, 4, Api.SMALL_REQUEST_BYTES, TransactionApis::addOffsets),
         Api.of(ApiKeys.END_TXN, 0, 5, Api.SMALL_REQUEST_BYTES, TransactionApis::endTxn),
-        Api.ofRead(ApiKeys.LIST_TRANSACTIONS, 0, 2, TransactionLists::list),
-        Api.ofRead(ApiKeys.DESCRIBE_TRANSACTIONS, 0, 0, TransactionLists::describe));
+        Api.ofListing(ApiKeys.LIST_TRANSACTIONS, 0, 2, TransactionLists::list),
+        Api.ofListing(ApiKeys.DESCRIBE_TRANSACTIONS, 0, 0, TransactionLists::describe));
   }
 
   private static Response addPartitions(Call<AddPartitionsToTxnRequestData> call) {

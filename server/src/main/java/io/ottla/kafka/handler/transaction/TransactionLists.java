@@ -4,6 +4,7 @@ import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Response;
+import io.ottla.kafka.wire.RequestBudget;
 import io.ottla.service.consumer.kafka.TopicPatterns;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.transaction.DescribeTransactions;
@@ -11,10 +12,12 @@ import io.ottla.service.transaction.DescribeTransactions.BlockedPartition;
 import io.ottla.state.transaction.TransactionTable;
 import io.ottla.state.transaction.TransactionalId;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.message.DescribeTransactionsRequestData;
@@ -50,35 +53,43 @@ final class TransactionLists {
     var request = call.body();
     ServingCluster cluster = call.broker().cluster();
     DescribeTransactions service = call.services().describeTransactions(call.permissions());
+    Set<String> stateFilters = new HashSet<>(request.stateFilters());
+    Set<Long> producerIdFilters = new HashSet<>(request.producerIdFilters());
     var states =
         cluster.dataGroups().stream()
             .flatMap(group -> tableIfLeader(call, group).stream())
             .flatMap(table -> table.all().stream())
-            .filter(id -> service.canDescribe(cluster, id.name()) && matcher.test(id.name()))
+            .filter(id -> service.canDescribe(cluster, id.name()))
+            .filter(
+                id -> {
+                  call.budget().step();
+                  return matcher.test(id.name());
+                })
+            .filter(id -> stateFilters.isEmpty() || stateFilters.contains(stateName(id)))
             .filter(
                 id ->
-                    request.stateFilters().isEmpty()
-                        || request.stateFilters().contains(stateName(id)))
-            .filter(
-                id ->
-                    request.producerIdFilters().isEmpty()
-                        || request.producerIdFilters().contains(id.producer().producerId()))
+                    producerIdFilters.isEmpty()
+                        || producerIdFilters.contains(id.producer().producerId()))
             .filter(
                 id ->
                     request.durationFilter() < 0
                         || (id.hasOpenTransaction()
                             && cluster.clock().millis() - id.phaseStartMs()
                                 > request.durationFilter()))
-            .map(
-                id ->
-                    new ListTransactionsResponseData.TransactionState()
-                        .setTransactionalId(id.name())
-                        .setProducerId(id.producer().producerId())
-                        .setTransactionState(stateName(id)))
+            .map(id -> toListing(id, call.budget()))
             .toList();
     return new Response.Ready(
         new ListTransactionsResponse(
             new ListTransactionsResponseData().setTransactionStates(states)));
+  }
+
+  private static ListTransactionsResponseData.TransactionState toListing(
+      TransactionalId id, RequestBudget budget) {
+    budget.reserveElements(1);
+    return new ListTransactionsResponseData.TransactionState()
+        .setTransactionalId(id.name())
+        .setProducerId(id.producer().producerId())
+        .setTransactionState(stateName(id));
   }
 
   static Response describe(Call<DescribeTransactionsRequestData> call) {
@@ -107,7 +118,9 @@ final class TransactionLists {
             .setTransactionStartTimeMs(id.hasOpenTransaction() ? id.phaseStartMs() : -1)
             .setProducerId(id.producer().producerId())
             .setProducerEpoch(id.producer().epoch());
-        partitions.getOrDefault(name, List.of()).stream()
+        List<BlockedPartition> blocked = partitions.getOrDefault(name, List.of());
+        call.budget().reserveElements(blocked.size());
+        blocked.stream()
             .collect(
                 Collectors.groupingBy(
                     BlockedPartition::topic,

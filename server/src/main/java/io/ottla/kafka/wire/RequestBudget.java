@@ -1,0 +1,176 @@
+package io.ottla.kafka.wire;
+
+import io.ottla.platform.memory.Claimant;
+import io.ottla.platform.memory.FairShare;
+import io.ottla.platform.memory.MemoryPool;
+import java.time.Duration;
+import java.util.function.LongSupplier;
+
+/**
+ * The memory and time that one request may use, from its first byte until its response has been
+ * written. Used by one thread at a time.
+ *
+ * <p>Invariant: the frame, the parsed request and the serialized response are each reserved before
+ * they are allocated. {@link RequestInput} charges each element of the request enough for one
+ * element of the response. A handler that returns more than that must call {@link
+ * #reserveElements}.
+ *
+ * <p>Methods that reserve may block, and throw {@link BudgetExceededException}.
+ */
+public final class RequestBudget implements AutoCloseable {
+  /** The most elements in all arrays of a request. */
+  public static final int MAX_REQUEST_ELEMENTS = 100_000;
+
+  /** Estimated heap size of an element of a response, such as a partition with its replicas. */
+  private static final int RESPONSE_ELEMENT_BYTES = 256;
+
+  /** Small charges are combined, because the shared pool has a lock. */
+  private static final int MIN_SHARED_BYTES = 16 * 1024;
+
+  private static final Duration ADMISSION_TIMEOUT = Duration.ofSeconds(10);
+
+  /** Shorter, because the request keeps its memory from others while it waits for more. */
+  private static final Duration GROWTH_TIMEOUT = Duration.ofSeconds(3);
+
+  private static final long TIME_SLICE_NANOS = Duration.ofMillis(2).toNanos();
+  private static final Duration TIME_LIMIT = Duration.ofSeconds(60);
+
+  private final MemoryPool allowance;
+  private final FairShare share;
+  private final LongSupplier nanoTime;
+  private long allowanceBytes;
+  private long sharedBytes;
+  private long usedBytes;
+  private long leasedBytes;
+  private long requestElements;
+  private boolean hasStarted;
+  private long startNanos;
+  private long sliceStartNanos;
+
+  /**
+   * Creates an empty budget.
+   *
+   * @param allowance the connection's own memory, which is used first, so that small requests
+   *     proceed while the shared pool is exhausted
+   * @param share the connection's share of the request pool
+   * @param nanoTime the clock for {@link #step}
+   */
+  public RequestBudget(MemoryPool allowance, FairShare share, LongSupplier nanoTime) {
+    this.allowance = allowance;
+    this.share = share;
+    this.nanoTime = nanoTime;
+  }
+
+  /** Returns a budget with unlimited memory, for a call that did not arrive over a connection. */
+  public static RequestBudget unbounded() {
+    var pool = new MemoryPool(Long.MAX_VALUE);
+    return new RequestBudget(pool, pool.shareOf(Claimant.UNRESTRICTED), System::nanoTime);
+  }
+
+  /** Reserves the memory for the request's frame. */
+  void admit(int frameBytes) {
+    if (allowance.tryReserve(frameBytes)) {
+      allowanceBytes += frameBytes;
+    } else if (share.admit(frameBytes, ADMISSION_TIMEOUT)) {
+      sharedBytes += frameBytes;
+    } else {
+      throw lacksMemory(frameBytes);
+    }
+    usedBytes += frameBytes;
+  }
+
+  /** Reserves memory for what the caller is about to allocate. */
+  public void reserve(long bytes) {
+    if (!reserve(bytes, GROWTH_TIMEOUT)) {
+      throw lacksMemory(bytes);
+    }
+  }
+
+  /** Reserves memory without blocking. Returns false and reserves nothing if too little is free. */
+  public boolean tryReserve(long bytes) {
+    return reserve(bytes, Duration.ZERO);
+  }
+
+  /** Reserves memory for elements of the response that have no counterpart in the request. */
+  public void reserveElements(long count) {
+    reserve(count * RESPONSE_ELEMENT_BYTES);
+  }
+
+  private boolean reserve(long bytes, Duration timeout) {
+    long missingBytes = usedBytes + bytes - allowanceBytes - sharedBytes;
+    if (missingBytes > 0) {
+      long stepBytes = Math.max(missingBytes, MIN_SHARED_BYTES);
+      if (allowance.tryReserve(missingBytes)) {
+        allowanceBytes += missingBytes;
+      } else if (sharedBytes + stepBytes <= share.limitBytes()
+          && share.reserve(stepBytes, timeout)) {
+        sharedBytes += stepBytes;
+      } else {
+        return false;
+      }
+    }
+    usedBytes += bytes;
+    return true;
+  }
+
+  private BudgetExceededException lacksMemory(long bytes) {
+    return new BudgetExceededException(
+        "not enough memory for a request that needs " + (usedBytes + bytes) + " bytes");
+  }
+
+  /** Counts elements of the request towards {@link #MAX_REQUEST_ELEMENTS}. */
+  void countRequestElements(int count) {
+    requestElements += count;
+    if (requestElements > MAX_REQUEST_ELEMENTS) {
+      throw new BudgetExceededException(
+          "the request has more than " + MAX_REQUEST_ELEMENTS + " elements");
+    }
+  }
+
+  /** Declares records of the response whose memory is reserved in another pool until it is sent. */
+  public void addLeasedBytes(long bytes) {
+    leasedBytes += bytes;
+  }
+
+  /** Reserves the memory for a serialized response, except for its leased records. */
+  void reserveResponse(int copiedBytes, int totalBytes) {
+    if (copiedBytes < 0 || totalBytes < 0) {
+      throw new BudgetExceededException("the response exceeds 2 GiB");
+    }
+    reserve(Math.max(copiedBytes, totalBytes - leasedBytes));
+  }
+
+  /**
+   * Must be called in each iteration of a loop that reads a log, calls Raft or examines all objects
+   * of a kind. Lets other requests run, because virtual threads are not preempted.
+   *
+   * @throws BudgetExceededException a minute after the first call
+   */
+  @SuppressWarnings("ThreadPriorityCheck")
+  public void step() {
+    long nowNanos = nanoTime.getAsLong();
+    if (!hasStarted) {
+      hasStarted = true;
+      startNanos = nowNanos;
+      sliceStartNanos = nowNanos;
+    } else if (nowNanos - startNanos > TIME_LIMIT.toNanos()) {
+      throw new BudgetExceededException(
+          "the request took more than " + TIME_LIMIT.toSeconds() + " seconds");
+    } else if (nowNanos - sliceStartNanos > TIME_SLICE_NANOS) {
+      Thread.yield();
+      sliceStartNanos = nanoTime.getAsLong();
+    }
+  }
+
+  /** Releases all memory. Idempotent. */
+  @Override
+  public void close() {
+    allowance.release(allowanceBytes);
+    if (sharedBytes > 0) {
+      share.release(sharedBytes);
+    }
+    allowanceBytes = 0;
+    sharedBytes = 0;
+    usedBytes = 0;
+  }
+}
