@@ -12,7 +12,8 @@ for_each_step() {
   "$step" tests-replication "${tests[@]}" -Dtest='io/ottla/replication/**/*Test'
   "$step" tests-cluster "${tests[@]}" -Dtest='io/ottla/cluster/**/*Test'
   "$step" tests-http "${tests[@]}" -Dtest='io/ottla/http/**/*Test'
-  "$step" tests-other "${tests[@]}" -Dtest='*Test,!io/ottla/replication/**,!io/ottla/cluster/**,!io/ottla/http/**,!MinioStoreTest'
+  "$step" tests-other "${tests[@]}" -Dtest='*Test,!io/ottla/replication/**,!io/ottla/cluster/**,!io/ottla/http/**,!MinioStoreTest,!AvailabilityTest'
+  "$step" availability "${tests[@]}" -Dtest=AvailabilityTest
   "$step" tests-cli "${tests[@]}" -Dit.test='io/ottla/cli/*IT'
   "$step" tests-system "${tests[@]}" -Dit.test='io/ottla/system/*IT,!ScaleOutIT'
   "$step" tests-consumers "${tests[@]}" -Dit.test='io/ottla/system/client/*IT,io/ottla/system/groups/*IT,io/ottla/system/queue/*IT'

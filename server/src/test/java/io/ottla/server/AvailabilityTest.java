@@ -1,0 +1,159 @@
+package io.ottla.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.kafka.server.KafkaAttacks;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.security.authorization.Permissions;
+import io.ottla.security.token.TokenFile;
+import io.ottla.security.token.Tokens;
+import io.ottla.testkit.Api;
+import io.ottla.testkit.FreePorts;
+import io.ottla.testkit.HangTimeout;
+import io.ottla.testkit.ServerProcess;
+import io.ottla.testkit.TestScale;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Runs every {@link Attack} against a server process with the default heap, while another owner
+ * publishes and reads. {@code -Dottla.attacks=REGEX} selects attacks by name, and {@code
+ * -Dottla.attackers=N} sets how many clients send each kind of request.
+ */
+@Tag("soak")
+class AvailabilityTest {
+  private static final int CLIENTS = Integer.getInteger("ottla.attackers", TestScale.of(3, 16));
+  private static final int VALUE_BYTES = 900_000;
+  private static final String VICTIM_TOPIC = "theirs";
+
+  @TempDir private Path directory;
+  private final Map<String, String> tokensByPermissions = new HashMap<>();
+  private int httpPort;
+  private int kafkaPort;
+  private String adminToken;
+  private String victimToken;
+
+  private static List<Attack> attacks() {
+    String names = System.getProperty("ottla.attacks", ".*");
+    return KafkaAttacks.all().stream().filter(attack -> attack.name().matches(names)).toList();
+  }
+
+  @Test
+  @Timeout(value = 2, unit = TimeUnit.HOURS)
+  void serverServesAnotherOwnerDuringEveryAttackAndStartsAgain() throws Exception {
+    httpPort = FreePorts.find(2).getFirst();
+    kafkaPort = httpPort + 1;
+    adminToken = tokenFor("admin");
+    victimToken = tokenFor("produce:%s consume:%s".formatted(VICTIM_TOPIC, VICTIM_TOPIC));
+    attacks().forEach(attack -> attack.permissions().ifPresent(this::tokenFor));
+
+    try (ServerProcess server = start();
+        Api admin = api(adminToken);
+        Api victim = api(victimToken)) {
+      admin.post("/cluster", Api.object().put("name", "main").put("num_brokers", 1)).expect(201);
+      admin.post("/topic", Api.object().put("name", VICTIM_TOPIC)).expect(201);
+      for (Attack attack : attacks()) {
+        try {
+          run(attack, admin, victim);
+        } catch (Exception | AssertionError e) {
+          assertLogIsClean(server, attack.name());
+          throw new AssertionError(attack.name() + ": " + e, e);
+        }
+        assertLogIsClean(server, attack.name());
+      }
+    }
+
+    try (ServerProcess server = start();
+        Api victim = api(victimToken)) {
+      Awaitility.await().until(() -> victim.get("/health/ready").status() == 200);
+      publishAndRead(victim);
+      assertLogIsClean(server, "restart");
+    }
+  }
+
+  private void run(Attack attack, Api admin, Api victim) throws Exception {
+    var topic = Api.object().put("name", Attack.TOPIC).put("partitions", 20);
+    assertThat(admin.post("/topic", topic).status()).isIn(201, 409);
+    KafkaAttacks.prepare(kafkaPort, adminToken);
+    attack.run(
+        new Attack.Target(httpPort, kafkaPort, attack.permissions().map(this::tokenFor), CLIENTS),
+        () -> {
+          publishAndRead(victim);
+          return null;
+        });
+  }
+
+  private void publishAndRead(Api victim) throws IOException, InterruptedException {
+    KafkaAttacks.publishAndRead(kafkaPort, victimToken, VICTIM_TOPIC, VALUE_BYTES);
+
+    var event = Api.object().put("topic", VICTIM_TOPIC).put("partition", 0);
+    var published = victim.post("/events", event.put("value", "v".repeat(VALUE_BYTES))).expect(201);
+    String read = "/events?topic=%s&partition=0&offset=%d";
+    var page = victim.get(read.formatted(VICTIM_TOPIC, published.required("offset").asLong()));
+    assertThat(page.expect(200).at("/events/0/value").asString().length()).isEqualTo(VALUE_BYTES);
+  }
+
+  private static void assertLogIsClean(ServerProcess server, String step) throws IOException {
+    assertThat(Files.readAllLines(server.log()))
+        .as(step)
+        .filteredOn(line -> line.contains("OutOfMemoryError") || line.contains(" ERROR "))
+        .isEmpty();
+  }
+
+  private String tokenFor(String permissions) {
+    var file = new TokenFile(new SystemDisk(), directory.resolve("tokens.json"));
+    String name = "token-" + tokensByPermissions.size();
+    if (!tokensByPermissions.containsKey(permissions)) {
+      try {
+        var tokens = new Tokens(file, InstantSource.system());
+        tokensByPermissions.put(
+            permissions,
+            tokens
+                .create(name, Permissions.parse(permissions), Optional.empty())
+                .secret()
+                .reveal());
+      } catch (Exception e) {
+        throw new AssertionError("cannot create a token", e);
+      }
+    }
+    return tokensByPermissions.get(permissions);
+  }
+
+  private Api api(String token) {
+    return new Api(URI.create("http://token:" + token + "@127.0.0.1:" + httpPort));
+  }
+
+  private ServerProcess start() throws IOException, InterruptedException {
+    var command =
+        new ServerProcess.Command(
+            System.getProperty("java.class.path"),
+            List.of(
+                "-Xmx512m",
+                "-XX:+ExitOnOutOfMemoryError",
+                "--sun-misc-unsafe-memory-access=allow",
+                "--enable-native-access=ALL-UNNAMED"),
+            List.of(
+                "--port=" + httpPort,
+                "--kafka-port=" + kafkaPort,
+                "--data-dir=data",
+                "--tokens=tokens.json"),
+            directory,
+            directory.resolve("server.log"));
+    ServerProcess server = ServerProcess.start(command, HangTimeout.DURATION);
+    server.killAtExit();
+    return server;
+  }
+}
