@@ -51,7 +51,7 @@ class OffsetsTest {
   }
 
   @Test
-  void listsOffsetsForRealAndSentinelTimestamps() {
+  void listsOffsetsForRealAndSentinelTimestamps() throws InterruptedException {
     for (int version = 1; version <= 11; version++) {
       assertOffset(version, -1, 5, -1);
       assertOffset(version, -2, 1, -1);
@@ -66,7 +66,7 @@ class OffsetsTest {
   }
 
   @Test
-  void listedOffsetIncludesLeaderEpoch() {
+  void listedOffsetIncludesLeaderEpoch() throws InterruptedException {
     ListOffsetsPartitionResponse result =
         listOffsets(11, 0, 0, -1, leader.brokerId(), Permissions.ALL);
 
@@ -74,7 +74,7 @@ class OffsetsTest {
   }
 
   @Test
-  void listOffsetsRequiresLeaderAndCurrentEpoch() {
+  void listOffsetsRequiresLeaderAndCurrentEpoch() throws InterruptedException {
     int epoch = (int) leader.term();
     int otherBroker = leader.brokerId() + 1;
 
@@ -124,7 +124,8 @@ class OffsetsTest {
   }
 
   private static void assertOffset(
-      int version, long timestamp, long expectedOffset, long expectedTimestampMs) {
+      int version, long timestamp, long expectedOffset, long expectedTimestampMs)
+      throws InterruptedException {
     ListOffsetsPartitionResponse result =
         listOffsets(version, 0, timestamp, -1, leader.brokerId(), Permissions.ALL);
     assertThat(result.errorCode()).isZero();
@@ -134,18 +135,14 @@ class OffsetsTest {
     assertThat(result.timestamp()).isEqualTo(expectedTimestampMs);
   }
 
-  private static Errors error(int partition, int epoch, int brokerId) {
+  private static Errors error(int partition, int epoch, int brokerId) throws InterruptedException {
     return Errors.forCode(
         listOffsets(11, partition, -1, epoch, brokerId, Permissions.ALL).errorCode());
   }
 
   private static ListOffsetsPartitionResponse listOffsets(
-      int version,
-      int partition,
-      long timestamp,
-      int epoch,
-      int brokerId,
-      Permissions permissions) {
+      int version, int partition, long timestamp, int epoch, int brokerId, Permissions permissions)
+      throws InterruptedException {
     ListOffsetsRequestData request =
         new ListOffsetsRequestData()
             .setTopics(
