@@ -5,6 +5,7 @@ import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.ListenerBroker;
 import io.ottla.kafka.request.Response;
+import io.ottla.kafka.wire.BudgetExceededException;
 import io.ottla.kafka.wire.ConnectionTimers;
 import io.ottla.kafka.wire.ErrorResponses;
 import io.ottla.kafka.wire.FrameHeader;
@@ -15,11 +16,12 @@ import io.ottla.kafka.wire.RequestInput;
 import io.ottla.kafka.wire.ResponseBuffer;
 import io.ottla.kafka.wire.TransportLayer;
 import io.ottla.kafka.wire.WrongPortResponse;
+import io.ottla.platform.memory.Claimant;
+import io.ottla.platform.memory.EvictableClient;
 import io.ottla.security.audit.AuditedRequest;
 import io.ottla.service.monitoring.KafkaRequestMetrics;
 import java.io.EOFException;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -44,7 +46,7 @@ import org.slf4j.LoggerFactory;
  * disconnects. Another fetch does not end the wait, because two pipelined fetches would keep waking
  * each other in a busy loop.
  */
-final class KafkaConnection {
+final class KafkaConnection implements EvictableClient {
   private static final Logger LOG = LoggerFactory.getLogger(KafkaConnection.class);
 
   /** Sentinel for the in-flight count: the connection has drained and accepts no more requests. */
@@ -61,7 +63,8 @@ final class KafkaConnection {
   private final PendingResponses pending = new PendingResponses();
   private final AtomicInteger inFlight = new AtomicInteger();
   private final ConnectionAuthenticator authenticator;
-  private final long openedNanos = System.nanoTime();
+  private final ConnectionResources resources;
+  private volatile long openedNanos = System.nanoTime();
   private volatile boolean closed;
   private volatile boolean shuttingDown;
 
@@ -75,10 +78,34 @@ final class KafkaConnection {
     this.transport = transport;
     this.broker = broker;
     this.context = context;
-    this.frameReader = new FrameReader(transport, timers, context.config().requestMemory());
     this.authenticator =
         new ConnectionAuthenticator(
             context.config().authenticators(), transport, context.services());
+    this.resources = new ConnectionResources(context, authenticator.claimant(), this);
+    this.frameReader = new FrameReader(transport, timers, resources::newBudget);
+  }
+
+  /**
+   * See {@link ConnectionResources#tryOpen}. After it has succeeded, {@link #run} must be called.
+   */
+  boolean tryOpen() {
+    boolean isOpen = resources.tryOpen(() -> closed);
+    openedNanos = System.nanoTime(); // the client is not to blame for that wait
+    return isOpen;
+  }
+
+  /** A client counts as stalled for as long as it has not authenticated. */
+  @Override
+  public Duration stalledTime() {
+    return authenticator.isAuthenticated() ? timers.stalledTime() : age();
+  }
+
+  @Override
+  public void evict() {
+    context
+        .connectionQuotas()
+        .warnClosed(transport.remoteAddress(), "it was too slow while other clients were waiting");
+    close();
   }
 
   /** Returns the timers that track how long the connection has been waiting for its client. */
@@ -110,6 +137,8 @@ final class KafkaConnection {
       frameReader.handshake();
       authenticator.authenticateByCertificate();
       serve();
+    } catch (BudgetExceededException e) {
+      context.connectionQuotas().warnClosed(transport.remoteAddress(), e.getMessage());
     } catch (InvalidFrameException e) {
       context.metrics().recordRejectedConnection();
       reject(e);
@@ -124,6 +153,7 @@ final class KafkaConnection {
       close();
       // A share fetch that is still running may acquire records, which the session must release.
       pending.close(authenticator::endSession);
+      resources.close();
     }
   }
 
@@ -149,6 +179,7 @@ final class KafkaConnection {
   }
 
   private @Nullable RequestFrame readFrame() throws IOException {
+    resources.assignTo(authenticator.claimant());
     return frameReader.next(
         key -> authenticator.maxRequestBytes(context.apis().maxFrameBytes(key)));
   }
@@ -163,7 +194,7 @@ final class KafkaConnection {
         }
         byte[] bytes = new byte[message.bytes().remaining()];
         message.bytes().get(bytes);
-        ResponseBuffer.ofSaslToken(authenticator.handleRawSaslToken(bytes))
+        ResponseBuffer.ofSaslToken(authenticator.handleRawSaslToken(bytes), message.budget())
             .writeTo(transport, timers);
       }
     }
@@ -232,7 +263,7 @@ final class KafkaConnection {
       } else {
         pending.awaitEmpty();
       }
-      Response response = handle(api, request);
+      Response response = handleAsOwner(api, request);
       if (response instanceof Response.Pending deferred) {
         request.deferred = deferred;
       } else if (pending.isEmpty()) {
@@ -253,6 +284,17 @@ final class KafkaConnection {
       pending.add(request);
     }
     return api.key() == ApiKeys.SASL_HANDSHAKE && header.version() == 0;
+  }
+
+  private Response handleAsOwner(Api<?> api, ReceivedRequest request)
+      throws IOException, InterruptedException {
+    try {
+      return request.claimant.call(() -> handle(api, request));
+    } catch (IOException | InterruptedException | RuntimeException e) {
+      throw e;
+    } catch (Exception e) {
+      throw new IllegalStateException("a handler threw an exception that it does not declare", e);
+    }
   }
 
   private <T extends ApiMessage> Response handle(Api<T> api, ReceivedRequest request)
@@ -279,12 +321,12 @@ final class KafkaConnection {
     String clientId;
     T body = newRequest(api);
     try {
-      RequestInput input = new RequestInput(request.frame);
+      RequestInput input = RequestInput.of(request.frame);
       clientId = header.readClientId(api.key(), input);
       // Like Kafka, ignore trailing bytes after the last field. librdkafka sends them.
       body.read(input, header.version());
-    } catch (UncheckedIOException e) {
-      throw e.getCause();
+    } catch (BudgetExceededException e) {
+      throw e;
     } catch (RuntimeException e) { // the parsers throw various exception types
       throw new InvalidFrameException(
           "cannot parse %s version %d: %s".formatted(api.key().name, header.version(), e));
@@ -306,11 +348,7 @@ final class KafkaConnection {
     }
     var call =
         new Call<>(
-            header.version(),
-            body,
-            broker,
-            authenticator.client(clientId),
-            request.frame.handlerMemory());
+            header.version(), body, broker, authenticator.client(clientId), request.frame.budget());
     return request.audit.call(() -> api.handler().handle(call));
   }
 
@@ -357,6 +395,7 @@ final class KafkaConnection {
     private final Duration throttleTime = throttle;
     private final AuditedRequest audit =
         new AuditedRequest(context.config().auditLog(), this::origin);
+    private final Claimant claimant = resources.claimant();
 
     /** The deferred response; null if the reader thread completes the request itself. */
     private Response.@Nullable Pending deferred;
@@ -375,7 +414,7 @@ final class KafkaConnection {
 
     @Override
     public Response await() throws InterruptedException {
-      return Objects.requireNonNull(deferred).response().await();
+      return claimant.call(Objects.requireNonNull(deferred).response()::await);
     }
 
     @Override
@@ -404,6 +443,7 @@ final class KafkaConnection {
         case Response.Pending _ ->
             throw new IllegalStateException("cannot write a response that is still pending");
       }
+      resources.reserveState(authenticator.rememberedPartitions());
     }
 
     private void write(AbstractResponse body) throws IOException {
@@ -416,7 +456,8 @@ final class KafkaConnection {
       // An ApiVersions request with an unsupported version gets a version 0 response (KIP-511).
       short version = header.version() <= api.maxVersion() ? header.version() : 0;
       ResponseBuffer response =
-          ResponseBuffer.of(header.correlationId(), api.key(), version, body.data());
+          ResponseBuffer.of(
+              header.correlationId(), api.key(), version, body.data(), frame.budget());
       response.writeTo(transport, timers);
       metrics().sentBytes().add(response.sizeBytes());
       if (error != Errors.NONE) {
@@ -439,6 +480,9 @@ final class KafkaConnection {
 
     @Override
     public void fail(Throwable cause) {
+      if (cause instanceof BudgetExceededException) {
+        context.connectionQuotas().warnClosed(transport.remoteAddress(), cause.getMessage());
+      }
       LOG.debug(
           "failed to send response: client={} reason={}",
           transport.remoteAddress(),

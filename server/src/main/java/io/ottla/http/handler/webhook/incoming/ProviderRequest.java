@@ -81,7 +81,7 @@ final class ProviderRequest {
   }
 
   private List<Event> parseByHeaders() throws InvalidJsonException, ProblemException {
-    if (MediaType.isCloudEvent(request.headers().all())) {
+    if (MediaType.isCloudEvent(request.headers())) {
       return PostCloudEvents.parse(request, /* assignsIds= */ true);
     }
     return List.of(
