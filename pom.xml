@@ -30,46 +30,46 @@
     <!-- Dependency and plugin versions are declared only in this file. -->
     <ratis.version>3.3.0</ratis.version>
     <jetty.version>12.1.16</jetty.version>
-    <jackson.version>3.1.0</jackson.version>
-    <re2j.version>1.8</re2j.version>
-    <aws-sdk.version>2.59.7</aws-sdk.version>
-    <httpcore.version>5.4.3</httpcore.version>
+    <jackson.version>3.3.1</jackson.version>
+    <re2j.version>1.9</re2j.version>
+    <aws-sdk.version>2.61.7</aws-sdk.version>
+    <httpcore.version>5.5.1</httpcore.version>
     <cel.version>0.15.0</cel.version>
     <avro.version>1.12.2</avro.version>
-    <jackson2.version>2.21.7</jackson2.version>
-    <protobuf.version>4.36.2</protobuf.version>
-    <common-protos.version>2.63.1</common-protos.version>
-    <gson.version>2.14.0</gson.version>
+    <jackson2.version>2.23.1</jackson2.version>
+    <protobuf.version>4.37.1</protobuf.version>
+    <common-protos.version>2.85.0</common-protos.version>
+    <gson.version>2.15.0</gson.version>
     <!-- Wire marks its parser as internal, so any upgrade can change its API. -->
     <wire.version>7.2.2</wire.version>
-    <kotlin.version>2.0.21</kotlin.version>
-    <guava.version>33.7.2-jre</guava.version>
-    <sqlite-jdbc.version>3.53.2.0</sqlite-jdbc.version>
-    <lz4-java.version>1.13.0</lz4-java.version>
-    <zstd-jni.version>1.5.7-28</zstd-jni.version>
-    <snappy-java.version>1.1.10.12</snappy-java.version>
+    <kotlin.version>2.5.0</kotlin.version>
+    <guava.version>33.8.0-jre</guava.version>
+    <sqlite-jdbc.version>3.55.0.0</sqlite-jdbc.version>
+    <lz4-java.version>1.17.1</lz4-java.version>
+    <zstd-jni.version>1.6.0-3</zstd-jni.version>
+    <snappy-java.version>1.1.10.13</snappy-java.version>
     <pcollections.version>5.0.0</pcollections.version>
-    <caffeine.version>3.2.4</caffeine.version>
+    <caffeine.version>3.3.1</caffeine.version>
     <bucket4j.version>8.21.0</bucket4j.version>
-    <nimbus-jose-jwt.version>10.10</nimbus-jose-jwt.version>
-    <slf4j.version>2.0.18</slf4j.version>
-    <logback.version>1.5.37</logback.version>
+    <nimbus-jose-jwt.version>10.11.1</nimbus-jose-jwt.version>
+    <slf4j.version>2.0.20</slf4j.version>
+    <logback.version>1.6.10</logback.version>
     <logstash-logback-encoder.version>9.0</logstash-logback-encoder.version>
     <kafka.version>4.4.0</kafka.version>
     <surefire.version>3.5.4</surefire.version>
     <junit.version>6.1.3</junit.version>
-    <preact.version>10.27.2</preact.version>
+    <preact.version>10.28.0</preact.version>
     <uplot.version>1.6.30</uplot.version>
     <json-schema-validator.version>3.0.9</json-schema-validator.version>
     <assertj.version>3.27.7</assertj.version>
-    <bytebuddy.version>1.18.3</bytebuddy.version>
+    <bytebuddy.version>1.18.17</bytebuddy.version>
     <snakeyaml.version>2.7</snakeyaml.version>
-    <snakeyaml-engine.version>3.0.1</snakeyaml-engine.version>
+    <snakeyaml-engine.version>3.2</snakeyaml-engine.version>
     <standardwebhooks.version>1.3.0</standardwebhooks.version>
     <cloudevents.version>4.0.1</cloudevents.version>
-    <awaitility.version>4.3.0</awaitility.version>
+    <awaitility.version>4.4.1</awaitility.version>
     <playwright.version>1.64.0</playwright.version>
-    <axe-core.version>4.11.0</axe-core.version>
+    <axe-core.version>4.11.3</axe-core.version>
     <closure-compiler.version>v20261118</closure-compiler.version>
     <prometheus-metrics.version>1.10.0</prometheus-metrics.version>
     <picocli.version>4.7.7</picocli.version>
