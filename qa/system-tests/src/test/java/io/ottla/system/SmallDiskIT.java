@@ -100,6 +100,7 @@ class SmallDiskIT {
             "--port=" + port,
             "--data-dir=" + disk.root(),
             "--bucket=" + directory.resolve("bucket"),
+            "--tiering-local-retention=1d",
             "--kafka-advertised=127.0.0.1");
     List<String> jvmOptions = new ArrayList<>(packaged.jvmOptions());
     jvmOptions.add("-XX:TieredStopAtLevel=4"); // for the intrinsic of SHA-256

@@ -9,6 +9,7 @@ import io.ottla.storage.bucket.ObjectInfo;
 import io.ottla.storage.bucket.ObjectStore;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.Optional;
@@ -266,6 +267,17 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
   public boolean contains(ObjectRef object) throws IOException {
     String key = absolute(object.key());
     return store.list(key, "", 1).contains(new ObjectInfo(key, object.sizeBytes()));
+  }
+
+  /**
+   * Downloads a whole object, and discards it.
+   *
+   * @throws DamagedArchiveException unless it has the expected size and hash
+   */
+  public void verify(ObjectRef object) throws IOException {
+    try (InputStream in = open(object)) {
+      in.transferTo(OutputStream.nullOutputStream());
+    }
   }
 
   /** Reads the snapshot from which a group is restored. */

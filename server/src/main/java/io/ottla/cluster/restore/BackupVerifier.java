@@ -11,8 +11,6 @@ import io.ottla.state.datagroup.PartitionReplica;
 import io.ottla.storage.bucket.ObjectStore;
 import io.ottla.storage.log.LogRepair;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.LinkedHashSet;
@@ -100,9 +98,8 @@ public final class BackupVerifier {
         objects,
         PARALLEL_DOWNLOADS,
         object -> {
-          try (InputStream in = archive.open(object)) {
-            checked.add(in.transferTo(OutputStream.nullOutputStream()));
-          }
+          archive.verify(object);
+          checked.add(object.sizeBytes());
         });
   }
 }

@@ -53,18 +53,18 @@ final class ClusterTiering {
     };
   }
 
-  /** Returns the unstarted task that offloads segments, or empty if tiered storage is off. */
+  /** Returns the unstarted task that offloads segments, or empty if the cluster has no backup. */
   static Optional<RecurringTask> newOffloadTask(Cluster cluster, ClusterContext context) {
     BucketSettings settings = context.settings().bucket().orElse(null);
-    if (settings == null || settings.localRetention().isEmpty() || cluster.identity().isDrill()) {
+    if (settings == null || cluster.identity().isDrill()) {
       return Optional.empty();
     }
     var offloader =
         new Offloader(
             cluster,
-            settings.localRetention().get(),
+            settings.localRetention(),
             cluster.backup(),
-            RemoteLogStore.uncached(source(cluster.identity(), settings)),
+            ClusterArchive.of(settings.bucket(), cluster.identity()),
             cluster.spaceMonitor());
     Duration interval =
         Collections.min(List.of(context.settings().retentionInterval(), settings.backupInterval()));

@@ -309,9 +309,9 @@ public final class Settings {
       define(
           "tiering.local_retention",
           ValueType.orOff(ValueType.duration("0ms", "3650d")),
-          "1d",
-          "How long closed segments stay on local disks before they are kept only in the bucket."
-              + " Use off for backup without tiered storage.");
+          "off",
+          "Enables tiered storage for all topics: after this time, closed segments are kept only in"
+              + " the bucket. With off, only topics with remote.storage.enable are offloaded.");
 
   public static final Setting<Long> TIERING_CACHE =
       define(

@@ -14,6 +14,7 @@ import java.util.UUID;
  * @param durability a human-readable summary of the failures that the cluster tolerates
  * @param partitions the default number of partitions for new topics
  * @param retentionHours the default retention in hours, possibly fractional; -1 means unlimited
+ * @param offloadsByDefault whether a topic without {@code remote.storage.enable} is offloaded
  * @param kafkaBootstrap the Kafka bootstrap address as {@code host:port}, or a phrase that explains
  *     why it is unavailable; empty if the cluster has no Kafka ports
  * @param quarantined directories that were found at a broker's path but belong to no broker; empty
@@ -29,6 +30,7 @@ public record ClusterDescription(
     String logDirectory,
     int partitions,
     double retentionHours,
+    boolean offloadsByDefault,
     List<BrokerDescription> brokers,
     Optional<String> kafkaBootstrap,
     long createdAtMs,

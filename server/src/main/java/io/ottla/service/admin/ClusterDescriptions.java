@@ -55,6 +55,7 @@ public final class ClusterDescriptions {
         identity.logDirectory(),
         identity.defaultPartitions(),
         identity.retentionHours(),
+        cluster.backup().offloadsByDefault(),
         cluster.brokers().stream().map(broker -> describeBroker(cluster, broker)).toList(),
         cluster.locator().kafkaAddressOrBindError(),
         identity.createdAtMs(),

@@ -122,7 +122,7 @@ public final class TopicPlanner {
   }
 
   /** Returns the configuration if it is valid or unchanged. */
-  private static ServiceResult<TopicConfig> validate(
+  private ServiceResult<TopicConfig> validate(
       TopicConfig before, TopicConfig config, int replicas) {
     if (config.equals(before)) {
       return ServiceResult.ok(config);
@@ -131,6 +131,9 @@ public final class TopicPlanner {
         TopicRules.validateReplicas(config, replicas).or(() -> TopicRules.validateConfig(config));
     if (error.isEmpty() && config.compression() != before.compression()) {
       error = TopicRules.validateCodec(config.compression());
+    }
+    if (error.isEmpty() && !before.enablesRemoteStorage()) {
+      error = TopicRules.validateTiering(config, deployment.settings().bucket().isPresent());
     }
     return error.isPresent() ? ServiceResult.rejected(error.get()) : ServiceResult.ok(config);
   }

@@ -60,6 +60,16 @@ final class TopicRules {
         .map(rule -> ServiceError.invalid(TopicSettings.FIELD, TopicSettings.FIELD + " " + rule));
   }
 
+  /** Returns an error if a topic asks for tiered storage on a server that cannot provide it. */
+  static Optional<ServiceError> validateTiering(TopicConfig config, boolean hasBucket) {
+    return hasBucket || !config.enablesRemoteStorage()
+        ? Optional.empty()
+        : Optional.of(
+            ServiceError.invalid(
+                TopicSettings.FIELD,
+                "remote.storage.enable must be false, because the server has no bucket"));
+  }
+
   /** Returns an error if a topic declares more replicas than its cluster stores. */
   static Optional<ServiceError> validateReplicas(TopicConfig config, int actualReplicas) {
     return config.declaredReplicas() <= actualReplicas

@@ -115,20 +115,12 @@ public enum TopicSetting {
       "follower.replication.throttled.replicas", NOT_APPLICABLE, "", throttledReplicas()),
   ERRORS_DEADLETTERQUEUE_GROUP_ENABLE(
       "errors.deadletterqueue.group.enable", NOT_APPLICABLE, false, bool()),
-  REMOTE_STORAGE_ENABLE(
-      "remote.storage.enable",
-      NOT_APPLICABLE,
-      false,
-      bool()
-          .where(
-              isEnabled -> !isEnabled,
-              "must be false, because the server setting bucket enables tiered storage for all"
-                  + " topics")),
-  LOCAL_RETENTION_MS("local.retention.ms", NOT_APPLICABLE, -2, longFrom(-2)),
+  REMOTE_STORAGE_ENABLE("remote.storage.enable", APPLIED, false, bool()),
+  LOCAL_RETENTION_MS("local.retention.ms", APPLIED, -2, longFrom(-2)),
   LOCAL_RETENTION_BYTES("local.retention.bytes", NOT_APPLICABLE, -2, longFrom(-2)),
   REMOTE_COPY_LAG_MS("remote.copy.lag.ms", NOT_APPLICABLE, 0, longFrom(-1)),
   REMOTE_COPY_LAG_BYTES("remote.copy.lag.bytes", NOT_APPLICABLE, -1, longFrom(-1)),
-  REMOTE_LOG_COPY_DISABLE("remote.log.copy.disable", NOT_APPLICABLE, false, bool()),
+  REMOTE_LOG_COPY_DISABLE("remote.log.copy.disable", APPLIED, false, bool()),
   REMOTE_LOG_DELETE_ON_DISABLE("remote.log.delete.on.disable", NOT_APPLICABLE, false, bool()),
 
   MESSAGE_TIMESTAMP_DIFFERENCE_MAX_MS(

@@ -8,8 +8,8 @@ import java.util.Optional;
  *
  * @param backupInterval the time between the restore points of a cluster that is being written to
  * @param backupRetention how long restore points are kept
- * @param localRetention how long closed segments stay on the brokers' disks; empty if they are
- *     never offloaded
+ * @param localRetention how long closed segments stay on the brokers' disks, unless their topic
+ *     says otherwise; empty if only the topics that ask for it are offloaded
  * @param cacheBytes the size of the disk cache for offloaded segments, per process
  */
 public record BucketSettings(
@@ -21,11 +21,7 @@ public record BucketSettings(
   /** Returns the default settings for a store. */
   public static BucketSettings of(ObjectStore store) {
     return new BucketSettings(
-        new Bucket(store),
-        Duration.ofSeconds(5),
-        Duration.ofDays(3),
-        Optional.of(Duration.ofDays(1)),
-        1L << 30);
+        new Bucket(store), Duration.ofSeconds(5), Duration.ofDays(3), Optional.empty(), 1L << 30);
   }
 
   /** Returns a copy with the given time between restore points. */
@@ -38,7 +34,7 @@ public record BucketSettings(
     return new BucketSettings(bucket, backupInterval, retention, localRetention, cacheBytes);
   }
 
-  /** Returns a copy with the given local retention; empty disables tiered storage. */
+  /** Returns a copy with the given default of the local retention. */
   public BucketSettings withLocalRetention(Optional<Duration> retention) {
     return new BucketSettings(bucket, backupInterval, backupRetention, retention, cacheBytes);
   }

@@ -68,11 +68,6 @@ public final class SegmentObjects {
     return trailer.putInt(0, checksum(trailer.array())).array();
   }
 
-  /** Downloads an object's trailer, and throws unless it is intact. */
-  public static void verifyTrailer(RemoteLogStore store, RemoteSegment segment) throws IOException {
-    var _ = readTrailer(store, segment, true);
-  }
-
   /** Reads the indexes of the part of an object that lies within the bounds. */
   static SegmentIndexes readIndexes(
       RemoteLogStore store, RemoteSegment segment, SegmentVerifier.Bounds bounds, boolean waits)

@@ -119,6 +119,7 @@ class ResponseJsonTest {
         "c1",
         3,
         1.5,
+        false,
         List.of(
             new BrokerDescription(
                 1,

@@ -7,6 +7,7 @@ import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.MemoryStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,7 +23,8 @@ class BucketConfigurationTest {
     assertThat(configuration.get(Settings.BACKUP_INTERVAL)).isEqualTo(defaults.backupInterval());
     assertThat(configuration.get(Settings.BACKUP_RETENTION)).isEqualTo(defaults.backupRetention());
     assertThat(configuration.get(Settings.TIERING_LOCAL_RETENTION))
-        .isEqualTo(defaults.localRetention());
+        .isEqualTo(defaults.localRetention())
+        .isEmpty();
     assertThat(configuration.get(Settings.TIERING_CACHE)).isEqualTo(defaults.cacheBytes());
   }
 
@@ -32,13 +34,13 @@ class BucketConfigurationTest {
     Path file =
         Files.write(
             directory.resolve("ottla.yaml"),
-            TestConfigurations.of("--bucket", url, "--tiering-local-retention", "off")
+            TestConfigurations.of("--bucket", url, "--tiering-local-retention", "2d")
                 .toYamlLines());
 
     Configuration read = TestConfigurations.of("--config", file.toString());
 
     assertThat(read.get(Settings.BUCKET)).hasToString(url);
-    assertThat(read.get(Settings.TIERING_LOCAL_RETENTION)).isEmpty();
+    assertThat(read.get(Settings.TIERING_LOCAL_RETENTION)).contains(Duration.ofDays(2));
   }
 
   @Test

@@ -11,8 +11,9 @@ class SegmentObjectsTest {
   @Test
   void forgedSizeOfAnObjectIsRejectedBeforeItsTrailerIsRead() {
     var segment = new RemoteSegment("key", Integer.MAX_VALUE, "", 0);
+    var bounds = new SegmentVerifier.Bounds(new SegmentSummary(0, 0, 0, 0, 0, 0), 1);
 
-    assertThatThrownBy(() -> SegmentObjects.verifyTrailer(RemoteLogStore.NONE, segment))
+    assertThatThrownBy(() -> SegmentObjects.readIndexes(RemoteLogStore.NONE, segment, bounds, true))
         .isInstanceOf(CorruptBatchException.class);
   }
 

@@ -160,10 +160,6 @@ final class MatrixServer implements AutoCloseable {
     // A small heap has low state limits, which take less time to reach.
     jvmOptions.add("-Xmx256m");
     List<String> arguments = new ArrayList<>(List.of(extraArguments));
-    if (arguments.stream().noneMatch(argument -> argument.startsWith("--tiering"))) {
-      // Otherwise the free space of this machine would decide what is offloaded.
-      arguments.add("--tiering-local-retention=off");
-    }
     arguments.addAll(List.of("--port", Integer.toString(httpPort)));
     arguments.addAll(List.of("--kafka-port", Integer.toString(admin.kafkaPort())));
     arguments.addAll(List.of("--data-dir", "data", "--tokens", "tokens.json"));

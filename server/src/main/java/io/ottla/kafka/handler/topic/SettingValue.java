@@ -35,9 +35,13 @@ record SettingValue(TopicSetting setting, String value, String defaultValue, byt
     List<SettingValue> values = new ArrayList<>();
     for (TopicSetting setting : TopicSetting.values()) {
       String defaultValue =
-          setting == TopicSetting.MIN_INSYNC_REPLICAS
-              ? Integer.toString(defaultMinInSync(config, cluster.replicationFactor()))
-              : config.defaultText(setting);
+          switch (setting) {
+            case MIN_INSYNC_REPLICAS ->
+                Integer.toString(defaultMinInSync(config, cluster.replicationFactor()));
+            case REMOTE_STORAGE_ENABLE ->
+                Boolean.toString(cluster.offloadsByDefault() && !config.compacted());
+            default -> config.defaultText(setting);
+          };
       String text = config.text(setting);
       if (config.overrides().containsKey(setting)) {
         values.add(new SettingValue(setting, text, defaultValue, DYNAMIC_TOPIC_CONFIG));
