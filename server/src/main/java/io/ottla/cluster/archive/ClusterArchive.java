@@ -254,12 +254,25 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
     return upload(key, content);
   }
 
-  /** Copies an object to another archive, unless it exists there. */
+  /**
+   * Writes a damaged or missing object again, which repairs every restore point that needs it.
+   *
+   * @return false, without a request, if the content is not that of the object
+   */
+  public boolean repair(ObjectRef object, Content content) throws IOException {
+    HashedContent hashed = HashedContent.of(object.key(), content);
+    boolean isSame = hashed.object().equals(object);
+    if (isSame) {
+      store.replace(absolute(object.key()), hashed.content());
+    }
+    return isSame;
+  }
+
+  /** Copies an object to another archive, unless it is intact there. */
   public void copyTo(ClusterArchive target, ObjectRef object) throws IOException {
-    if (!target.contains(object)) {
-      var _ =
-          target.store.create(
-              target.absolute(object.key()), new Content(object.sizeBytes(), () -> open(object)));
+    if (!target.contains(object) || !target.isIntact(object)) {
+      target.store.replace(
+          target.absolute(object.key()), new Content(object.sizeBytes(), () -> open(object)));
     }
   }
 
@@ -277,6 +290,16 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
   public void verify(ObjectRef object) throws IOException {
     try (InputStream in = open(object)) {
       in.transferTo(OutputStream.nullOutputStream());
+    }
+  }
+
+  /** Like {@link #verify}, but returns false for an object that is missing or corrupt. */
+  public boolean isIntact(ObjectRef object) throws IOException {
+    try {
+      verify(object);
+      return true;
+    } catch (DamagedArchiveException e) {
+      return false;
     }
   }
 

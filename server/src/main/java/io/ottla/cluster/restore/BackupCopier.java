@@ -15,7 +15,7 @@ import java.util.Optional;
  * Copies one restore point to another store, as an independent backup. Needs no server. Stateless.
  *
  * <p>Invariant: the manifest is written last, so an interrupted copy adds no restore point. The
- * next copy skips the objects that have arrived.
+ * next copy reads the objects that have arrived, and skips those that are intact.
  */
 public final class BackupCopier {
   private static final int PARALLEL_COPIES = 4;

@@ -142,6 +142,18 @@ public final class Bucket implements ObjectStore {
     return createObject(key, content);
   }
 
+  @Override
+  public void replace(String key, Content content) throws IOException {
+    probe();
+    count(
+        Operation.CREATE,
+        () -> {
+          store.replace(key, content);
+          return key;
+        });
+    counters.get(Operation.CREATE).bytes.add(content.sizeBytes());
+  }
+
   private boolean createObject(String key, Content content) throws IOException {
     boolean isCreated = count(Operation.CREATE, () -> store.create(key, content));
     counters.get(Operation.CREATE).bytes.add(content.sizeBytes());

@@ -75,6 +75,15 @@ public final class DirectoryStore implements ObjectStore {
 
   @Override
   public boolean create(String key, Content content) throws IOException {
+    return put(key, content, /* replaces= */ false);
+  }
+
+  @Override
+  public void replace(String key, Content content) throws IOException {
+    put(key, content, /* replaces= */ true);
+  }
+
+  private boolean put(String key, Content content, boolean replaces) throws IOException {
     Path file = pathOf(key);
     return call(
         "write " + key,
@@ -85,7 +94,7 @@ public final class DirectoryStore implements ObjectStore {
             deleteUploadsBefore(
                 Files.getLastModifiedTime(upload).toInstant().minus(ABANDONED_UPLOAD_AGE));
             write(upload, content);
-            boolean isCreated = link(upload, file);
+            boolean isCreated = link(upload, file, replaces);
             // Also if the file exists, because its creator may have crashed before this step.
             forceParents(file);
             return isCreated;
@@ -145,14 +154,18 @@ public final class DirectoryStore implements ObjectStore {
     }
   }
 
-  private boolean link(Path upload, Path file) throws IOException {
+  private boolean link(Path upload, Path file, boolean replaces) throws IOException {
     for (int attempt = 1; ; attempt++) {
       try {
         disk.createDirectories(file.getParent());
-        Files.createLink(file, upload);
+        if (replaces) {
+          disk.rename(upload, file);
+        } else {
+          Files.createLink(file, upload);
+        }
         return true;
       } catch (FileAlreadyExistsException | NoSuchFileException e) {
-        if (Files.isRegularFile(file)) {
+        if (!replaces && Files.isRegularFile(file)) {
           return false;
         }
         // A concurrent delete may have removed the parent while it was empty.

@@ -34,6 +34,12 @@ public interface ObjectStore extends AutoCloseable {
   }
 
   /**
+   * Atomically and durably replaces a damaged or missing object. The content must be what the key
+   * was created with, so that the write is harmless however late it takes effect.
+   */
+  void replace(String key, Content content) throws IOException;
+
+  /**
    * Opens an entire object. The stream fails if the transfer ends early.
    *
    * @throws NoSuchObjectException if the object does not exist

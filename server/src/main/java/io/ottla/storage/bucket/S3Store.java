@@ -131,6 +131,16 @@ final class S3Store implements ObjectStore {
 
   @Override
   public boolean create(String key, Content content) throws IOException {
+    return put(key, content, "*");
+  }
+
+  @Override
+  public void replace(String key, Content content) throws IOException {
+    put(key, content, null);
+  }
+
+  private boolean put(String key, Content content, @Nullable String ifNoneMatch)
+      throws IOException {
     Duration timeout =
         options.timeout().plusSeconds(content.sizeBytes() / MIN_UPLOAD_BYTES_PER_SECOND);
     return call(
@@ -140,7 +150,7 @@ final class S3Store implements ObjectStore {
               PutObjectRequest.builder()
                   .bucket(url.name())
                   .key(fullKey(key))
-                  .ifNoneMatch("*")
+                  .ifNoneMatch(ifNoneMatch)
                   .contentMD5(md5(content))
                   .overrideConfiguration(call -> call.apiCallTimeout(timeout))
                   .build();

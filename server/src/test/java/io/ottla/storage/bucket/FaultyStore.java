@@ -123,6 +123,19 @@ public final class FaultyStore implements ObjectStore {
   }
 
   @Override
+  public void replace(String key, Content content) throws IOException {
+    Fault fault = begin(Operation.CREATE, key);
+    Content sent = fault == Fault.DELAYED ? Content.of(readAndClose(content.open())) : content;
+    write(
+        fault,
+        key,
+        () -> {
+          store.replace(key, sent);
+          return true;
+        });
+  }
+
+  @Override
   public void delete(String key) throws IOException {
     write(
         begin(Operation.DELETE, key),

@@ -34,6 +34,13 @@ public final class MemoryStore implements ObjectStore {
   }
 
   @Override
+  public void replace(String key, Content content) throws IOException {
+    try (InputStream in = content.open()) {
+      overwrite(ObjectKeys.requireValid(key), in.readAllBytes());
+    }
+  }
+
+  @Override
   public InputStream open(String key) throws IOException {
     byte[] bytes = objects.get(ObjectKeys.requireValid(key));
     if (bytes == null) {

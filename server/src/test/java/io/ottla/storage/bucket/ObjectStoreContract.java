@@ -57,6 +57,14 @@ abstract class ObjectStoreContract {
   }
 
   @Test
+  void replaceWritesAnObjectWhetherOrNotItExists() throws IOException {
+    store.replace("a/b", Content.of(randomBytes(10)));
+    store.replace("a/b", Content.of(randomBytes(20)));
+
+    assertThat(store.get("a/b")).isEqualTo(randomBytes(20));
+  }
+
+  @Test
   void concurrentCreatesHaveOneWinner() throws Exception {
     List<Future<Boolean>> results;
     try (var executor = Executors.newVirtualThreadPerTaskExecutor()) {
