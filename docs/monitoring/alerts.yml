@@ -209,7 +209,16 @@ groups:
           severity: critical
         annotations:
           summary: The backup of cluster {{ $labels.cluster }} has {{ $value }} missing or corrupt objects.
-          description: The server log names them. Check the lifecycle rules of the bucket, and recover the objects from their versions.
+          description: Run "ottla backup status" for the list. Check the lifecycle rules of the bucket, and recover the objects from their versions.
+
+      - alert: OttlaBackupUnverified
+        expr: max by (job, cluster) (ottla_backup_scrub_age_seconds) > 1209600
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: The backup of cluster {{ $labels.cluster }} has not been scrubbed for {{ $value | humanizeDuration }}.
+          description: Damage in the bucket may go unnoticed. Search the server log for "cannot check the backup".
 
       - alert: OttlaErasureOverdue
         expr: ottla_erasure_overdue_seconds > 0

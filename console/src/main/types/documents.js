@@ -11,7 +11,7 @@ var QuarantinedDirectory;
 
 /**
  * @typedef {{cluster_id: string, name: string, num_brokers: number, replication_factor: number, durability: string,
- *   backup: ({state: string, lag_ms: number, damaged_objects: number, has_error: boolean}|undefined),
+ *   backup: ({state: string, lag_ms: number, damaged_objects: number, checked_at: ?string, has_error: boolean}|undefined),
  *   retention_ms: number, brokers: !Array<Broker>, quarantined: (!Array<QuarantinedDirectory>|undefined)}}
  */
 var ClusterDocument;

@@ -160,7 +160,8 @@ final class Wiring {
                     configuration.get(Settings.BACKUP_INTERVAL),
                     configuration.get(Settings.BACKUP_RETENTION),
                     configuration.get(Settings.TIERING_LOCAL_RETENTION),
-                    configuration.get(Settings.TIERING_CACHE)))
+                    configuration.get(Settings.TIERING_CACHE),
+                    configuration.get(Settings.BACKUP_SCRUB_INTERVAL)))
         .map(settings::withBucket)
         .orElse(settings);
   }

@@ -10,6 +10,7 @@ import io.ottla.client.OttlaException;
 import io.ottla.client.admin.BackupListing;
 import io.ottla.client.admin.BackupProgress;
 import io.ottla.client.admin.ClusterDescription;
+import io.ottla.client.admin.EventRange;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.client.admin.RestorePoint;
 import io.ottla.client.admin.Settings;
@@ -38,6 +39,11 @@ import picocli.CommandLine.Parameters;
     })
 public final class BackupCommands {
   private BackupCommands() {}
+
+  static String describe(EventRange range) {
+    return "offsets %s to %s of partition %s of topic %s"
+        .formatted(range.firstOffset(), range.lastOffset(), range.partition(), range.topic());
+  }
 
   private static Step currentStep(OttlaAdmin admin, String name) {
     try {
@@ -79,7 +85,8 @@ public final class BackupCommands {
 
     private void printTable(BackupListing listing) {
       console().printLine("bucket " + listing.bucket());
-      Table table = new Table("CLUSTER", "STATE", "OLDEST POINT", "NEWEST POINT", "LAG");
+      Table table =
+          new Table("CLUSTER", "STATE", "OLDEST POINT", "NEWEST POINT", "LAG", "SCRUBBED");
       for (BackupListing.Entry entry : listing.clusters()) {
         boolean isAmbiguous =
             listing.clusters().stream().filter(other -> other.name().equals(entry.name())).count()
@@ -90,9 +97,23 @@ public final class BackupCommands {
             entry.state(),
             entry.oldestRestorePoint(),
             entry.newestRestorePoint(),
-            lagMs == null ? null : String.format(Locale.ROOT, "%.1f s", lagMs / 1e3));
+            lagMs == null ? null : String.format(Locale.ROOT, "%.1f s", lagMs / 1e3),
+            entry.checkedAt());
       }
       table.print(console());
+      for (BackupListing.Entry entry : listing.clusters()) {
+        for (BackupListing.Damage damage : entry.damage()) {
+          EventRange range = damage.unavailable();
+          console()
+              .printLine(
+                  "%s: %s is %s%s"
+                      .formatted(
+                          entry.name(),
+                          damage.object(),
+                          damage.reason(),
+                          range == null ? "" : ", and has " + describe(range)));
+        }
+      }
     }
   }
 

@@ -276,6 +276,14 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
     }
   }
 
+  /** Returns the size of an object in bytes, or empty if it is missing. Does not read it. */
+  public Optional<Long> sizeBytesOf(String key) throws IOException {
+    return store.list(absolute(key), "", 1).stream()
+        .filter(object -> relative(object).equals(key))
+        .map(ObjectInfo::sizeBytes)
+        .findFirst();
+  }
+
   /** Returns whether an object with this key and size exists. Does not read it. */
   public boolean contains(ObjectRef object) throws IOException {
     String key = absolute(object.key());

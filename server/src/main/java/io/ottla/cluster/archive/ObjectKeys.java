@@ -68,6 +68,11 @@ public final class ObjectKeys {
         : OptionalLong.empty();
   }
 
+  /** Returns whether a key is that of a manifest or a snapshot, which refer to other objects. */
+  public static boolean isDocument(String key) {
+    return key.startsWith(MANIFESTS) || (key.startsWith("snapshot/") && key.contains(".json-"));
+  }
+
   /** Returns the generation of an object, or empty if this class did not create the key. */
   public static OptionalLong generation(String key) {
     Matcher matcher = UPLOAD.matcher(key);

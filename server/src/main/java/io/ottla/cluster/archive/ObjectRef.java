@@ -2,6 +2,7 @@ package io.ottla.cluster.archive;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.google.common.base.CharMatcher;
+import io.ottla.storage.segment.RemoteSegment;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -25,6 +26,11 @@ public record ObjectRef(
     if (sizeBytes < 0 || !isShortAscii(key, MAX_KEY_CHARS) || !isShortAscii(sha256, SHA256_CHARS)) {
       throw new IllegalArgumentException("a reference has an invalid key, size or hash");
     }
+  }
+
+  /** Returns the reference to the object of an offloaded segment. */
+  public static ObjectRef of(RemoteSegment segment) {
+    return new ObjectRef(segment.key(), segment.sizeBytes(), segment.sha256());
   }
 
   private static boolean isShortAscii(String text, int maxChars) {

@@ -11,8 +11,9 @@ import java.util.UUID;
 /**
  * The objects that hold one group's checkpoint and the files that it references. Immutable.
  *
- * <p>Invariant: a closed segment keeps its object in all later snapshots, unless the object is
- * lost. An entry that offloads the segment may therefore commit at any later time.
+ * <p>Invariant: a closed segment keeps its object in all later snapshots, and a damaged object is
+ * uploaded again under its key. An entry that offloads the segment may therefore commit at any
+ * later time.
  *
  * @param groupId the id of the Raft group, as recorded in the checkpoint
  * @param offloaded the objects of the segments that have no local file

@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedSet;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -55,7 +54,6 @@ final class BackupCoordinator {
   /** When to repeat a garbage collection without raising the low-water mark. */
   private long recollectAtMs = Long.MAX_VALUE;
 
-  private SortedSet<String> damagedKeys = new TreeSet<>();
   private Optional<String> collectionError = Optional.empty();
 
   private volatile BackupStatus status;
@@ -90,9 +88,6 @@ final class BackupCoordinator {
     this.period = Collections.min(List.of(MAX_PERIOD, settings.backupRetention()));
     this.status = inherited;
     this.caughtUpAtMs = host.clock().millis() - inherited.lagMs();
-    if (inherited.damagedObjects() > 0) {
-      recollectAtMs = 0;
-    }
   }
 
   long term() {
@@ -172,7 +167,10 @@ final class BackupCoordinator {
       throws IOException {
     long startMs = host.clock().millis();
     current.settle();
-    finishCollection(current);
+    finishCollection();
+    if (participants.local().damageReports().beginRepair()) {
+      current.restartFromSnapshots();
+    }
     current.prepare(period, isForced);
     isBehind = current.hasNewEntries();
     if (!current.isReady()) {
@@ -188,6 +186,7 @@ final class BackupCoordinator {
     }
     caughtUpAtMs = startMs;
     isBehind = false;
+    participants.local().damageReports().onUpToDate();
     if (collection == null && startMs >= recollectAtMs) {
       current
           .writer()
@@ -230,8 +229,7 @@ final class BackupCoordinator {
         executor, collection, new GarbageCollection(archive, newest, () -> isClosed)::run);
   }
 
-  /** After new damage, takes snapshots and then checks again. */
-  private void finishCollection(BackupSession current) {
+  private void finishCollection() {
     CompletableFuture<SortedSet<String>> finished = collection;
     if (finished == null || !finished.isDone()) {
       return;
@@ -244,14 +242,11 @@ final class BackupCoordinator {
       recollectAtMs = host.clock().millis() + period.toMillis() / COLLECTION_RETRIES;
       return;
     }
-    SortedSet<String> found = finished.resultNow();
-    if (!damagedKeys.containsAll(found)) {
-      current.restartFromSnapshots();
-      recollectAtMs = 0;
-    }
-    damagedKeys = found;
-    collectionError =
-        found.stream().findFirst().map(key -> "backup object " + key + " is missing or corrupt");
+    collectionError = Optional.empty();
+    participants
+        .local()
+        .damageReports()
+        .onCollected(finished.resultNow(), host.view().backupDamage());
   }
 
   private void onFailure(Failure failure) {
@@ -286,7 +281,6 @@ final class BackupCoordinator {
             newest.map(BackupManifest::number).orElse(status.restorePoint()),
             newest.map(BackupManifest::timeMs).orElse(status.restorePointTimeMs()),
             0,
-            damagedKeys.size(),
             error);
 
     // Without a session it is unknown which entries the backup has.

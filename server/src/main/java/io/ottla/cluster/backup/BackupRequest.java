@@ -8,9 +8,11 @@ import io.ottla.cluster.archive.ObjectRef;
 import io.ottla.cluster.archive.SnapshotRef;
 import io.ottla.cluster.archive.WalObject;
 import io.ottla.cluster.backup.BackupException.Failure;
+import io.ottla.state.metadata.BackupDamage;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 
 /**
@@ -186,6 +188,42 @@ sealed interface BackupRequest<R extends Record> extends PeerQueries.NodeQuery<R
     @Override
     public SnapshotProgress execute(BackupParticipant participant) {
       return participant.snapshotProgress();
+    }
+  }
+
+  /** Tells the node of the metadata leader of objects that another node could not read. */
+  @JsonTypeName("backup_report_damage")
+  record ReportDamage(UUID cluster, List<DamageReports.Suspect> suspects)
+      implements BackupRequest<PeerQueries.EmptyResponse> {
+    @Override
+    public PeerQueries.EmptyResponse execute(BackupParticipant participant) {
+      suspects.forEach(participant.damageReports()::add);
+      return new PeerQueries.EmptyResponse();
+    }
+  }
+
+  /** Asks that node for the result of a {@link DamageCheck} that begins after this request. */
+  @JsonTypeName("backup_check")
+  record CheckNow(UUID cluster, UUID task) implements BackupRequest<Outcome<BackupDamage>> {
+    @Override
+    public Outcome<BackupDamage> execute(BackupParticipant participant)
+        throws InterruptedException {
+      return participant.checkNow(this);
+    }
+  }
+
+  /** The object of an offloaded segment, and the offsets that exist only there. */
+  record OffloadedObject(ObjectRef object, BackupDamage.OffsetRange range) {}
+
+  /** The data groups that a node leads, and some of their offloaded segments. */
+  record OffloadedObjects(List<Integer> groups, List<OffloadedObject> objects) {}
+
+  /** Asks which of these keys belong to offloaded segments of the groups that a node leads. */
+  @JsonTypeName("backup_find_offloaded")
+  record FindOffloaded(UUID cluster, List<String> keys) implements BackupRequest<OffloadedObjects> {
+    @Override
+    public OffloadedObjects execute(BackupParticipant participant) {
+      return participant.offloadedSegments().find(Set.copyOf(keys));
     }
   }
 }

@@ -11,16 +11,11 @@ import java.util.Optional;
  * @param restorePointTimeMs its time in epoch milliseconds, or 0
  * @param lagMs the time since a round last found everything to be backed up, or since the server
  *     started; 0 if the latest round did
- * @param damagedObjects the number of missing or corrupt objects that the latest check found
- * @param error why the latest round failed or, failing that, what the latest check found
+ * @param error why the latest round, snapshot or garbage collection failed
  */
 public record BackupStatus(
-    State state,
-    long restorePoint,
-    long restorePointTimeMs,
-    long lagMs,
-    int damagedObjects,
-    Optional<String> error) {
+    State state, long restorePoint, long restorePointTimeMs, long lagMs, Optional<String> error) {
+
   /** Whether restore points are being written. */
   public enum State {
     /** There is no bucket, or the cluster is a drill. */
@@ -40,7 +35,7 @@ public record BackupStatus(
   }
 
   static BackupStatus of(State state) {
-    return new BackupStatus(state, 0, 0, 0, 0, Optional.empty());
+    return new BackupStatus(state, 0, 0, 0, Optional.empty());
   }
 
   /** Returns the time of the newest restore point, if one is known. */
@@ -52,16 +47,14 @@ public record BackupStatus(
 
   /** Returns whether restore points are written, but a snapshot or a garbage collection failed. */
   public boolean hasMaintenanceError() {
-    return state == State.ACTIVE && damagedObjects == 0 && error.isPresent();
+    return state == State.ACTIVE && error.isPresent();
   }
 
   BackupStatus with(State newState, Optional<String> newError) {
-    return new BackupStatus(
-        newState, restorePoint, restorePointTimeMs, lagMs, damagedObjects, newError);
+    return new BackupStatus(newState, restorePoint, restorePointTimeMs, lagMs, newError);
   }
 
   BackupStatus withLagMs(long newLagMs) {
-    return new BackupStatus(
-        state, restorePoint, restorePointTimeMs, newLagMs, damagedObjects, error);
+    return new BackupStatus(state, restorePoint, restorePointTimeMs, newLagMs, error);
   }
 }

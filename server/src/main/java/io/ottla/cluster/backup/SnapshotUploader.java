@@ -17,6 +17,7 @@ import io.ottla.replication.api.LeaderJournal;
 import io.ottla.replication.api.LeaderJournal.PinnedCheckpoint;
 import io.ottla.state.datagroup.CheckpointedLog;
 import io.ottla.state.datagroup.PartitionMetadata;
+import io.ottla.state.metadata.BackupDamage;
 import io.ottla.storage.bucket.Content;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -66,10 +67,14 @@ final class SnapshotUploader {
     progress.onQueued();
     turn.acquireUninterruptibly();
     try (var memory = new ArchiveMemory(archive)) {
+      if (request.checksBase() && !host.awaitCurrentView()) {
+        throw BackupException.noLeader(0); // The known damage may be stale.
+      }
       var attempt =
           new Attempt(
               archive,
               request,
+              host.view().backupDamage(),
               readBase(archive, request, memory),
               recentUploads.computeIfAbsent(group, _ -> new ConcurrentHashMap<>()));
       LeaderJournal leader =
@@ -109,6 +114,7 @@ final class SnapshotUploader {
   private record Attempt(
       ClusterArchive archive,
       UploadSnapshot request,
+      BackupDamage damage,
       Map<LocalFile.Id, StoredFile> base,
       Map<LocalFile.Id, StoredFile> recent) {
     UploadedSnapshot run(PinnedCheckpoint pinned, long timeMs, ProgressTracker progress)
@@ -189,7 +195,7 @@ final class SnapshotUploader {
     }
 
     private StoredFile store(LocalFile file) throws IOException {
-      Optional<StoredFile> existing = findExisting(file.id());
+      Optional<StoredFile> existing = findExisting(file);
       if (existing.isPresent() && !existing.get().isCorrupt()) {
         return existing.get();
       }
@@ -215,9 +221,23 @@ final class SnapshotUploader {
       return stored;
     }
 
-    private Optional<StoredFile> findExisting(LocalFile.Id id) throws IOException {
+    /** Returns whether a file's object is usable, after uploading it again if it is damaged. */
+    private boolean checkOrRepair(LocalFile file, ObjectRef object) throws IOException {
+      // No scrubber reads a one-off backup.
+      boolean isOneOff = request.destination().url().isPresent();
+      if (isOneOff
+          ? archive.isIntact(object)
+          : damage.find(object.key()).isEmpty() && archive.contains(object)) {
+        return true;
+      }
+      Optional<Content> content = file.verifiedContent();
+      return content.isPresent() && archive.repair(object, content.get());
+    }
+
+    private Optional<StoredFile> findExisting(LocalFile file) throws IOException {
+      LocalFile.Id id = file.id();
       StoredFile committed = base.get(id);
-      if (committed != null && (!request.checksBase() || archive.contains(committed.object()))) {
+      if (committed != null && (!request.checksBase() || checkOrRepair(file, committed.object()))) {
         recent.remove(id);
         return Optional.of(committed);
       }

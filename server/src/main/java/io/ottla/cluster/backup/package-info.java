@@ -5,7 +5,8 @@
  * <p>On the node of the metadata leader, one virtual thread runs the {@code BackupCoordinator}. It
  * sends {@code BackupRequest}s to the {@code BackupParticipant} of each node, which uploads the
  * entries and snapshots of the groups that it leads. Uploads and garbage collection run on virtual
- * threads of their own. No proposal and no apply waits for the bucket.
+ * threads of their own. Another one runs the {@code DamageMonitor}. No proposal and no apply waits
+ * for the bucket.
  */
 @NullMarked
 package io.ottla.cluster.backup;

@@ -55,7 +55,7 @@ public final class BackupVerifier {
               replay
                   .closeDataGroup(group)
                   .offloadedSegments()
-                  .forEach(segment -> offloaded.add(ReplicaWriter.objectOf(segment)));
+                  .forEach(segment -> offloaded.add(ObjectRef.of(segment)));
             }
           }
           verifyHashes(backup.point().archive(), List.copyOf(offloaded), progress);

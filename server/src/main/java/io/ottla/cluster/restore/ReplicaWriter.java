@@ -12,6 +12,7 @@ import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicatedState.PinnedFile;
 import io.ottla.replication.rebuild.ReplicaBootstrap;
 import io.ottla.state.datagroup.OfflineDataGroup;
+import io.ottla.state.metadata.BackupDamage;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataResult;
 import io.ottla.state.metadata.Queue;
@@ -95,6 +96,10 @@ final class ReplicaWriter {
         new MetadataCommand.SkipIds(
             request.counters().consumers(), request.counters().producers()));
     replay.apply(new MetadataCommand.SetBackupWriters(request.writers()));
+    if (request.from().isPresent()) {
+      // The cluster begins a backup of its own.
+      replay.apply(new MetadataCommand.SetBackupDamage(BackupDamage.NONE));
+    }
     if (request.identity().isDrill()) {
       pauseWebhooks(replay);
     }
@@ -155,14 +160,10 @@ final class ReplicaWriter {
     }
   }
 
-  static ObjectRef objectOf(RemoteSegment segment) {
-    return new ObjectRef(segment.key(), segment.sizeBytes(), segment.sha256());
-  }
-
   private void download(
       RemoteSegment segment, long sizeBytes, Path path, ProgressCounter downloaded)
       throws IOException {
-    try (InputStream in = archive.open(objectOf(segment));
+    try (InputStream in = archive.open(ObjectRef.of(segment));
         DiskFile file = scratch.disk().open(path, Disk.OpenMode.CREATE)) {
       for (long positionBytes = 0; positionBytes < sizeBytes; positionBytes += BUFFER_BYTES) {
         byte[] bytes = in.readNBytes((int) Math.min(BUFFER_BYTES, sizeBytes - positionBytes));

@@ -8,8 +8,10 @@ import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.NoSuchObjectException;
 import io.ottla.storage.segment.BucketUnavailableException;
 import io.ottla.storage.segment.RemoteLogStore;
+import io.ottla.storage.segment.RemoteSegment;
 import io.ottla.storage.segment.SegmentCache;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -34,12 +36,32 @@ final class ClusterTiering {
    * Returns the store from which a cluster reads its offloaded segments, even if it offloads no
    * further ones.
    */
-  static RemoteLogStore store(ClusterIdentity identity, ClusterContext context) {
+  static RemoteLogStore store(Cluster cluster, ClusterContext context) {
     return context
         .settings()
         .bucket()
-        .map(settings -> context.segmentCache().store(source(identity, settings)))
+        .map(settings -> context.segmentCache().store(source(cluster.identity(), settings)))
+        .<RemoteLogStore>map(cached -> new ReportingStore(cached, cluster))
         .orElse(RemoteLogStore.NONE);
+  }
+
+  /** Tells the cluster's backup of the objects that cannot be read. */
+  private record ReportingStore(RemoteLogStore store, Cluster cluster) implements RemoteLogStore {
+    @Override
+    public void read(RemoteSegment segment, ByteBuffer target, long positionBytes, boolean waits)
+        throws BucketUnavailableException {
+      store.read(segment, target, positionBytes, waits);
+    }
+
+    @Override
+    public void onFailure(RemoteSegment segment, boolean isCorrupt) {
+      cluster.backup().reportDamage(segment.key(), isCorrupt);
+    }
+
+    @Override
+    public void evict(RemoteSegment segment) {
+      store.evict(segment);
+    }
   }
 
   private static RemoteLogStore.Source source(ClusterIdentity identity, BucketSettings settings) {

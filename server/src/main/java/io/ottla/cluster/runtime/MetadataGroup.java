@@ -157,6 +157,7 @@ final class MetadataGroup {
           MetadataCommand.AbandonRestore _,
           MetadataCommand.PutTopics _,
           MetadataCommand.SkipIds _,
+          MetadataCommand.SetBackupDamage _,
           MetadataCommand.SetBackupWriters _,
           MetadataCommand.RecordRejectedTopic _,
           MetadataCommand.SetLimits _,

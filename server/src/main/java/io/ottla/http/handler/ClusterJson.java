@@ -47,14 +47,17 @@ record ClusterJson(
       Optional<Instant> newestRestorePoint,
       long lagMs,
       int damagedObjects,
+      Optional<Instant> checkedAt,
       boolean hasError) {
-    static BackupJson of(BackupStatus status) {
+    static BackupJson of(BackupDurability backup) {
+      BackupStatus status = backup.status();
       return new BackupJson(
           status.state().name().toLowerCase(Locale.ROOT),
           status.restorePointTime(),
           status.lagMs(),
-          status.damagedObjects(),
-          status.error().isPresent());
+          backup.damage().count(),
+          backup.damage().checkedAt(),
+          status.error().isPresent() || backup.damage().count() > 0);
     }
   }
 
@@ -82,7 +85,7 @@ record ClusterJson(
     Number retentionHours = JsonDocument.number(cluster.retentionHours());
     return new ClusterJson(
         cluster.durability() + backup.map(BackupDurability::describe).orElse(""),
-        backup.map(BackupDurability::status).map(BackupJson::of),
+        backup.map(BackupJson::of),
         cluster.clusterId(),
         cluster.name(),
         cluster.brokers().size(),

@@ -266,6 +266,7 @@ final class ConfigurationValidator {
         List.of(
             Settings.BACKUP_INTERVAL,
             Settings.BACKUP_RETENTION,
+            Settings.BACKUP_SCRUB_INTERVAL,
             Settings.TIERING_LOCAL_RETENTION,
             Settings.TIERING_CACHE)) {
       if (!hasDefaultValue(configuration, setting)) {

@@ -305,6 +305,14 @@ public final class Settings {
           "3d",
           "How long restore points are kept. The newest one is always kept.");
 
+  public static final Setting<Duration> BACKUP_SCRUB_INTERVAL =
+      define(
+          "backup.scrub_interval",
+          ValueType.duration("1s", "365d"),
+          "7d",
+          "The pause between scrubs, which download the newest restore point and all offloaded"
+              + " segments to verify them.");
+
   public static final Setting<Optional<Duration>> TIERING_LOCAL_RETENTION =
       define(
           "tiering.local_retention",

@@ -7,6 +7,7 @@ import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.producer.SequenceProgress;
 import io.ottla.storage.log.LogCapture;
 import io.ottla.storage.log.LogRepair;
+import io.ottla.storage.log.LogTiering;
 import io.ottla.storage.log.PartitionLog;
 import io.ottla.storage.log.RemoteExtent;
 import io.ottla.storage.segment.SegmentSummary;
@@ -142,14 +143,18 @@ public final class PartitionReplica {
     return log.tiering().extent();
   }
 
+  /** Returns the offloaded segments in offset order. */
+  public List<LogTiering.Offloaded> offloadedSegments() {
+    return log.tiering().offloadedSegments();
+  }
+
   /** Returns the segments that {@link DataCommand.OffloadSegment} accepts, in offset order. */
   public List<SegmentSummary> offloadableSegments() {
     return config.compacted() ? List.of() : log.tiering().offloadableSegments();
   }
 
   /**
-   * Downloads the next part of an offloaded segment to recall; see {@link
-   * io.ottla.storage.log.LogTiering#nextRecall}.
+   * Downloads the next part of an offloaded segment to recall; see {@link LogTiering#nextRecall}.
    */
   public Optional<DataCommand.RecallBatches> nextRecall(long belowOffset, int maxBytes)
       throws IOException {

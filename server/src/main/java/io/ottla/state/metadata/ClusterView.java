@@ -26,6 +26,7 @@ public final class ClusterView {
               ClusterPhase.PERMANENT,
               TreePMap.empty(),
               BackupWriters.NONE,
+              BackupDamage.NONE,
               SchemaRegistry.EMPTY),
           new Counters(0, 0, 0),
           TopicIndex.EMPTY,
@@ -64,6 +65,7 @@ public final class ClusterView {
       ClusterPhase phase,
       TreePMap<String, IncomingWebhook> incomingWebhooks,
       BackupWriters backupWriters,
+      BackupDamage backupDamage,
       SchemaRegistry schemas) {}
 
   /** The id allocation and partition placement counters; see {@link ClusterState}. */
@@ -116,6 +118,11 @@ public final class ClusterView {
   /** Returns the writers whose backup this cluster may continue. */
   public BackupWriters backupWriters() {
     return settings.backupWriters;
+  }
+
+  /** Returns what is known to be damaged in this cluster's backup. */
+  public BackupDamage backupDamage() {
+    return settings.backupDamage;
   }
 
   /**
@@ -315,7 +322,9 @@ public final class ClusterView {
         webhook.isPresent()
             ? settings.incomingWebhooks.plus(name, webhook.get())
             : settings.incomingWebhooks.minus(name);
-    return with(new Settings(identity(), limits(), phase(), updated, backupWriters(), schemas()));
+    return with(
+        new Settings(
+            identity(), limits(), phase(), updated, backupWriters(), backupDamage(), schemas()));
   }
 
   /** Returns the schema registry. */
@@ -356,30 +365,68 @@ public final class ClusterView {
             phase(),
             settings.incomingWebhooks,
             backupWriters(),
+            backupDamage(),
             schemas()));
   }
 
   ClusterView with(StateLimits newLimits) {
     return with(
         new Settings(
-            identity(), newLimits, phase(), settings.incomingWebhooks, backupWriters(), schemas()));
+            identity(),
+            newLimits,
+            phase(),
+            settings.incomingWebhooks,
+            backupWriters(),
+            backupDamage(),
+            schemas()));
   }
 
   ClusterView with(ClusterPhase newPhase) {
     return with(
         new Settings(
-            identity(), limits(), newPhase, settings.incomingWebhooks, backupWriters(), schemas()));
+            identity(),
+            limits(),
+            newPhase,
+            settings.incomingWebhooks,
+            backupWriters(),
+            backupDamage(),
+            schemas()));
   }
 
   ClusterView with(SchemaRegistry newSchemas) {
     return with(
         new Settings(
-            identity(), limits(), phase(), settings.incomingWebhooks, backupWriters(), newSchemas));
+            identity(),
+            limits(),
+            phase(),
+            settings.incomingWebhooks,
+            backupWriters(),
+            backupDamage(),
+            newSchemas));
   }
 
   ClusterView with(BackupWriters writers) {
     return with(
-        new Settings(identity(), limits(), phase(), settings.incomingWebhooks, writers, schemas()));
+        new Settings(
+            identity(),
+            limits(),
+            phase(),
+            settings.incomingWebhooks,
+            writers,
+            backupDamage(),
+            schemas()));
+  }
+
+  ClusterView with(BackupDamage damage) {
+    return with(
+        new Settings(
+            identity(),
+            limits(),
+            phase(),
+            settings.incomingWebhooks,
+            backupWriters(),
+            damage,
+            schemas()));
   }
 
   ClusterView with(RejectedTopic topic) {
@@ -469,7 +516,8 @@ public final class ClusterView {
         Optional.of(phase()).filter(phase -> phase != ClusterPhase.PERMANENT),
         List.copyOf(incomingWebhooks()),
         Optional.of(backupWriters()).filter(writers -> !writers.equals(BackupWriters.NONE)),
-        schemas().snapshot());
+        schemas().snapshot(),
+        Optional.of(backupDamage()).filter(damage -> !damage.equals(BackupDamage.NONE)));
   }
 
   static ClusterView of(ClusterState state) {
@@ -478,6 +526,7 @@ public final class ClusterView {
             .withAppliedIndex(state.appliedIndex())
             .with(state.limits())
             .with(state.backupWriters().orElse(BackupWriters.NONE))
+            .with(state.backupDamage().orElse(BackupDamage.NONE))
             .with(state.schemas().map(SchemaRegistry::of).orElse(SchemaRegistry.EMPTY))
             .with(state.phase().orElse(ClusterPhase.PERMANENT))
             .withRestoring(state.restoringTopics())

@@ -136,6 +136,10 @@ public sealed interface MetadataResult {
   @JsonTypeName("rejected_topic_recorded")
   record RejectedTopicRecorded() implements MetadataResult {}
 
+  /** The known damage of the backup was replaced. */
+  @JsonTypeName("backup_damage_set")
+  record BackupDamageSet() implements MetadataResult {}
+
   /** The known writers of the backup were replaced. */
   @JsonTypeName("backup_writers_set")
   record BackupWritersSet() implements MetadataResult {}

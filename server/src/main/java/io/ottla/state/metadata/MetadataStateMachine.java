@@ -144,6 +144,10 @@ public final class MetadataStateMachine implements ReplicatedState {
         .orElse(transition);
   }
 
+  private static Transition setBackupDamage(ClusterView view, BackupDamage damage) {
+    return new Transition(view.with(damage), new MetadataResult.BackupDamageSet());
+  }
+
   private static Transition setBackupWriters(ClusterView view, BackupWriters writers) {
     return new Transition(view.with(writers), new MetadataResult.BackupWritersSet());
   }
@@ -162,6 +166,7 @@ public final class MetadataStateMachine implements ReplicatedState {
     return switch (command) {
       case InitializeCluster initialize -> initialize(view, initialize.identity(), nowMs);
       case MetadataCommand.SetLimits set -> setLimits(view, set);
+      case MetadataCommand.SetBackupDamage set -> setBackupDamage(view, set.damage());
       case MetadataCommand.SetPhase set -> setPhase(view, set.phase());
       case MetadataCommand.SetBackupWriters set -> setBackupWriters(view, set.writers());
       case MetadataCommand.SplitCells split -> split(view, identity, split.identity());

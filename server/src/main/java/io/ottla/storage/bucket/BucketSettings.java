@@ -11,31 +11,47 @@ import java.util.Optional;
  * @param localRetention how long closed segments stay on the brokers' disks, unless their topic
  *     says otherwise; empty if only the topics that ask for it are offloaded
  * @param cacheBytes the size of the disk cache for offloaded segments, per process
+ * @param scrubInterval the time from the end of one scrub of the bucket to the start of the next
  */
 public record BucketSettings(
     Bucket bucket,
     Duration backupInterval,
     Duration backupRetention,
     Optional<Duration> localRetention,
-    long cacheBytes) {
+    long cacheBytes,
+    Duration scrubInterval) {
   /** Returns the default settings for a store. */
   public static BucketSettings of(ObjectStore store) {
     return new BucketSettings(
-        new Bucket(store), Duration.ofSeconds(5), Duration.ofDays(3), Optional.empty(), 1L << 30);
+        new Bucket(store),
+        Duration.ofSeconds(5),
+        Duration.ofDays(3),
+        Optional.empty(),
+        1L << 30,
+        Duration.ofDays(7));
   }
 
   /** Returns a copy with the given time between restore points. */
   public BucketSettings withBackupInterval(Duration interval) {
-    return new BucketSettings(bucket, interval, backupRetention, localRetention, cacheBytes);
+    return new BucketSettings(
+        bucket, interval, backupRetention, localRetention, cacheBytes, scrubInterval);
   }
 
   /** Returns a copy with the given retention of restore points. */
   public BucketSettings withBackupRetention(Duration retention) {
-    return new BucketSettings(bucket, backupInterval, retention, localRetention, cacheBytes);
+    return new BucketSettings(
+        bucket, backupInterval, retention, localRetention, cacheBytes, scrubInterval);
   }
 
   /** Returns a copy with the given default of the local retention. */
   public BucketSettings withLocalRetention(Optional<Duration> retention) {
-    return new BucketSettings(bucket, backupInterval, backupRetention, retention, cacheBytes);
+    return new BucketSettings(
+        bucket, backupInterval, backupRetention, retention, cacheBytes, scrubInterval);
+  }
+
+  /** Returns a copy with the given time between scrubs. */
+  public BucketSettings withScrubInterval(Duration interval) {
+    return new BucketSettings(
+        bucket, backupInterval, backupRetention, localRetention, cacheBytes, interval);
   }
 }

@@ -45,6 +45,27 @@ public final class LogTiering {
    */
   public record Recall(long baseOffset, long nextOffset, long positionBytes, ByteBuffer batches) {}
 
+  /**
+   * An offloaded segment. Immutable.
+   *
+   * @param firstOffset its first offset that has not been deleted
+   * @param nextOffset its end offset, exclusive
+   */
+  public record Offloaded(RemoteSegment object, long firstOffset, long nextOffset) {}
+
+  /** Returns the offloaded segments in offset order. */
+  public List<Offloaded> offloadedSegments() {
+    return log.currentSegments().stream()
+        .filter(Segment::isRemote)
+        .map(
+            segment ->
+                new Offloaded(
+                    segment.remoteObject().orElseThrow(),
+                    Math.max(segment.baseOffset(), log.startOffset()),
+                    segment.nextOffset()))
+        .toList();
+  }
+
   /** Returns the size and the end of the offloaded segments. */
   public RemoteExtent extent() {
     return log.currentSegments().remoteExtent();

@@ -47,11 +47,17 @@ final class RemoteSegmentReader {
             segment.reader(new ObjectFile(waits), verifier), indexes(segment, waits));
       } catch (CorruptBatchException e) {
         if (isRetry || System.nanoTime() - nextEvictionNanos < 0) {
+          store.onFailure(object, true);
           throw new BucketUnavailableException(object.key(), "the bucket returned damaged data", e);
         }
         isRetry = true;
         nextEvictionNanos = System.nanoTime() + MIN_EVICTION_INTERVAL_NANOS;
         store.evict(object);
+      } catch (BucketUnavailableException e) {
+        if (!(e instanceof BucketUnavailableException.DownloadPending)) {
+          store.onFailure(object, false);
+        }
+        throw e;
       }
     }
   }

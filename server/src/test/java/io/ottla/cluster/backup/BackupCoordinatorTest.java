@@ -591,10 +591,10 @@ class BackupCoordinatorTest {
 
     runForDays(cluster, 1);
     assertThat(objects.list("")).containsAll(before);
-    assertThat(cluster.coordinator().status().damagedObjects()).isOne();
+    assertThat(cluster.monitorDamage().count()).isOne();
 
     runForDays(cluster, 4);
-    assertThat(cluster.coordinator().status().damagedObjects()).isZero();
+    assertThat(cluster.monitorDamage().count()).isZero();
     assertThat(objects.list("").containsAll(before)).isFalse();
   }
 
@@ -610,10 +610,10 @@ class BackupCoordinatorTest {
 
     cluster.round();
     cluster.round();
-    assertThat(cluster.coordinator().status().error().orElseThrow()).contains(lost);
+    assertThat(cluster.monitorDamage().describe().orElseThrow()).contains(lost);
     cluster.round();
 
-    assertThat(cluster.coordinator().status().damagedObjects()).isZero();
+    assertThat(cluster.monitorDamage().count()).isZero();
     assertBackedUp(cluster);
   }
 

@@ -16,6 +16,8 @@ import io.ottla.replication.api.LeaderJournal.PinnedCheckpoint;
 import io.ottla.replication.api.MissingEntryException;
 import io.ottla.replication.api.WriteBarrier;
 import io.ottla.replication.rpc.RpcDispatcher;
+import io.ottla.state.datagroup.PartitionReplica;
+import io.ottla.state.metadata.BackupDamage;
 import io.ottla.state.metadata.BackupWriters;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterView;
@@ -75,6 +77,7 @@ final class SimulatedCluster {
   private final GuardedClock clock;
   private ClusterView view;
   private BackupCoordinator coordinator;
+  private final DamageMonitor monitor;
 
   /** Creates a cluster of three data groups, with one node for each store. */
   SimulatedCluster(AtomicLong nowMs, ObjectStore... stores) {
@@ -109,6 +112,7 @@ final class SimulatedCluster {
               new BackupParticipant(
                   host, Optional.of(store), walPermits, task -> executor.execute(task), _ -> {})));
     }
+    monitor = newMonitor(1);
     addJournals();
     failOver();
   }
@@ -178,6 +182,17 @@ final class SimulatedCluster {
 
   BackupCoordinator coordinator() {
     return coordinator;
+  }
+
+  DamageMonitor newMonitor(int node) {
+    return new DamageMonitor(nodes.get(node - 1), settings);
+  }
+
+  /** Lets a minute pass, runs the damage monitor once, and returns the known damage. */
+  BackupDamage monitorDamage() {
+    advance(Duration.ofMinutes(1));
+    monitor.runOnce();
+    return view.backupDamage();
   }
 
   BackupParticipant participant(int node) {
@@ -363,6 +378,17 @@ final class SimulatedCluster {
             ? Optional.of(journal)
             : Optional.empty();
       }
+    }
+
+    @Override
+    public Optional<List<PartitionReplica>> ledPartitions(int group) {
+      return localLeader(group).map(_ -> List.of());
+    }
+
+    @Override
+    public boolean setDamage(long term, BackupDamage damage) {
+      apply(new MetadataCommand.SetBackupDamage(damage));
+      return true;
     }
 
     @Override

@@ -21,6 +21,7 @@ import io.ottla.state.group.model.GroupTable;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.limit.StateUsage;
+import io.ottla.state.metadata.BackupDamage;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.Topic;
 import io.ottla.testkit.HangTimeout;
@@ -104,6 +105,9 @@ class LargestMessagesTest {
     // Each group's full journal in objects of 4 MiB, few of which span two groups.
     add(MessageShape.of(128L * ClusterIdentity.MAX_BROKERS, 2), "backup_upload_wal backup_now");
     add(MessageShape.of(1), "backup_progress");
+    add(
+        MessageShape.of(BackupDamage.MAX_OBJECTS),
+        "backup_report_damage backup_check backup_find_offloaded");
     // The pools for metadata are a ninth of the heap. The cached entries have 1 MiB in all.
     long metadataBytes = HEAP_BYTES / 9 + LIMITS.of(StateKind.SCHEMAS);
     add(MessageShape.of(256).withText(4096).withBuffers(metadataBytes), "metadata_changes");

@@ -157,14 +157,15 @@ class BackupAdministrationTest {
   @Test
   @Tag("soak")
   void failedGarbageCollectionIsVisibleWhileRestorePointsContinue() throws IOException {
-    store.inject(
-        Fault.UNAVAILABLE,
-        request -> request.operation() == Operation.LIST && request.key().matches("c1-[^/]+/"));
     BucketSettings bucket = BucketSettings.of(store).withBackupRetention(Duration.ofSeconds(1));
     try (var server = EmbeddedDeployment.open(directory, settings(bucket))) {
       Api api = server.api();
       api.post("/cluster", CLUSTER).ok(201);
       api.post("/cluster/c1/backup", "{}").ok(200);
+
+      store.inject(
+          Fault.UNAVAILABLE,
+          request -> request.operation() == Operation.LIST && request.key().matches("c1-[^/]+/"));
 
       await()
           .untilAsserted(

@@ -135,7 +135,7 @@ class TieredStorageLifecycleTest {
   }
 
   @Test
-  void lostObjectFailsADrillAndIsReportedAfterARestore() throws IOException {
+  void lostObjectFailsADrillAndARestore() throws IOException {
     try (var server = open(eager)) {
       Api api = server.api();
       api.post("/cluster", SINGLE_BROKER).ok(201);
@@ -150,10 +150,7 @@ class TieredStorageLifecycleTest {
       loseFirstSegment();
 
       assertThat(api.post("/restore?drill=true", "{}").text()).contains("damaged_backup");
-      assertThat(api.post("/restore", "{}").status()).isBetween(200, 201);
-
-      eventually(() -> assertThat(backupOf(server).status().damagedObjects()).isOne());
-      new TieredTopic(api, "t").awaitReadableFrom(10);
+      assertThat(api.post("/restore", "{}").text()).contains("damaged_backup");
     }
   }
 

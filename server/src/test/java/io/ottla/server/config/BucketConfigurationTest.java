@@ -25,6 +25,8 @@ class BucketConfigurationTest {
     assertThat(configuration.get(Settings.TIERING_LOCAL_RETENTION))
         .isEqualTo(defaults.localRetention())
         .isEmpty();
+    assertThat(configuration.get(Settings.BACKUP_SCRUB_INTERVAL))
+        .isEqualTo(defaults.scrubInterval());
     assertThat(configuration.get(Settings.TIERING_CACHE)).isEqualTo(defaults.cacheBytes());
   }
 
@@ -54,6 +56,7 @@ class BucketConfigurationTest {
         List.of(
             Settings.BACKUP_INTERVAL,
             Settings.BACKUP_RETENTION,
+            Settings.BACKUP_SCRUB_INTERVAL,
             Settings.TIERING_LOCAL_RETENTION,
             Settings.TIERING_CACHE)) {
       assertThat(documented.find(setting)).isEqualTo(TestConfigurations.of().find(setting));

@@ -59,6 +59,7 @@ class MetadataCodecTest {
         new MetadataCommand.ExpireProducers(List.of(12L, 1L << 40)),
         new MetadataCommand.PutTopics(List.of(TOPIC)),
         new MetadataCommand.SkipIds(7, 9),
+        new MetadataCommand.SetBackupDamage(BackupDamage.NONE),
         new MetadataCommand.SetPhase(ClusterPhase.RETIRED),
         new MetadataCommand.RecordRejectedTopic("t"),
         new MetadataCommand.SetBackupWriters(BackupWriters.NONE),
@@ -131,6 +132,8 @@ class MetadataCodecTest {
             "origins":[],"expansions":[]}]}\
             """,
             "{\"kind\":\"skip_ids\",\"consumers\":7,\"producers\":9}",
+            "{\"kind\":\"set_backup_damage\",\"damage\":"
+                + "{\"objects\":[],\"count\":0,\"checked_at_ms\":0,\"scrubbed_key\":\"\"}}",
             "{\"kind\":\"set_phase\",\"phase\":\"retired\"}",
             "{\"kind\":\"record_rejected_topic\",\"name\":\"t\"}",
             "{\"kind\":\"set_backup_writers\",\"writers\":" + "{\"ids\":[],\"known_manifest\":0}}",

@@ -172,6 +172,7 @@ class MetadataStateMachineRandomTest {
             MetadataCommand.ReplaceQueue _,
             MetadataCommand.ReplaceIncomingWebhook _,
             MetadataCommand.SetBackupWriters _,
+            MetadataCommand.SetBackupDamage _,
             MetadataCommand.ChangeSchemas _,
             MetadataCommand.RecordRejectedTopic _ ->
             throw new AssertionError("not modeled: " + command);

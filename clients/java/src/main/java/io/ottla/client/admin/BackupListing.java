@@ -27,6 +27,8 @@ public record BackupListing(
    * @param lagMs the age of the oldest change that no restore point has; null unless this
    *     deployment writes the backup
    * @param error the current problem; null if there is none
+   * @param damage up to 1,000 objects that are known to be damaged
+   * @param checkedAt when the last complete scrub ended; null if none is known
    */
   public record Entry(
       String name,
@@ -35,7 +37,9 @@ public record BackupListing(
       @Nullable Instant oldestRestorePoint,
       @Nullable Instant newestRestorePoint,
       @Nullable Long lagMs,
-      @Nullable String error) {
+      @Nullable String error,
+      List<Damage> damage,
+      @Nullable Instant checkedAt) {
     static Entry of(Fields fields) {
       return new Entry(
           fields.text("name"),
@@ -44,7 +48,25 @@ public record BackupListing(
           fields.optionalInstant("oldest_restore_point"),
           fields.optionalInstant("newest_restore_point"),
           fields.optionalNumber("lag_ms"),
-          fields.optionalText("error"));
+          fields.optionalText("error"),
+          fields.objects("damage", Damage::of),
+          fields.optionalInstant("checked_at"));
+    }
+  }
+
+  /**
+   * A damaged object.
+   *
+   * @param object its key within the directory of the cluster
+   * @param reason {@code missing}, {@code truncated} or {@code corrupt}
+   * @param unavailable the events of which it is the only copy; null if there are none
+   */
+  public record Damage(String object, String reason, @Nullable EventRange unavailable) {
+    static Damage of(Fields fields) {
+      return new Damage(
+          fields.text("object"),
+          fields.text("reason"),
+          fields.optionalText("topic") == null ? null : EventRange.of(fields));
     }
   }
 

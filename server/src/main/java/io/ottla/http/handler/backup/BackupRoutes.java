@@ -21,6 +21,7 @@ import io.ottla.service.admin.backup.BackupListing;
 import io.ottla.service.admin.backup.BackupProgress;
 import io.ottla.service.admin.backup.BackupSelector;
 import io.ottla.service.admin.backup.Backups;
+import io.ottla.service.admin.backup.EventRange;
 import io.ottla.service.admin.backup.RestoreBackup;
 import io.ottla.service.admin.backup.RestoreStatus;
 import io.ottla.storage.bucket.BucketUrl;
@@ -75,7 +76,9 @@ public final class BackupRoutes {
       Optional<Instant> oldestRestorePoint,
       Optional<Instant> newestRestorePoint,
       OptionalLong lagMs,
-      Optional<String> error) {
+      Optional<String> error,
+      List<DamageJson> damage,
+      Optional<Instant> checkedAt) {
     static BackupEntryJson of(BackupListing.Entry entry) {
       return new BackupEntryJson(
           entry.name(),
@@ -84,7 +87,28 @@ public final class BackupRoutes {
           entry.oldestRestorePoint(),
           entry.newestRestorePoint(),
           entry.lagMs(),
-          entry.error());
+          entry.error(),
+          entry.damage().stream().map(DamageJson::of).toList(),
+          entry.checkedAt());
+    }
+  }
+
+  record DamageJson(
+      String object,
+      Optional<String> topic,
+      Optional<Integer> partition,
+      Optional<Long> firstOffset,
+      Optional<Long> lastOffset,
+      String reason) {
+    static DamageJson of(BackupListing.Damage damage) {
+      Optional<EventRange> range = damage.unavailable();
+      return new DamageJson(
+          damage.key(),
+          range.map(EventRange::topic),
+          range.map(EventRange::partition),
+          range.map(EventRange::firstOffset),
+          range.map(EventRange::lastOffset),
+          damage.reason().text());
     }
   }
 

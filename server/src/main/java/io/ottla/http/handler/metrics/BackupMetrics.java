@@ -44,7 +44,8 @@ final class BackupMetrics {
           status.state() == BackupStatus.State.FAILING || status.hasMaintenanceError(),
           cluster);
       scrape.add(Metric.BACKUP_FENCED, status.state() == BackupStatus.State.FENCED, cluster);
-      scrape.add(Metric.BACKUP_DAMAGED_OBJECTS, status.damagedObjects(), cluster);
+      scrape.add(Metric.BACKUP_DAMAGED_OBJECTS, archiver.damage().count(), cluster);
+      scrape.add(Metric.BACKUP_SCRUB_AGE, archiver.scrubAge().toSeconds(), cluster);
     }
   }
 }

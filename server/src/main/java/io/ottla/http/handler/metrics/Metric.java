@@ -468,6 +468,11 @@ enum Metric {
       "ottla_backup_damaged_objects",
       "Objects that restore points need, and that were found missing or corrupt.",
       "cluster"),
+  BACKUP_SCRUB_AGE(
+      GAUGE,
+      "ottla_backup_scrub_age_seconds",
+      "Time since all objects of the backup were last verified, or since the cluster was created.",
+      "cluster"),
   BACKUP_BARRIER_TIME(
       HISTOGRAM,
       "ottla_backup_barrier_seconds",

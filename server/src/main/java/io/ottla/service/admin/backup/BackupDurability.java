@@ -1,6 +1,7 @@
 package io.ottla.service.admin.backup;
 
 import io.ottla.cluster.backup.BackupStatus;
+import io.ottla.state.metadata.BackupDamage;
 import java.time.Duration;
 
 /**
@@ -8,7 +9,7 @@ import java.time.Duration;
  *
  * @param nowMs the cluster's time when the status was read
  */
-public record BackupDurability(BackupStatus status, long nowMs) {
+public record BackupDurability(BackupStatus status, BackupDamage damage, long nowMs) {
   /** Returns a clause to append to the description of the replicas. */
   public String describe() {
     boolean hasRestorePoint = status.restorePoint() > 0;
@@ -20,12 +21,19 @@ public record BackupDurability(BackupStatus status, long nowMs) {
       case FAILING -> "; its backup is failing" + (hasRestorePoint ? ", and the " + age : "");
       case STARTING -> "; its backup is starting" + (hasRestorePoint ? ", and the " + age : "");
       case ACTIVE ->
-          status.damagedObjects() > 0
+          damage.count() > 0
               ? "; its backup has missing or corrupt objects"
               : "; if all data directories are lost, it can be restored from the bucket, whose "
                   + age
-                  + (status.lagMs() == 0 ? " and was up to date at the last check" : "");
+                  + (status.lagMs() == 0 ? " and was up to date at the last check" : "")
+                  + describeScrub();
     };
+  }
+
+  private String describeScrub() {
+    return damage.checkedAtMs() == 0
+        ? "; its objects have not been verified yet"
+        : "; its objects were verified %s ago".formatted(formatAge(nowMs - damage.checkedAtMs()));
   }
 
   private static String formatAge(long ageMs) {

@@ -4,10 +4,12 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.ottla.cluster.archive.BackupManifest;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.DamagedArchiveException;
+import io.ottla.cluster.archive.ObjectKeys;
 import io.ottla.cluster.archive.UnsupportedArchiveException;
 import io.ottla.cluster.backup.BackupStatus;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.platform.concurrent.ParallelIo;
+import io.ottla.state.metadata.BackupDamage;
 import io.ottla.storage.bucket.ObjectStore;
 import java.io.IOException;
 import java.time.Duration;
@@ -24,6 +26,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
 
 /**
  * The backups in a bucket, and those that this deployment has yet to write. Immutable.
@@ -51,7 +54,7 @@ public record BackupListing(String bucket, List<Entry> clusters, Optional<String
     STANDALONE,
     /** There are objects, but no restore point. */
     INCOMPLETE,
-    /** The newest manifest cannot be read. */
+    /** Objects that the newest restore point needs are missing or corrupt. */
     DAMAGED,
     /** An older or newer build wrote it, in a format that this one does not read. */
     UNSUPPORTED
@@ -62,6 +65,8 @@ public record BackupListing(String bucket, List<Entry> clusters, Optional<String
    *
    * @param lagMs the age of the oldest change that no restore point has; empty unless this
    *     deployment writes the backup
+   * @param damage the known damage, which only the deployment that writes the backup has
+   * @param checkedAt when that deployment last completed a scrub
    */
   public record Entry(
       String name,
@@ -70,7 +75,16 @@ public record BackupListing(String bucket, List<Entry> clusters, Optional<String
       Optional<Instant> oldestRestorePoint,
       Optional<Instant> newestRestorePoint,
       OptionalLong lagMs,
-      Optional<String> error) {}
+      Optional<String> error,
+      List<Damage> damage,
+      Optional<Instant> checkedAt) {}
+
+  /**
+   * A damaged object.
+   *
+   * @param unavailable the events of which it is the only copy
+   */
+  public record Damage(String key, BackupDamage.Reason reason, Optional<EventRange> unavailable) {}
 
   /**
    * Reads a store for at most the given time, and adds the status of the clusters that use it.
@@ -79,6 +93,10 @@ public record BackupListing(String bucket, List<Entry> clusters, Optional<String
    */
   static BackupListing read(
       ObjectStore store, Semaphore permits, List<Cluster> clusters, Duration timeout) {
+    // Read first, so that the listing must find these restore points.
+    Map<Cluster, BackupStatus> statuses =
+        clusters.stream()
+            .collect(Collectors.toMap(cluster -> cluster, cluster -> cluster.backup().status()));
     Map<String, Entry> stored = new ConcurrentHashMap<>();
     String timeoutError =
         "bucket %s could not be listed within %s s"
@@ -101,10 +119,14 @@ public record BackupListing(String bucket, List<Entry> clusters, Optional<String
     }
     Optional<String> error = outcome.join();
     Map<String, Entry> entries = new TreeMap<>(stored);
-    for (Cluster cluster : clusters) {
-      String directory = ClusterArchive.of(store, cluster.identity()).directory();
-      entries.put(directory, localEntry(cluster, Optional.ofNullable(entries.get(directory))));
-    }
+    statuses.forEach(
+        (cluster, status) -> {
+          String directory = ClusterArchive.of(store, cluster.identity()).directory();
+          Optional<Entry> entry = Optional.ofNullable(entries.get(directory));
+
+          entries.put(
+              directory, localEntry(cluster, entry, error.isEmpty() && isGone(status, entry)));
+        });
     return new BackupListing(store.location(), List.copyOf(entries.values()), error);
   }
 
@@ -153,6 +175,8 @@ public record BackupListing(String bucket, List<Entry> clusters, Optional<String
           timeOf(archive.oldest(newest.get())),
           timeOf(newest.get()),
           OptionalLong.empty(),
+          Optional.empty(),
+          List.of(),
           Optional.empty());
     } catch (DamagedArchiveException e) {
       return unusableEntry(archive, State.DAMAGED, Optional.ofNullable(e.getMessage()));
@@ -173,31 +197,56 @@ public record BackupListing(String bucket, List<Entry> clusters, Optional<String
         Optional.empty(),
         Optional.empty(),
         OptionalLong.empty(),
-        error);
+        error,
+        List.of(),
+        Optional.empty());
   }
 
-  private static Entry localEntry(Cluster cluster, Optional<Entry> stored) {
+  /** Returns whether the bucket lacks a restore point, although the cluster has written one. */
+  private static boolean isGone(BackupStatus status, Optional<Entry> stored) {
+    return status.restorePoint() > 0 && stored.flatMap(Entry::newestRestorePoint).isEmpty();
+  }
+
+  private static Entry localEntry(Cluster cluster, Optional<Entry> stored, boolean isGone) {
     BackupStatus status = cluster.backup().status();
+    BackupDamage damage = cluster.backup().damage();
+    if (isGone) {
+      cluster.backup().reportDamage(ObjectKeys.manifest(status.restorePoint()), false);
+    }
     State state =
         switch (status.state()) {
           case DISABLED -> State.DRILL;
           case STARTING -> State.STARTING;
-          case ACTIVE -> State.ACTIVE;
+          case ACTIVE -> isGone || !damage.isRestorable() ? State.DAMAGED : State.ACTIVE;
           case FAILING -> State.FAILING;
           case FENCED -> State.FENCED;
         };
-    Optional<String> damage =
-        status.damagedObjects() == 0
-            ? stored.flatMap(Entry::error)
-            : Optional.of(
-                status.damagedObjects() + " objects are missing or corrupt; the log names them");
+    Optional<String> error =
+        status
+            .error()
+            .or(damage::describe)
+            .or(() -> stored.flatMap(Entry::error))
+            .or(
+                () ->
+                    Optional.of("the bucket no longer has its restore points").filter(_ -> isGone));
     return new Entry(
         cluster.name(),
         cluster.identity().backupId(),
         state,
         stored.flatMap(Entry::oldestRestorePoint),
-        stored.flatMap(Entry::newestRestorePoint).or(status::restorePointTime),
+        stored
+            .flatMap(Entry::newestRestorePoint)
+            .or(() -> status.restorePointTime().filter(_ -> !isGone)),
         state == State.DRILL ? OptionalLong.empty() : OptionalLong.of(status.lagMs()),
-        status.error().or(() -> damage));
+        error,
+        damage.objects().stream()
+            .map(
+                object ->
+                    new Damage(
+                        object.key(),
+                        object.reason(),
+                        object.unavailable().map(range -> EventRange.of(range, cluster.view()))))
+            .toList(),
+        damage.checkedAt());
   }
 }

@@ -82,7 +82,10 @@ public final class Backups {
     return deployment.onlineClusters().stream()
         .filter(cluster -> cluster.name().equals(name))
         .findAny()
-        .map(cluster -> new BackupDurability(cluster.backup().status(), cluster.clock().wallMs()))
+        .map(
+            cluster ->
+                new BackupDurability(
+                    cluster.backup().status(), cluster.backup().damage(), cluster.clock().wallMs()))
         .filter(backup -> backup.status().state() != BackupStatus.State.DISABLED);
   }
 

@@ -393,7 +393,9 @@ paths:
       operationId: backUpCluster
       tags: [Operating]
       summary: Back up a cluster now
-      description: Responds when everything that was acknowledged before the request is backed up. With `to`, the server needs no bucket.
+      description: |
+        Responds when everything that was acknowledged before the request is backed up. With `to`, the server needs no bucket.
+        Missing objects and known damage are uploaded again if the cluster still has their content. Otherwise the request fails.
       parameters:
         - name: to
           in: query
@@ -5311,7 +5313,7 @@ components:
           type: array
           items:
             type: object
-            required: [name, id, state, oldest_restore_point, newest_restore_point, lag_ms, error]
+            required: [name, id, state, oldest_restore_point, newest_restore_point, lag_ms, error, damage, checked_at]
             properties:
               name: {type: string}
               id: {type: string, format: uuid}
@@ -5319,13 +5321,27 @@ components:
                 description: |
                   The first five states apply to the clusters of this deployment. A `detached` cluster runs elsewhere or was lost,
                   a `standalone` backup is a one-off backup or a copy, and an `incomplete` one has no restore point.
-                  An `unsupported` one has the format of an older or newer build.
+                  An `unsupported` one has the format of an older or newer build. The newest restore point of a `damaged` one lacks objects.
                 type: string
                 enum: [starting, active, failing, fenced, drill, detached, deleted, standalone, incomplete, damaged, unsupported]
               oldest_restore_point: {type: [string, 'null'], format: date-time}
               newest_restore_point: {type: [string, 'null'], format: date-time}
               lag_ms: {type: [integer, 'null'], format: int64, description: The age of the oldest change that no restore point has}
               error: {type: [string, 'null']}
+              checked_at: {type: [string, 'null'], format: date-time, description: When this deployment last completed a scrub of the backup}
+              damage:
+                description: Up to 1,000 objects that this deployment knows to be damaged. Those that held the only copy of events name their offsets.
+                type: array
+                items:
+                  type: object
+                  required: [object, topic, partition, first_offset, last_offset, reason]
+                  properties:
+                    object: {type: string, description: The key within the directory of the cluster}
+                    topic: {type: [string, 'null']}
+                    partition: {type: [integer, 'null']}
+                    first_offset: {type: [integer, 'null'], format: int64}
+                    last_offset: {type: [integer, 'null'], format: int64, description: Inclusive}
+                    reason: {type: string, enum: [missing, truncated, corrupt]}
     AuditOutcome:
       description: |
         - `changed`: administrative state was changed.
@@ -5521,12 +5537,13 @@ components:
         backup:
           description: The state of the continuous backup; absent if there is none. `GET /backup` has the details.
           type: object
-          required: [state, newest_restore_point, lag_ms, damaged_objects, has_error]
+          required: [state, newest_restore_point, lag_ms, damaged_objects, checked_at, has_error]
           properties:
             state: {type: string, enum: [starting, active, failing, fenced]}
             newest_restore_point: {type: [string, 'null'], format: date-time}
             lag_ms: {type: integer, format: int64, description: The age of the oldest change that no restore point has}
             damaged_objects: {type: integer, description: The number of objects that were found missing or corrupt}
+            checked_at: {type: [string, 'null'], format: date-time, description: When the last complete scrub of the backup ended}
             has_error: {type: boolean, description: Whether `GET /backup` reports an error for this cluster}
         log_directory: {type: string}
         partitions: {description: The default partition count for new topics, type: integer}

@@ -1,0 +1,134 @@
+package io.ottla.cluster.backup;
+
+import io.ottla.cluster.archive.ObjectKeys;
+import io.ottla.platform.concurrent.IdleTracker;
+import io.ottla.platform.concurrent.WakeupSignal;
+import io.ottla.state.metadata.BackupDamage;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * What the other threads of a node exchange with its {@link DamageMonitor}: suspicions, requests
+ * for a check, and the state of a repair. Thread-safe; the monitor of this object guards all
+ * fields, and only {@link #await} blocks.
+ */
+final class DamageReports {
+  private final WakeupSignal signal = new WakeupSignal(new IdleTracker());
+  private final Map<String, Suspect> suspects = new HashMap<>();
+  private final List<CompletableFuture<BackupDamage>> demands = new ArrayList<>();
+  private Optional<List<String>> unreadableDocuments = Optional.empty();
+  private boolean isCheckRequested;
+  private Repair repair = Repair.NONE;
+
+  /**
+   * An object that may be damaged.
+   *
+   * @param mayBeCorrupt whether a check must download it. Otherwise its size is compared
+   */
+  record Suspect(String key, boolean mayBeCorrupt) {}
+
+  private enum Repair {
+    NONE,
+    REQUESTED,
+    RUNNING
+  }
+
+  /** Adds a suspect, unless there are too many. Whoever fails to read it reports it again. */
+  synchronized void add(Suspect suspect) {
+    if (suspects.size() < BackupDamage.MAX_OBJECTS) {
+      suspects.merge(suspect.key(), suspect, (old, _) -> old.mayBeCorrupt() ? old : suspect);
+      signal.signal();
+    }
+  }
+
+  synchronized List<Suspect> suspects() {
+    return List.copyOf(suspects.values());
+  }
+
+  synchronized void remove(List<Suspect> examined) {
+    examined.forEach(suspect -> suspects.remove(suspect.key(), suspect));
+  }
+
+  /** Asks for the result of a check that begins after this call. */
+  synchronized void demandCheck(CompletableFuture<BackupDamage> result) {
+    demands.add(result);
+    signal.signal();
+  }
+
+  synchronized List<CompletableFuture<BackupDamage>> takeDemands() {
+    List<CompletableFuture<BackupDamage>> taken = List.copyOf(demands);
+    demands.clear();
+    return taken;
+  }
+
+  /** Receives the keys that a garbage collection has found to be missing or corrupt. */
+  synchronized void onCollected(Set<String> damagedKeys, BackupDamage known) {
+    unreadableDocuments = Optional.of(damagedKeys.stream().filter(ObjectKeys::isDocument).toList());
+    if (!damagedKeys.isEmpty() || known.count() > 0) {
+      requestCheck();
+    }
+  }
+
+  /** Returns what has stopped the latest garbage collection, or empty if none has run here. */
+  synchronized Optional<List<String>> unreadableDocuments() {
+    return unreadableDocuments;
+  }
+
+  /** Forgets what applied to an earlier term of the metadata leader. */
+  synchronized void reset() {
+    unreadableDocuments = Optional.empty();
+    repair = Repair.NONE;
+  }
+
+  synchronized void requestCheck() {
+    isCheckRequested = true;
+    signal.signal();
+  }
+
+  synchronized boolean takeCheckRequest() {
+    boolean wasRequested = isCheckRequested;
+    isCheckRequested = false;
+    return wasRequested;
+  }
+
+  /** Makes the coordinator start again from snapshots. */
+  synchronized void requestRepair() {
+    repair = Repair.REQUESTED;
+  }
+
+  synchronized boolean isRepairing() {
+    return repair != Repair.NONE;
+  }
+
+  /** Returns whether the coordinator must now start again from snapshots. */
+  synchronized boolean beginRepair() {
+    boolean isRequested = repair == Repair.REQUESTED;
+    if (isRequested) {
+      repair = Repair.RUNNING;
+    }
+    return isRequested;
+  }
+
+  /** Ends a running repair, because the coordinator has a restore point with its snapshots. */
+  synchronized void onUpToDate() {
+    if (repair == Repair.RUNNING) {
+      repair = Repair.NONE;
+      requestCheck();
+    }
+  }
+
+  void wakeUp() {
+    signal.signal();
+  }
+
+  /** Blocks until there is something new, or the timeout expires. For the monitor's thread. */
+  void await(Duration timeout) throws InterruptedException {
+    signal.await(timeout);
+  }
+}

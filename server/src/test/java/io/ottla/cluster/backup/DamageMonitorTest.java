@@ -1,0 +1,131 @@
+package io.ottla.cluster.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.cluster.archive.BackupManifest;
+import io.ottla.cluster.archive.ClusterArchive;
+import io.ottla.cluster.archive.ObjectRef;
+import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.cluster.backup.DamageReports.Suspect;
+import io.ottla.state.metadata.BackupDamage;
+import io.ottla.storage.bucket.BucketSettings;
+import io.ottla.storage.bucket.FaultyStore;
+import io.ottla.storage.bucket.FaultyStore.Fault;
+import io.ottla.storage.bucket.MemoryStore;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Runs the damage monitor of a {@link SimulatedCluster} of three nodes. */
+class DamageMonitorTest {
+  private final MemoryStore objects = new MemoryStore();
+  private final FaultyStore store = new FaultyStore(objects);
+  private final SimulatedCluster cluster =
+      new SimulatedCluster(new AtomicLong(1L << 40), store, store, store);
+  private final ClusterArchive archive = ClusterArchive.of(objects, cluster.identity());
+  private final DamageMonitor otherNode = cluster.newMonitor(2);
+
+  private BackupManifest newest;
+  private String walKey;
+
+  @BeforeEach
+  void writeTwoRestorePoints() throws IOException {
+    cluster.writeAndBackUp();
+    newest = cluster.writeAndBackUp();
+    walKey = newest.wal().getFirst().object().key();
+  }
+
+  private void flipBit(String key) throws IOException {
+    byte[] bytes = objects.get(archive.directory() + "/" + key);
+    bytes[bytes.length / 2] ^= 1;
+    objects.overwrite(archive.directory() + "/" + key, bytes);
+  }
+
+  /** Runs the monitor until it has completed a scrub. */
+  private BackupDamage scrub() {
+    long startMs = cluster.nowMs.get();
+    for (int step = 0;
+        step < 100 && cluster.view().backupDamage().checkedAtMs() <= startMs;
+        step++) {
+      cluster.monitorDamage();
+    }
+    assertThat(cluster.view().backupDamage().checkedAtMs()).isGreaterThan(startMs);
+    return cluster.view().backupDamage();
+  }
+
+  @Test
+  void scrubReadsEveryObjectAndThenMakesNoRequestUntilTheNextOne() throws IOException {
+    int before = store.requests().size();
+
+    assertThat(scrub().objects()).isEmpty();
+
+    List<String> read =
+        store.requests().stream().skip(before).map(FaultyStore.Request::key).toList();
+    try (RestorePoint point = RestorePoint.load(archive, newest)) {
+      for (ObjectRef object : point.objects()) {
+        assertThat(read).contains(archive.directory() + "/" + object.key());
+      }
+    }
+    cluster.advance(BucketSettings.of(store).scrubInterval().minus(Duration.ofHours(1)));
+    cluster.monitorDamage();
+    assertThat(store.requests()).hasSize(before + read.size());
+  }
+
+  @Test
+  void scrubReadsNoFurtherObjectBeforeItsPauseHasEnded() {
+    DamageMonitor monitor = cluster.newMonitor(1);
+    monitor.runOnce();
+    int requests = store.requests().size();
+
+    assertThat(monitor.runOnce()).isPositive();
+
+    assertThat(store.requests()).hasSize(requests);
+  }
+
+  @Test
+  void flippedBitIsKnownWhenTheScrubEndsAndIsThenRepaired() throws IOException {
+    flipBit(walKey);
+
+    assertThat(scrub().describe().orElseThrow()).contains(walKey + " is corrupt");
+
+    BackupManifest repaired = cluster.round().orElseThrow();
+    assertThat(cluster.monitorDamage().objects()).isEmpty();
+    assertThat(SimulatedCluster.restore(archive, repaired)).isEqualTo(cluster.history);
+  }
+
+  @Test
+  void nextLeaderRepairsTheDamageThatItsPredecessorFound() throws IOException {
+    flipBit(walKey);
+    scrub();
+
+    cluster.failOver();
+    assertThat(cluster.monitorDamage().isRestorable()).isFalse();
+    cluster.round();
+
+    assertThat(cluster.monitorDamage().objects()).isEmpty();
+  }
+
+  @Test
+  void suspicionOfAnotherNodeIsConfirmedOnlyOnceTheBucketAnswers() throws IOException {
+    scrub();
+    flipBit(walKey);
+    cluster.participant(2).damageReports().add(new Suspect(walKey, true));
+    otherNode.runOnce();
+    store.inject(Fault.UNAVAILABLE);
+    assertThat(cluster.monitorDamage().objects()).isEmpty();
+
+    store.heal();
+
+    assertThat(cluster.monitorDamage().find(walKey)).isPresent();
+  }
+
+  @Test
+  void oneCorruptResponseIsNoDamage() {
+    store.injectOnce(Fault.CORRUPT_BODY, request -> request.key().endsWith(walKey));
+
+    assertThat(scrub().objects()).isEmpty();
+  }
+}

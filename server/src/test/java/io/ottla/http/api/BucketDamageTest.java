@@ -1,0 +1,126 @@
+package io.ottla.http.api;
+
+import static io.ottla.http.api.DamagedBucket.awaitSnapshot;
+import static io.ottla.http.api.DamagedBucket.backUp;
+import static io.ottla.http.api.DamagedBucket.status;
+import static io.ottla.http.api.TieredTopic.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.cluster.restore.BackupCopier;
+import io.ottla.cluster.restore.BackupVerifier;
+import io.ottla.cluster.restore.RestorePointSummary;
+import io.ottla.http.api.DamagedBucket.Damage;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.storage.bucket.ObjectStore;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import tools.jackson.databind.JsonNode;
+
+/** Tests that damage in the bucket becomes known, and is then repaired or reported. */
+@Tag("merge")
+class BucketDamageTest {
+  private final DamagedBucket bucket = new DamagedBucket();
+
+  @TempDir private Path directory;
+  @TempDir private Path scratch;
+
+  private void assertVerifies(ObjectStore store) {
+    ServiceResult<RestorePointSummary> result =
+        BackupVerifier.verify(store, Optional.empty(), Optional.empty(), scratch, (_, _, _) -> {});
+    assertThat(result).isInstanceOf(ServiceResult.Ok.class);
+  }
+
+  @Test
+  void backupNowReplacesExpiredObjectsBeforeItSucceeds() throws IOException {
+    try (var server = DamagedBucket.create(directory, bucket.settings())) {
+      awaitSnapshot(server, TieredTopic.create(server.api(), "t"), 4);
+      for (String key : bucket.keysContaining(".checkpoint-")) {
+        bucket.objects.delete(key);
+      }
+
+      backUp(server.api(), "").ok(200);
+
+      assertVerifies(bucket.objects.copy());
+    }
+  }
+
+  @Test
+  void failedReadIsReportedEverywhereUntilTheObjectIsRecovered() throws IOException {
+    var settings = TieredTopic.eagerSettings(bucket.store);
+    String key;
+    byte[] original;
+    try (var server = DamagedBucket.create(directory, settings)) {
+      Api api = server.api();
+      TieredTopic topic = TieredTopic.create(api, "t").awaitOffloaded();
+      var before = bucket.objects.copy();
+      bucket.damageSegment(Damage.FLIPPED_BIT, topic, 10);
+
+      topic.read("offset=10").problem(503, "bucket_unavailable");
+
+      eventually(() -> assertThat(status(api).findValuesAsString("topic")).containsExactly("t"));
+      JsonNode damage = status(api).required("damage").required(0);
+      assertThat(damage.required("first_offset").asLong()).isEqualTo(10);
+      assertThat(damage.required("last_offset").asLong()).isEqualTo(19);
+      assertThat(api.get("/cluster/c1").text()).doesNotContain("can be restored");
+      assertThat(MetricsPage.read(api).value("ottla_backup_damaged_objects", "cluster", "c1"))
+          .isOne();
+      key = bucket.keysContaining(damage.required("object").asString()).getFirst();
+      original = before.get(key);
+    }
+
+    try (var server = DamagedBucket.open(directory, settings)) {
+      Api api = server.api();
+      eventually(() -> assertThat(status(api).required("state").asString()).isEqualTo("damaged"));
+      backUp(api, "").problem(422, "damaged_backup");
+
+      bucket.objects.overwrite(key, original);
+
+      backUp(api, "").ok(200);
+      assertThat(status(api).required("damage")).isEmpty();
+    }
+  }
+
+  @Test
+  void statusOfABackupThatHasVanishedIsAnError() throws IOException {
+    try (var server = DamagedBucket.create(directory, bucket.settings())) {
+      TieredTopic.create(server.api(), "t");
+      backUp(server.api(), "").ok(200);
+
+      bucket.empty();
+
+      assertThat(status(server.api()).required("error").isNull()).isFalse();
+      eventually(
+          () ->
+              assertThat(server.api().get("/cluster/c1").text()).doesNotContain("can be restored"));
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"TRUNCATED", "FLIPPED_BIT"})
+  void repeatedCopyReplacesADamagedObject(Damage damage) throws IOException {
+    var target = new DamagedBucket();
+    try (var server = DamagedBucket.create(directory, bucket.settings())) {
+      TieredTopic topic = TieredTopic.create(server.api(), "t");
+      awaitSnapshot(server, topic, 4);
+      copyTo(target.objects);
+      target.damageSegment(damage, topic, 0);
+
+      copyTo(target.objects);
+    }
+
+    assertVerifies(target.objects);
+  }
+
+  private void copyTo(ObjectStore target) {
+    assertThat(
+            BackupCopier.copy(
+                bucket.objects, target, Optional.empty(), Optional.empty(), (_, _, _) -> {}))
+        .isInstanceOf(ServiceResult.Ok.class);
+  }
+}
