@@ -42,7 +42,7 @@ var Replica;
 
 /**
  * @typedef {{partition: number, leader: ?number, replicas: !Array<number>, start_offset: number, end_offset: number,
- *   last_stable_offset: number,
+ *   last_stable_offset: number, unavailable: (!Array<{first_offset: number, last_offset: number}>|undefined),
  *   replica_details: !Array<Replica>}}
  */
 var Partition;

@@ -57,7 +57,11 @@ function StorageSummary({ cluster, name }) {
   const topic = useLive((signal) => get(pathOf('topic', name), { cluster }, signal), [], 30_000).value;
   const size = topic?.partitions.reduce((sum, partition) => sum + sizeOf(partition), 0);
   const offloaded = topic?.partitions.reduce((sum, partition) => sum + remoteSizeOf(partition), 0);
-  const stored = topic && bytes(size) + (offloaded ? ` (${bytes(offloaded)} offloaded)` : '');
+  const unavailable = topic?.partitions
+    .flatMap((partition) => partition.unavailable ?? [])
+    .reduce((sum, range) => sum + range.last_offset - range.first_offset + 1, 0);
+  const damage = unavailable ? `, ${pluralize(unavailable, 'event')} unavailable` : '';
+  const stored = topic && bytes(size) + (offloaded ? ` (${bytes(offloaded)} offloaded${damage})` : '');
   return (
     topic &&
     h('span', { class: 'muted minor' }, `${stored} in ${pluralize(topic.num_partitions, 'partition')} · Retention: ${retentionOf(topic)} ·`)

@@ -49,6 +49,16 @@ final class TopicTables {
     topic.queues().forEach(queue -> queues.addRow(queue));
     queues.printSection(console);
     printPartitions(topic.partitions(), console);
+    Table unavailable = new Table("PARTITION", "UNAVAILABLE FROM", "TO");
+    for (PartitionDescription partition : topic.partitions()) {
+      partition
+          .unavailable()
+          .forEach(
+              range ->
+                  unavailable.addRow(
+                      partition.partition(), range.firstOffset(), range.lastOffset()));
+    }
+    unavailable.printSection(console);
   }
 
   /** Shows offloaded bytes only for a topic that has any. */

@@ -7,6 +7,7 @@ import io.ottla.state.metadata.Topic;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.storage.segment.BucketUnavailableException;
+import java.io.IOException;
 import java.util.Optional;
 
 /** The errors that concern topics with offloaded segments. Stateless. */
@@ -17,6 +18,16 @@ public final class TieredTopics {
   public static ServiceError toError(BucketUnavailableException failure) {
     return ServiceError.of(ErrorCode.BUCKET_UNAVAILABLE, String.valueOf(failure.getMessage()))
         .retrySoon();
+  }
+
+  /** Returns the error of a read that this node or the leader could not serve from the bucket. */
+  public static Optional<ServiceError> bucketErrorOf(IOException failure) {
+    return switch (failure) {
+      case BucketUnavailableException local -> Optional.of(toError(local));
+      case LeaderCallException remote when remote.error().code() == ErrorCode.BUCKET_UNAVAILABLE ->
+          Optional.of(remote.error());
+      default -> Optional.empty();
+    };
   }
 
   /**

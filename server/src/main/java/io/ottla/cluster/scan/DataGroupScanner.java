@@ -147,6 +147,13 @@ final class DataGroupScanner {
     return new PartitionId(key.topicId(), key.partition());
   }
 
+  private boolean isUnavailable(PartitionId partition, long offset) {
+    return cluster
+        .view()
+        .backupDamage()
+        .isUnavailable(partition.topicId(), partition.partition(), offset);
+  }
+
   private List<Scan> scan(LeaderReplica leader, PartitionId partition, boolean recordsProgress) {
     var replica = leader.partition(partition.topicId(), partition.partition()).orElse(null);
     var topic = cluster.view().topic(partition.topicId()).orElse(null);
@@ -158,7 +165,13 @@ final class DataGroupScanner {
           scanners
               .computeIfAbsent(
                   partition,
-                  _ -> new PartitionScanner(topic.name(), cluster, partition, System::nanoTime))
+                  _ ->
+                      new PartitionScanner(
+                          topic.name(),
+                          cluster,
+                          partition,
+                          offset -> isUnavailable(partition, offset),
+                          System::nanoTime))
               .scan(leader.queues().scans(), leader.reader(), recordsProgress);
       if (result.bucketFailures().isEmpty()) {
         failing.remove(partition);

@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 
 /**
@@ -31,6 +32,7 @@ final class PartitionScanner {
   private final SchemaProvider schemas;
   private final PartitionId partition;
   private final QueueKey partitionKey;
+  private final LongPredicate isUnavailable;
   private final LongSupplier nanoClock;
 
   /** Includes every queue that was attached at {@link #knownRevision} and still is. */
@@ -53,7 +55,12 @@ final class PartitionScanner {
       List<BucketUnavailableException> bucketFailures) {}
 
   PartitionScanner(
-      String topic, SchemaProvider schemas, PartitionId partition, LongSupplier nanoClock) {
+      String topic,
+      SchemaProvider schemas,
+      PartitionId partition,
+      LongPredicate isUnavailable,
+      LongSupplier nanoClock) {
+    this.isUnavailable = isUnavailable;
     this.nanoClock = nanoClock;
     this.topic = topic;
     this.schemas = schemas;
@@ -151,7 +158,9 @@ final class PartitionScanner {
     ScanPass pass =
         new ScanPass(
             topic, schemas, filters, List.of(request), Long.MAX_VALUE, _ -> false, newQuota());
-    long reached = pass.run(reader, decoder, partition, request.fromOffset(), request.endOffset());
+    long reached =
+        pass.run(
+            reader, decoder, partition, isUnavailable, request.fromOffset(), request.endOffset());
     return new Scan(plan.revision(), Scope.RESCAN, request.fromOffset(), reached, pass.matches());
   }
 
@@ -174,7 +183,7 @@ final class PartitionScanner {
             attachedFrom,
             sourceId -> table.isAttached(partitionKey.withSource(sourceId)),
             newQuota());
-    long reached = pass.run(reader, decoder, partition, fromOffset, endOffset);
+    long reached = pass.run(reader, decoder, partition, isUnavailable, fromOffset, endOffset);
     List<QueueMatches> matches = pass.matches();
     // The first queue to catch up with the partition sets the shared position.
     boolean isShared = reached >= (plan.attachedCount() == 0 ? endOffset : attachedFrom);

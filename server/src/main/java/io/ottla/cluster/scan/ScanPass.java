@@ -100,9 +100,17 @@ final class ScanPass {
   /**
    * Scans a prefix of {@code [from, end)}, and returns the exclusive end of that prefix.
    *
+   * @param isUnavailable tests whether the only copy of an offset is known to be damaged. If it
+   *     cannot be read, it then counts as corrupt
    * @throws BucketUnavailableException if the first offset is offloaded, and not in the cache
    */
-  long run(PartitionReader reader, BatchDecoder decoder, PartitionId partition, long from, long end)
+  long run(
+      PartitionReader reader,
+      BatchDecoder decoder,
+      PartitionId partition,
+      LongPredicate isUnavailable,
+      long from,
+      long end)
       throws IOException {
     fromOffset = from;
     nextOffset = from;
@@ -115,10 +123,14 @@ final class ScanPass {
       } catch (CorruptBatchException e) {
         examine(nextOffset, null);
       } catch (BucketUnavailableException e) {
-        if (nextOffset == from) {
+        if (!(e instanceof BucketUnavailableException.DownloadPending)
+            && isUnavailable.test(nextOffset)) {
+          examine(nextOffset, null);
+        } else if (nextOffset == from) {
           throw e;
+        } else {
+          break;
         }
-        break;
       } finally {
         throttle.release();
       }

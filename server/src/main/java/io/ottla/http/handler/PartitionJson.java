@@ -17,6 +17,7 @@ import java.util.OptionalInt;
  *
  * @param replicaDetails the directory and size of each replica; omitted in a cluster description
  * @param waitsFor omitted unless a transaction is open in the partition
+ * @param unavailable omitted unless the only copy of offloaded events is damaged
  */
 record PartitionJson(
     int partition,
@@ -26,7 +27,11 @@ record PartitionJson(
     long endOffset,
     long lastStableOffset,
     @JsonInclude(Include.NON_ABSENT) Optional<List<ReplicaDescription>> replicaDetails,
-    @JsonInclude(Include.NON_ABSENT) Optional<BlockingTransactionJson> waitsFor) {
+    @JsonInclude(Include.NON_ABSENT) Optional<BlockingTransactionJson> waitsFor,
+    @JsonInclude(Include.NON_EMPTY) List<RangeJson> unavailable) {
+  /** Consecutive offsets, including the last. */
+  record RangeJson(long firstOffset, long lastOffset) {}
+
   /** The open transaction that holds back the partition's last stable offset. */
   record BlockingTransactionJson(String transactionalId, Instant since) {}
 
@@ -57,7 +62,8 @@ record PartitionJson(
                     endOffset,
                     lastStableOffset,
                     replicaDetails,
-                    Optional.of(blocking)))
+                    Optional.of(blocking),
+                    unavailable))
         .orElse(this);
   }
 
@@ -82,6 +88,9 @@ record PartitionJson(
         partition.endOffset(),
         partition.lastStableOffset(),
         replicaDetails,
-        Optional.empty());
+        Optional.empty(),
+        partition.unavailable().stream()
+            .map(range -> new RangeJson(range.firstOffset(), range.nextOffset() - 1))
+            .toList());
   }
 }

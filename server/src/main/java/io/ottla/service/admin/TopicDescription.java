@@ -1,5 +1,6 @@
 package io.ottla.service.admin;
 
+import io.ottla.state.metadata.BackupDamage;
 import io.ottla.state.metadata.TopicConfig;
 import java.util.List;
 import java.util.OptionalInt;
@@ -28,6 +29,7 @@ public record TopicDescription(
    * @param startOffset the highest log start offset among the running replicas
    * @param endOffset the highest log end offset (exclusive) among the running replicas
    * @param lastStableOffset the highest last stable offset among the running replicas
+   * @param unavailable the offloaded events whose object is known to be damaged
    */
   public record PartitionDescription(
       int partition,
@@ -36,7 +38,8 @@ public record TopicDescription(
       long startOffset,
       long endOffset,
       long lastStableOffset,
-      List<ReplicaDescription> replicaDetails) {}
+      List<ReplicaDescription> replicaDetails,
+      List<BackupDamage.OffsetRange> unavailable) {}
 
   /**
    * A replica of a partition on a running broker.

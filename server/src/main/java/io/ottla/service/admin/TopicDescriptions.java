@@ -131,6 +131,7 @@ final class TopicDescriptions {
         offsets.logStartOffset(),
         offsets.logEndOffset(),
         offsets.lastStableOffset(),
-        List.copyOf(replicas));
+        List.copyOf(replicas),
+        cluster.view().backupDamage().unavailableRanges(topic.id(), partition));
   }
 }

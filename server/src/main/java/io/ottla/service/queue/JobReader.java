@@ -69,9 +69,7 @@ final class JobReader {
   @Nullable StoredRecord recordAt(long offset) throws IOException {
     if (batch == null || offset < batch.baseOffset() || offset >= batch.nextOffset()) {
       batch = null; // The read may wait for memory.
-      batch =
-          batchCache.batchAt(
-              partition.reader(offset), partition.cluster().id(), partition.id(), offset, false);
+      batch = partition.batchAt(batchCache, offset, false);
     }
     if (batch == null) {
       return null;

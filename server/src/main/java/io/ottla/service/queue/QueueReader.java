@@ -22,7 +22,6 @@ import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.DecompressionBusyException;
 import io.ottla.storage.record.DueTime;
 import io.ottla.storage.record.StoredRecord;
-import io.ottla.storage.segment.BucketUnavailableException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -32,6 +31,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads the events at the offsets tracked by a queue's state. Thread-safe. */
 public final class QueueReader {
+
+  /** How long events wait after a failed read from the bucket, which retries a second later. */
+  private static final long BUCKET_RETRY_MS = 2_000;
+
+  /** Lets a take pass a long backlog before the start of it is due again. */
+  private static final long BUCKET_RETRY_MS_PER_EVENT = 20;
 
   private final RecentBatches batchCache = new RecentBatches();
   private final TopicTraffic traffic;
@@ -45,6 +50,9 @@ public final class QueueReader {
    * counting as a delivery. A corrupt event is dead-lettered instead of skipped, since an offline
    * replica may still have an intact copy. Neither happens to an event that another attempt of the
    * same request may have delivered; see {@link AckAndTake#withdrawal}.
+   *
+   * <p>Unless the queue is ordered, events that the bucket cannot supply now are deferred. The
+   * result is then {@code BUCKET_UNAVAILABLE} only if there is no other event.
    */
   ServiceResult<List<QueueEvent>> readLeased(
       QueuePartition partition, AckAndTake take, AckAndTakeResult taken, ReadLimits limits) {
@@ -93,8 +101,7 @@ public final class QueueReader {
 
   private @Nullable DecodedBatch batchAt(QueuePartition partition, long offset) throws IOException {
     boolean isScattered = partition.queue().settings().orderedByKey();
-    return batchCache.batchAt(
-        partition.reader(offset), partition.cluster().id(), partition.id(), offset, isScattered);
+    return partition.batchAt(batchCache, offset, isScattered);
   }
 
   /** Returns the key of an event, or empty if it has none or cannot be read. */
@@ -129,6 +136,11 @@ public final class QueueReader {
      */
     @Nullable ServiceError stopReason;
 
+    /**
+     * Why offloaded events were deferred, or null if none were. Returned like {@link #stopReason}.
+     */
+    @Nullable ServiceError bucketError;
+
     /** Whether an event of an ordered queue was deferred, so that later ones must wait. */
     boolean isBlocked;
 
@@ -159,17 +171,34 @@ public final class QueueReader {
                   0,
                   QueueState.CORRUPTION_REASON));
           offset++;
-        } catch (LeaderCallException e) {
-          stopReason = e.error();
-        } catch (BucketUnavailableException e) {
-          stopReason = TieredTopics.toError(e);
         } catch (IOException e) {
-          stopReason = partition.group().readBarrierError().orElseGet(partition::unavailable);
+          offset = onFailure(partition, range, offset, e);
         }
       }
       if (offset < range.end()) {
         unreadAcks.add(new Ack(AckType.RETURN, range.lease(), offset, range.end()));
       }
+    }
+
+    /** Defers the rest of an unreadable segment, or else stops. Returns the next offset to read. */
+    private long onFailure(
+        QueuePartition partition, DeliveryRange range, long offset, IOException failure) {
+      ServiceError error = TieredTopics.bucketErrorOf(failure).orElse(null);
+      if (error != null && range.lease() != 0 && !partition.rules().ordered()) {
+        long end = partition.segmentEndOffset(offset, range.end());
+        long delayMs = BUCKET_RETRY_MS + BUCKET_RETRY_MS_PER_EVENT * (end - offset);
+        unreadAcks.add(new Ack(AckType.DEFER, range.lease(), offset, end, delayMs, ""));
+        bucketError = error;
+        return end;
+      }
+      if (error != null) {
+        stopReason = error;
+      } else if (failure instanceof LeaderCallException call) {
+        stopReason = call.error();
+      } else {
+        stopReason = partition.group().readBarrierError().orElseGet(partition::unavailable);
+      }
+      return offset;
     }
 
     /**
@@ -236,8 +265,9 @@ public final class QueueReader {
 
     ServiceResult<List<QueueEvent>> toResult() {
       collector.releaseUnusedMemory();
-      return events.isEmpty() && stopReason != null
-          ? ServiceResult.rejected(stopReason)
+      ServiceError error = stopReason != null ? stopReason : bucketError;
+      return events.isEmpty() && error != null
+          ? ServiceResult.rejected(error)
           : ServiceResult.ok(events);
     }
   }

@@ -2,6 +2,7 @@ package io.ottla.service.queue;
 
 import io.ottla.cluster.api.QueueQuery;
 import io.ottla.platform.result.Done;
+import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.poll.WaitingClient;
@@ -89,7 +90,9 @@ public final class TakeEvents {
     operation.acknowledgeAndTake();
     operation.awaitEvents();
     return new TakeResult(
-        operation.ackResults, operation.events, Optional.ofNullable(operation.error));
+        operation.ackResults,
+        operation.events,
+        Optional.ofNullable(operation.needsEvents() ? operation.bucketError : operation.error));
   }
 
   /** The state of a single take. Confined to the request's thread. */
@@ -108,6 +111,12 @@ public final class TakeEvents {
 
     private List<QueueEvent> events = List.of();
     private @Nullable ServiceError error;
+
+    /**
+     * Why offloaded events were deferred. The take then tries the other due events, but does not
+     * wait for more, and reports this if it finds none.
+     */
+    private @Nullable ServiceError bucketError;
 
     TakeOperation(ServedQueue queue, TakeRequest request) {
       this.queue = queue;
@@ -204,7 +213,7 @@ public final class TakeEvents {
       }
       while (needsEvents() && !disconnected.isDone() && refreshQueue()) {
         Reservation reservation =
-            shouldWait
+            shouldWait && bucketError == null
                 ? waitQueues.await(queue, maxEvents, deadlineNanos, disconnected)
                 : waitQueues.reserve(queue, 0, maxEvents, false);
         if (reservation != null) {
@@ -217,7 +226,8 @@ public final class TakeEvents {
         // A reservation yields no events if another worker took them first or the log has a gap. In
         // that case, keep retrying for a short time past the deadline.
         long graceNanos = reservation == null ? 0 : TimeUnit.SECONDS.toNanos(1);
-        if (System.nanoTime() - deadlineNanos >= graceNanos) {
+        if (System.nanoTime() - deadlineNanos >= graceNanos
+            || (reservation == null && bucketError != null)) {
           return;
         }
       }
@@ -258,6 +268,12 @@ public final class TakeEvents {
         events =
             unwrapOrSaveError(reader.readLeased(partition, command, result.get(), request.limits()))
                 .orElse(events);
+        if (error != null
+            && error.code() == ErrorCode.BUCKET_UNAVAILABLE
+            && !partition.rules().ordered()) {
+          bucketError = error;
+          error = null;
+        }
         if (events.isEmpty() && !result.get().delivered().isEmpty()) {
           offsetsToLease = Math.max(maxEvents, Math.min(2 * offsetsToLease, Lease.MAX_EVENTS));
         }

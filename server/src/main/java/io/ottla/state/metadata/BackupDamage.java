@@ -2,6 +2,7 @@ package io.ottla.state.metadata;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -83,6 +84,21 @@ public record BackupDamage(
     return objects.stream().filter(object -> object.key.equals(key)).findFirst();
   }
 
+  /** Returns the offsets of a partition whose only copy is damaged, in ascending order. */
+  public List<OffsetRange> unavailableRanges(UUID topicId, int partition) {
+    return objects.stream()
+        .flatMap(object -> object.unavailable.stream())
+        .filter(range -> range.topicId.equals(topicId) && range.partition == partition)
+        .sorted(Comparator.comparingLong(OffsetRange::firstOffset))
+        .toList();
+  }
+
+  /** Returns whether an offset is in one of the {@link #unavailableRanges}. */
+  public boolean isUnavailable(UUID topicId, int partition, long offset) {
+    return unavailableRanges(topicId, partition).stream()
+        .anyMatch(range -> range.firstOffset <= offset && offset < range.nextOffset);
+  }
+
   /** Returns whether the newest restore point is complete, as far as is known. */
   public boolean isRestorable() {
     return objects.stream().noneMatch(DamagedObject::isCurrent);
@@ -97,7 +113,9 @@ public record BackupDamage(
     String others = count == 1 ? "" : " (%s objects are damaged)".formatted(count);
     String consequence;
     if (objects.stream().anyMatch(object -> object.unavailable.isPresent())) {
-      consequence = "offloaded events are unavailable; recover their objects from earlier versions";
+      consequence =
+          "offloaded events are unavailable; recover their objects from earlier versions,"
+              + " or give them up with: ottla backup now --accept-loss";
     } else if (first.isCurrent) {
       consequence = "the newest restore point is unusable until its data has been uploaded again";
     } else {

@@ -84,7 +84,8 @@ final class ScannedPartition {
   private long clockNanos;
   private QueueTable leader;
   private QueueTable follower;
-  private PartitionScanner scanner = new PartitionScanner("t", schemas, ID, this::readClock);
+  private PartitionScanner scanner =
+      new PartitionScanner("t", schemas, ID, _ -> false, this::readClock);
 
   /** The key may be null, and the due time is 0 if there is none. */
   record Event(String key, long dueMs) {}
@@ -205,7 +206,7 @@ final class ScannedPartition {
     follower = leader;
     leader = new QueueTable(() -> limits, () -> 1);
     leader.load(checkpoint);
-    scanner = new PartitionScanner("t", schemas, ID, this::readClock);
+    scanner = new PartitionScanner("t", schemas, ID, _ -> false, this::readClock);
     assertThat(leader.heapBytes()).isEqualTo(follower.heapBytes());
   }
 

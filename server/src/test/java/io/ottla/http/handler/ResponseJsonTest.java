@@ -104,8 +104,8 @@ class ResponseJsonTest {
                 1L << 40,
                 1L << 40,
                 List.of(
-                    new ReplicaDescription(
-                        1, "c1/broker-1/topics/liked-0", 3, 9, 1024, 24, 1000)))));
+                    new ReplicaDescription(1, "c1/broker-1/topics/liked-0", 3, 9, 1024, 24, 1000)),
+                List.of())));
   }
 
   private static ClusterDescription cluster(

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param lastStableOffset the exclusive end of the readable records, which is below {@code
  *     endOffset} while a Kafka transaction is open
  * @param replicaDetails the state of each replica; empty if the response omits it
+ * @param unavailable the offloaded events whose object is known to be missing or corrupt
  */
 public record PartitionDescription(
     int partition,
@@ -23,7 +24,16 @@ public record PartitionDescription(
     long startOffset,
     long endOffset,
     long lastStableOffset,
-    List<Replica> replicaDetails) {
+    List<Replica> replicaDetails,
+    List<Range> unavailable) {
+
+  /**
+   * Consecutive offsets. Immutable.
+   *
+   * @param firstOffset the first offset
+   * @param lastOffset the last offset, inclusive
+   */
+  public record Range(long firstOffset, long lastOffset) {}
 
   /**
    * One broker's replica of a partition. Immutable.
@@ -63,6 +73,9 @@ public record PartitionDescription(
         fields.number("start_offset"),
         fields.number("end_offset"),
         fields.number("last_stable_offset"),
-        fields.objects("replica_details", Replica::of));
+        fields.objects("replica_details", Replica::of),
+        fields.objects(
+            "unavailable",
+            range -> new Range(range.number("first_offset"), range.number("last_offset"))));
   }
 }

@@ -189,7 +189,9 @@ class OttlaAdminTest {
     assertThat(cluster.topics())
         .containsExactly(
             new ClusterDescription.Topic(
-                "liked", List.of(new PartitionDescription(0, 2, List.of(2), 0, 1, 1, List.of()))));
+                "liked",
+                List.of(
+                    new PartitionDescription(0, 2, List.of(2), 0, 1, 1, List.of(), List.of()))));
   }
 
   @Test
@@ -251,7 +253,8 @@ class OttlaAdminTest {
                 3,
                 9,
                 9,
-                List.of(new PartitionDescription.Replica(2, "d", 3, 8, 77, 70))));
+                List.of(new PartitionDescription.Replica(2, "d", 3, 8, 77, 70)),
+                List.of()));
     assertThat(topic.json()).isEqualTo(TOPIC);
   }
 

@@ -6007,6 +6007,13 @@ components:
         start_offset: {description: The offset of the oldest event, type: integer, format: int64}
         end_offset: {description: The offset of the next event to be appended, type: integer, format: int64}
         last_stable_offset: {$ref: '#/components/schemas/LastStableOffset'}
+        unavailable:
+          description: The offloaded events whose object in the bucket is known to be missing or corrupt. Absent if there are none.
+          type: array
+          items:
+            type: object
+            required: [first_offset, last_offset]
+            properties: {first_offset: {type: integer, format: int64}, last_offset: {type: integer, format: int64}}
         waits_for:
           description: The open transaction that holds back the last stable offset
           type: object

@@ -111,6 +111,7 @@ class BucketOutageTest {
 
       pollThroughOutage(
           offsets,
+          List.of(),
           () -> consumer.poll(POLL_TIMEOUT).forEach(record -> offsets.add(record.offset())));
 
       assertThat(offsets).containsExactly(0L, 1L, 2L);
@@ -129,6 +130,7 @@ class BucketOutageTest {
 
       pollThroughOutage(
           deliveries,
+          List.of("2@1"),
           () ->
               consumer
                   .poll(POLL_TIMEOUT)
@@ -137,19 +139,19 @@ class BucketOutageTest {
                           deliveries.add(
                               record.offset() + "@" + record.deliveryCount().orElseThrow())));
 
-      assertThat(deliveries).containsExactly("0@1", "1@1", "2@1");
+      assertThat(deliveries).containsExactlyInAnyOrder("0@1", "1@1", "2@1");
     }
   }
 
-  private void pollThroughOutage(List<?> received, Runnable poll) {
+  private <T> void pollThroughOutage(List<T> received, List<T> duringOutage, Runnable poll) {
     await()
         .pollInSameThread()
         .until(
             () -> {
               poll.run();
-              return failedDownloads() >= 3;
+              return failedDownloads() >= 3 && received.size() >= duringOutage.size();
             });
-    assertThat(received).isEmpty();
+    assertThat(received).isEqualTo(duringOutage);
     bucket.heal();
     await()
         .pollInSameThread()
