@@ -35,6 +35,32 @@ class BackupCommandsTest {
   }
 
   @Test
+  void damageAndAcceptedLossAreListed() {
+    String range = "\"topic\":\"t\",\"partition\":0,\"first_offset\":10,\"last_offset\":19";
+    shell.server.stub(
+        "GET /backup",
+        200,
+        """
+        {"bucket":"/b","clusters":[{"name":"c1","id":"id","state":"damaged",
+        "damage":[{"object":"segment/s","reason":"missing",%s}]}]}
+        """
+            .formatted(range));
+    String point = POINT.replaceFirst("\\{", "{\"lost\":[{" + range + "}],");
+    shell.server.stub("POST /cluster/c1/backup", 200, point);
+    shell.server.stub("POST /restore", 201, point);
+    String offsets = "offsets 10 to 19 of partition 0 of topic t";
+
+    assertThat(shell.run("backup", "status").out()).contains("segment/s is missing", offsets);
+    assertThat(shell.run("backup", "now", "--cluster", "c1", "--accept-loss").err())
+        .contains("lost " + offsets);
+    assertThat(shell.run("restore", "--accept-loss").err()).contains("lost " + offsets);
+    assertThat(shell.server.received())
+        .filteredOn(request -> request.request().startsWith("POST"))
+        .extracting(RecordedRequest::body)
+        .containsExactly("{\"accept_loss\":true}", "{\"accept_loss\":true}");
+  }
+
+  @Test
   void oneOffBackupSendsAnAbsolutePath() {
     shell.server.stub("POST /cluster/c1/backup", 200, POINT);
 

@@ -135,15 +135,25 @@ public final class BackupCommands {
         description = "Resume a fenced backup, and fence any other server that writes it.")
     private @Nullable Boolean takesOver;
 
+    @Option(
+        names = "--accept-loss",
+        description =
+            "Permanently give up the offloaded events whose objects are missing or corrupt.")
+    private @Nullable Boolean acceptsLoss;
+
     @Override
     protected void run(OttlaAdmin admin) {
       String name = Objects.requireNonNullElseGet(cluster.name(), () -> soleClusterName(admin));
       Settings options =
-          Settings.NONE.with("to", to == null ? null : to.toString()).with("take_over", takesOver);
+          Settings.NONE
+              .with("to", to == null ? null : to.toString())
+              .with("take_over", takesOver)
+              .with("accept_loss", acceptsLoss);
       RestorePoint point;
       try (var _ = ProgressReporter.start(console(), () -> currentStep(admin, name))) {
         point = admin.backups().backUp(name, options);
       }
+      point.lost().forEach(range -> console().printMessage("lost " + describe(range)));
       console()
           .printLine(
               json()

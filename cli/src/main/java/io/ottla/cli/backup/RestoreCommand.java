@@ -63,6 +63,11 @@ public final class RestoreCommand extends AdminCommand {
   private @Nullable Boolean isDrill;
 
   @Option(
+      names = "--accept-loss",
+      description = "Leave out the events of segments that are missing or corrupt, and list them.")
+  private @Nullable Boolean acceptsLoss;
+
+  @Option(
       names = "--topic",
       paramLabel = "TOPIC",
       description = "Restore only this topic, into a running cluster. Can be repeated.")
@@ -113,6 +118,9 @@ public final class RestoreCommand extends AdminCommand {
     } else {
       reportTopics(restored);
     }
+    restored
+        .lost()
+        .forEach(range -> console().printMessage("lost " + BackupCommands.describe(range)));
     if (Boolean.TRUE.equals(isDrill)) {
       console()
           .printMessage(
@@ -128,6 +136,7 @@ public final class RestoreCommand extends AdminCommand {
         .with("at", atMs == null ? null : Instant.ofEpochMilli(atMs).toString())
         .with("take_over", takesOver)
         .with("drill", isDrill)
+        .with("accept_loss", acceptsLoss)
         .with("topics", topics)
         .with("into", targetCluster)
         .with("as", newTopicName)

@@ -7,13 +7,16 @@ import io.ottla.storage.bucket.Content;
 import io.ottla.storage.bucket.NoSuchObjectException;
 import io.ottla.storage.bucket.ObjectInfo;
 import io.ottla.storage.bucket.ObjectStore;
+import io.ottla.storage.segment.SegmentSalvage;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.LongConsumer;
@@ -309,6 +312,22 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
     } catch (DamagedArchiveException e) {
       return false;
     }
+  }
+
+  /** Returns a segment's object for its salvage, or empty if it is intact. May download it. */
+  public Optional<SegmentSalvage.DamagedObject> findDamaged(ObjectRef object) throws IOException {
+    long sizeBytes = sizeBytesOf(object.key()).orElse(0L);
+    return sizeBytes == object.sizeBytes() && isIntact(object)
+        ? Optional.empty()
+        : Optional.of(new SegmentSalvage.DamagedObject(this::open, object.key(), sizeBytes));
+  }
+
+  /** Lists the archive, and returns the keys of those objects that are missing or truncated. */
+  public List<String> findAbsent(List<ObjectRef> objects) throws IOException {
+    Set<ObjectInfo> unseen = new LinkedHashSet<>();
+    objects.forEach(object -> unseen.add(new ObjectInfo(object.key(), object.sizeBytes())));
+    forEachPage(page -> page.forEach(unseen::remove));
+    return unseen.stream().map(ObjectInfo::key).toList();
   }
 
   /** Reads the snapshot from which a group is restored. */

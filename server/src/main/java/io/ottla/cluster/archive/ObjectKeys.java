@@ -1,5 +1,6 @@
 package io.ottla.cluster.archive;
 
+import io.ottla.storage.segment.SegmentNames;
 import java.util.Locale;
 import java.util.OptionalLong;
 import java.util.UUID;
@@ -71,6 +72,11 @@ public final class ObjectKeys {
   /** Returns whether a key is that of a manifest or a snapshot, which refer to other objects. */
   public static boolean isDocument(String key) {
     return key.startsWith(MANIFESTS) || (key.startsWith("snapshot/") && key.contains(".json-"));
+  }
+
+  /** Returns whether a key is that of a segment. */
+  public static boolean isSegment(String key) {
+    return key.startsWith("segment/") && key.contains(SegmentNames.LOG_SUFFIX + "-");
   }
 
   /** Returns the generation of an object, or empty if this class did not create the key. */

@@ -5,6 +5,7 @@ import io.ottla.cluster.archive.DamagedArchiveException;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.storage.bucket.BucketException;
+import io.ottla.storage.segment.BucketUnavailableException;
 import java.io.IOException;
 
 /** A failed step of a backup, with the kind of its cause. */
@@ -32,7 +33,8 @@ final class BackupException extends IOException {
       Cause cause =
           switch (failure) {
             case BackupException backup -> backup.kind;
-            case BucketException _, DamagedArchiveException _ -> Cause.BUCKET;
+            case BucketException _, BucketUnavailableException _, DamagedArchiveException _ ->
+                Cause.BUCKET;
             default -> Cause.CLUSTER;
           };
       boolean isDescriptive = cause != Cause.CLUSTER || failure instanceof BackupException;

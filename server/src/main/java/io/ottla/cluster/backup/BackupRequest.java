@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.cluster.api.PeerQueries;
 import io.ottla.cluster.archive.BackupManifest;
+import io.ottla.cluster.archive.EventRange;
 import io.ottla.cluster.archive.ObjectRef;
 import io.ottla.cluster.archive.SnapshotRef;
 import io.ottla.cluster.archive.WalObject;
@@ -224,6 +225,18 @@ sealed interface BackupRequest<R extends Record> extends PeerQueries.NodeQuery<R
     @Override
     public OffloadedObjects execute(BackupParticipant participant) {
       return participant.offloadedSegments().find(Set.copyOf(keys));
+    }
+  }
+
+  /** The first {@link BackupDamage#MAX_OBJECTS} ranges that a node has given up. */
+  record LostEvents(List<EventRange> ranges) {}
+
+  /** Gives up the damaged offloaded segments of the groups that a node leads. */
+  @JsonTypeName("backup_give_up")
+  record GiveUp(UUID cluster, UUID task) implements BackupRequest<Outcome<LostEvents>> {
+    @Override
+    public Outcome<LostEvents> execute(BackupParticipant participant) throws InterruptedException {
+      return participant.giveUp(this);
     }
   }
 }

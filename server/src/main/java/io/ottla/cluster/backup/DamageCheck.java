@@ -14,7 +14,6 @@ import io.ottla.state.metadata.BackupDamage;
 import io.ottla.state.metadata.BackupDamage.DamagedObject;
 import io.ottla.state.metadata.BackupDamage.OffsetRange;
 import io.ottla.state.metadata.BackupDamage.Reason;
-import io.ottla.storage.bucket.ObjectInfo;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -26,7 +25,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
 
 /**
  * Determines the damage of a backup. It compares a listing of the bucket with the newest restore
@@ -140,13 +138,8 @@ final class DamageCheck {
     long number = Math.max(restorePoint, archive.newestNumber());
     try (RestorePoint point = RestorePoint.load(archive, archive.manifest(number))) {
       List<ObjectRef> objects = point.objects();
-      Set<ObjectInfo> unseen =
-          new TreeSet<>(
-              Comparator.comparing(ObjectInfo::key).thenComparingLong(ObjectInfo::sizeBytes));
-      objects.forEach(object -> unseen.add(new ObjectInfo(object.key(), object.sizeBytes())));
-      archive.forEachPage(page -> page.forEach(unseen::remove));
-      for (ObjectInfo object : unseen) {
-        unlistedCount += addCandidate(object.key(), false) ? 0 : 1;
+      for (String key : archive.findAbsent(objects)) {
+        unlistedCount += addCandidate(key, false) ? 0 : 1;
       }
       objects.stream()
           .filter(object -> candidates.contains(object.key()))

@@ -1,18 +1,29 @@
 package io.ottla.cluster.backup;
 
+import io.ottla.cluster.archive.ClusterArchive;
+import io.ottla.cluster.archive.EventRange;
 import io.ottla.cluster.archive.ObjectRef;
+import io.ottla.cluster.backup.BackupRequest.LostEvents;
 import io.ottla.cluster.backup.BackupRequest.OffloadedObject;
 import io.ottla.cluster.backup.BackupRequest.OffloadedObjects;
 import io.ottla.state.datagroup.PartitionReplica;
+import io.ottla.state.metadata.BackupDamage;
 import io.ottla.state.metadata.BackupDamage.OffsetRange;
 import io.ottla.storage.log.LogTiering;
+import io.ottla.storage.segment.SegmentSalvage;
+import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The offloaded segments of the partitions that this node leads. Thread-safe. */
 record OffloadedSegments(BackupHost host) {
+  private static final Logger LOG = LoggerFactory.getLogger(OffloadedSegments.class);
+
   /** Returns the segments whose objects have one of these keys. */
   OffloadedObjects find(Set<String> keys) {
     List<Integer> groups = new ArrayList<>();
@@ -37,5 +48,64 @@ record OffloadedSegments(BackupHost host) {
       }
     }
     return new OffloadedObjects(groups, found);
+  }
+
+  /**
+   * Replaces each segment whose object is missing, truncated or known to be corrupt with its intact
+   * batches. Examines each such object again first. Blocks for the bucket and for replication.
+   */
+  LostEvents giveUpDamaged(ClusterArchive archive) throws IOException {
+    if (!host.awaitCurrentView()) {
+      throw BackupException.noLeader(0);
+    }
+    List<EventRange> lost = new ArrayList<>();
+    List<LedSegment> segments = new ArrayList<>();
+    for (int group = 1; group <= host.identity().dataGroupCount(); group++) {
+      for (PartitionReplica replica : host.ledPartitions(group).orElse(List.of())) {
+        for (LogTiering.Offloaded segment : replica.offloadedSegments()) {
+          segments.add(
+              new LedSegment(
+                  group, replica, ObjectRef.of(segment.object()), segment.firstOffset()));
+        }
+      }
+    }
+    Set<String> suspects =
+        new HashSet<>(archive.findAbsent(segments.stream().map(LedSegment::object).toList()));
+    host.view().backupDamage().objects().forEach(object -> suspects.add(object.key()));
+    for (LedSegment segment : segments) {
+      if (suspects.contains(segment.object().key())) {
+        Optional<SegmentSalvage.DamagedObject> damaged = archive.findDamaged(segment.object());
+        if (damaged.isPresent()) {
+          segment
+              .replica()
+              .salvage(
+                  damaged.get(),
+                  command -> host.apply(segment.group(), command),
+                  part -> lost.add(onLost(segment, part)));
+        }
+      }
+    }
+    return new LostEvents(EventRange.merge(lost).stream().limit(BackupDamage.MAX_OBJECTS).toList());
+  }
+
+  private record LedSegment(
+      int group, PartitionReplica replica, ObjectRef object, long firstOffset) {}
+
+  private EventRange onLost(LedSegment segment, SegmentSalvage.Part part) {
+    var range =
+        new EventRange(
+            segment.replica().topicName(),
+            segment.replica().partition(),
+            Math.max(part.firstOffset(), segment.firstOffset()),
+            part.nextOffset() - 1);
+    LOG.warn(
+        "gave up events whose only copy is damaged: cluster={} topic={} partition={} firstOffset={}"
+            + " lastOffset={}",
+        host.identity().name(),
+        range.topic(),
+        range.partition(),
+        range.firstOffset(),
+        range.lastOffset());
+    return range;
   }
 }

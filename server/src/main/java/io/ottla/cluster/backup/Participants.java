@@ -1,12 +1,16 @@
 package io.ottla.cluster.backup;
 
 import io.ottla.cluster.archive.ClusterArchive;
+import io.ottla.cluster.archive.EventRange;
 import io.ottla.cluster.archive.ObjectRef;
 import io.ottla.cluster.archive.SnapshotRef;
 import io.ottla.cluster.backup.BackupRequest.Announce;
+import io.ottla.cluster.backup.BackupRequest.GiveUp;
 import io.ottla.cluster.backup.BackupRequest.Inspect;
 import io.ottla.cluster.backup.BackupRequest.LeaderReport;
 import io.ottla.cluster.backup.BackupRequest.LeaderReports;
+import io.ottla.cluster.backup.BackupRequest.LostEvents;
+import io.ottla.cluster.backup.BackupRequest.Outcome;
 import io.ottla.cluster.backup.BackupRequest.Position;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -18,6 +22,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 
@@ -82,6 +87,25 @@ record Participants(BackupHost host, BackupParticipant local) {
       leaders.add(leader);
     }
     return leaders;
+  }
+
+  /**
+   * Starts or polls a task on all nodes that respond.
+   *
+   * @return the events that they have given up, or empty while one of them is still working
+   */
+  Optional<List<EventRange>> giveUp(GiveUp request) throws IOException {
+    List<Outcome<LostEvents>> outcomes = new ArrayList<>(host.peers().queryAll(request).values());
+    outcomes.add(call(LOCAL, request));
+    List<EventRange> lost = new ArrayList<>();
+    for (Outcome<LostEvents> outcome : outcomes) {
+      Optional<LostEvents> result = outcome.orThrow();
+      if (result.isEmpty()) {
+        return Optional.empty();
+      }
+      lost.addAll(result.get().ranges());
+    }
+    return Optional.of(EventRange.merge(lost));
   }
 
   /** Informs all nodes that respond. */

@@ -174,7 +174,8 @@ final class SnapshotUploader {
         if (!ParallelIo.map(samples, PARALLEL_FILES, archive::contains).contains(true)) {
           throw new BackupException(
               BackupException.Cause.BUCKET,
-              "bucket %s does not have the offloaded segments: copy %s from the previous bucket"
+              ("bucket %s does not have the offloaded segments: copy %s from the previous bucket,"
+                      + " or give them up with: ottla backup now --take-over --accept-loss")
                   .formatted(archive.store().location(), archive.directory()));
         }
       }

@@ -12,6 +12,7 @@ import io.ottla.platform.memory.HeapLimit;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.api.Entry;
+import io.ottla.state.datagroup.CheckpointedLog;
 import io.ottla.state.datagroup.CommandResult;
 import io.ottla.state.datagroup.DataCommand;
 import io.ottla.state.datagroup.DataEntryCodec;
@@ -89,16 +90,17 @@ final class Replay implements AutoCloseable {
     this.lastIndexes = point.manifest().groups().stream().mapToLong(GroupCut::index).toArray();
   }
 
-  /** Brings these groups to the cut. Called once. */
+  /** Brings these groups to the cut, with all their events. Called once. */
   void load(Set<Integer> groups, RestoreProgress progress) throws IOException {
+    load(groups, RestoreScope.ALL, progress);
+  }
+
+  /** Like {@link #load(Set, RestoreProgress)}, with only the events in a scope. */
+  void load(Set<Integer> groups, RestoreScope scope, RestoreProgress progress) throws IOException {
     ClusterArchive archive = point.archive();
     long snapshotBytes = 0;
     for (int group : groups) {
-      snapshotBytes +=
-          readSnapshot(group).partitions().stream()
-              .flatMap(partition -> partition.files().stream())
-              .mapToLong(Snapshot.StoredFile::sizeBytes)
-              .sum();
+      snapshotBytes += new SnapshotFiles(archive, readSnapshot(group), scope).sizeBytes();
     }
     long walBytes =
         point.wal().stream()
@@ -115,7 +117,7 @@ final class Replay implements AutoCloseable {
         if (group == 0) {
           metadata.loadSnapshot();
         } else {
-          memory.enforce(() -> loadDataGroup(group, openFiles, downloaded));
+          memory.enforce(() -> loadDataGroup(group, scope, openFiles, downloaded));
         }
       } catch (IllegalArgumentException e) {
         throw invalidState(group, e);
@@ -174,7 +176,8 @@ final class Replay implements AutoCloseable {
     return point.archive().snapshot(point.manifest().groups().get(group));
   }
 
-  private void loadDataGroup(int group, OpenFileCache openFiles, ProgressCounter downloaded)
+  private void loadDataGroup(
+      int group, RestoreScope scope, OpenFileCache openFiles, ProgressCounter downloaded)
       throws IOException {
     Snapshot snapshot = readSnapshot(group);
     String key = snapshot.checkpoint().key();
@@ -183,7 +186,7 @@ final class Replay implements AutoCloseable {
     // Snapshots come from different brokers and times, so their directory names can collide.
     Path directory = scratch.path().resolve("group-" + group);
     Disk disk = scratch.disk();
-    byte[] state = download(snapshot, directory, downloaded);
+    byte[] state = download(group, snapshot, scope, directory, downloaded);
     dataGroups.put(
         group,
         new DataGroupStateMachine(
@@ -200,12 +203,18 @@ final class Replay implements AutoCloseable {
   }
 
   /** Returns only the state, so that the checkpoint's copy is freed before it is decoded. */
-  private byte[] download(Snapshot snapshot, Path directory, ProgressCounter downloaded)
+  private byte[] download(
+      int group, Snapshot snapshot, RestoreScope scope, Path directory, ProgressCounter downloaded)
       throws IOException {
-    Checkpoint checkpoint = point.archive().checkpoint(snapshot);
+    var files = new SnapshotFiles(point.archive(), snapshot, scope);
+    Checkpoint checkpoint = files.withoutReplacedFiles(point.archive().checkpoint(snapshot));
     SnapshotDownload.writeFiles(
         point.archive(), snapshot, checkpoint, scratch.disk(), directory, downloaded::add);
-    return checkpoint.stateBytes();
+    if (scope.equals(RestoreScope.ALL) || checkpoint.files().isEmpty()) {
+      return checkpoint.stateBytes();
+    }
+    return CheckpointedLog.replaceAll(
+        group, checkpoint, log -> files.writeReplacements(log, scratch.disk(), directory));
   }
 
   /**

@@ -47,6 +47,17 @@ public final class ReplayedCluster implements LogBounds, AutoCloseable {
   static ReplayedCluster open(
       SelectedBackup backup, ScratchDirectory scratch, long maxStateBytes, RestoreProgress progress)
       throws IOException {
+    return open(backup, RestoreScope.ALL, scratch, maxStateBytes, progress);
+  }
+
+  /** Replays all state of a backup, but only the events in a scope. */
+  static ReplayedCluster open(
+      SelectedBackup backup,
+      RestoreScope scope,
+      ScratchDirectory scratch,
+      long maxStateBytes,
+      RestoreProgress progress)
+      throws IOException {
     Replay replay =
         new Replay(
             backup.point(),
@@ -58,11 +69,12 @@ public final class ReplayedCluster implements LogBounds, AutoCloseable {
           backup.point().manifest().groups().stream()
               .map(GroupCut::group)
               .collect(Collectors.toSet()),
+          scope,
           progress);
       replay.fenceTransactionalIds();
       deliverOutboxes(replay);
       abortOrphanedTransactions(replay);
-      return new ReplayedCluster(replay, backup.summary());
+      return new ReplayedCluster(replay, backup.summary().withLost(scope.lost()));
     } catch (IOException | RuntimeException e) {
       replay.close();
       throw e;

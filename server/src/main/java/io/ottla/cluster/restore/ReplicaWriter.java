@@ -26,6 +26,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 
@@ -73,7 +74,9 @@ final class ReplicaWriter {
                 scratch,
                 request.counters().term(),
                 ReplayMemory.of(freeStateBytes, replicasPerGroup))) {
-      replay.load(groups.stream().map(GroupSpec::number).collect(Collectors.toSet()), progress);
+      var scope = new RestoreScope(Optional.empty(), Set.copyOf(request.damagedKeys()), List.of());
+      replay.load(
+          groups.stream().map(GroupSpec::number).collect(Collectors.toSet()), scope, progress);
       replay.fenceTransactionalIds();
       replay.fenceConsumers();
       for (GroupSpec group : groups) {

@@ -1,6 +1,8 @@
 package io.ottla.cluster.restore;
 
+import io.ottla.cluster.archive.EventRange;
 import java.time.Instant;
+import java.util.List;
 
 /**
  * Describes the restore point that an operation has used. Immutable.
@@ -9,6 +11,17 @@ import java.time.Instant;
  * @param time everything that was acknowledged before this time is included
  * @param objects the number of objects that it consists of
  * @param sizeBytes their total size
+ * @param lost the events that a restore has left out, because their objects are damaged
  */
 public record RestorePointSummary(
-    String cluster, long restorePoint, Instant time, long objects, long sizeBytes) {}
+    String cluster,
+    long restorePoint,
+    Instant time,
+    long objects,
+    long sizeBytes,
+    List<EventRange> lost) {
+  /** Returns a copy for a restore that has done without these events. */
+  public RestorePointSummary withLost(List<EventRange> ranges) {
+    return new RestorePointSummary(cluster, restorePoint, time, objects, sizeBytes, ranges);
+  }
+}

@@ -18,6 +18,9 @@ import java.io.InterruptedIOException;
 public final class RestoreRejectedException extends IOException {
   private static final long serialVersionUID = 1L;
 
+  /** Ends the message about a damaged segment. */
+  static final String ACCEPT_LOSS_HINT = ". A restore with --accept-loss leaves out damaged events";
+
   private final transient ServiceError error;
 
   public RestoreRejectedException(ServiceError error) {
@@ -49,8 +52,9 @@ public final class RestoreRejectedException extends IOException {
           CorruptEntryException _ ->
           ServiceError.of(ErrorCode.DAMAGED_BACKUP, "the backup is damaged: " + message);
       case UnsupportedArchiveException _ -> ServiceError.of(ErrorCode.RESTORE_FAILED, message);
-      case BucketException _, BucketUnavailableException _ ->
-          ServiceError.of(ErrorCode.BUCKET_UNAVAILABLE, message);
+      case BucketUnavailableException _ ->
+          ServiceError.of(ErrorCode.BUCKET_UNAVAILABLE, message + ACCEPT_LOSS_HINT);
+      case BucketException _ -> ServiceError.of(ErrorCode.BUCKET_UNAVAILABLE, message);
       case DiskReserveException _ ->
           ServiceError.diskFull("the backup does not fit on the disk: " + message);
       case InterruptedIOException _ -> ServiceError.of(ErrorCode.NOT_READY, message);

@@ -107,10 +107,11 @@ public final class RestoreStaging implements AutoCloseable {
                 "the server has no bucket: start it with --bucket, or restore with --from"));
   }
 
-  /** Replays a whole backup, in a directory that the next startup empties. */
-  public ReplayedCluster replay(SelectedBackup backup, RestoreProgress progress)
+  /** Replays all groups of a backup, in a directory that the next startup empties. */
+  public ReplayedCluster replay(SelectedBackup backup, RestoreScope scope, RestoreProgress progress)
       throws IOException {
-    return ReplayedCluster.open(backup, roots.getFirst(), freeStateBytes.getAsLong(), progress);
+    return ReplayedCluster.open(
+        backup, scope, roots.getFirst(), freeStateBytes.getAsLong(), progress);
   }
 
   /** Starts the work for a request unless it is known, and waits briefly for it to end. */

@@ -11,15 +11,14 @@ import io.ottla.platform.concurrent.ParallelIo;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.state.metadata.BackupDamage;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterView;
-import io.ottla.storage.bucket.ObjectInfo;
 import io.ottla.storage.bucket.ObjectStore;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -70,7 +69,10 @@ public record SelectedBackup(RestorePoint point, BackupManifest newest, List<Obj
       } catch (DamagedArchiveException e) {
         return ServiceResult.rejected(
             ErrorCode.DAMAGED_BACKUP,
-            e.getMessage() + ": " + suggestEarlier(archive, newest, number, e.key()));
+            e.getMessage()
+                + ": "
+                + suggestEarlier(archive, newest, number, e.key())
+                + (ObjectKeys.isSegment(e.key()) ? RestoreRejectedException.ACCEPT_LOSS_HINT : ""));
       }
     } catch (IOException e) {
       return ServiceResult.rejected(RestoreRejectedException.errorOf(e));
@@ -215,7 +217,8 @@ public record SelectedBackup(RestorePoint point, BackupManifest newest, List<Obj
         point.manifest().number(),
         timeOf(point.manifest()),
         objects.size(),
-        objects.stream().mapToLong(ObjectRef::sizeBytes).sum());
+        objects.stream().mapToLong(ObjectRef::sizeBytes).sum(),
+        List.of());
   }
 
   /** Reads the metadata at the restore point, without downloading any segment. */
@@ -272,13 +275,20 @@ public record SelectedBackup(RestorePoint point, BackupManifest newest, List<Obj
         Math.min(raised.producers() + skippedIds, Integer.MAX_VALUE));
   }
 
-  /** Lists the archive, and throws if one of the {@link #objects} is missing or truncated. */
+  /**
+   * Lists the archive, and throws if one of the {@link #objects} is missing or truncated. Also
+   * verifies those that the cluster knew to be damaged.
+   */
   public void requireAllObjects() throws IOException {
-    Set<ObjectInfo> unseen = new LinkedHashSet<>();
-    objects.forEach(object -> unseen.add(new ObjectInfo(object.key(), object.sizeBytes())));
-    point.archive().forEachPage(page -> page.forEach(unseen::remove));
-    if (!unseen.isEmpty()) {
-      throw new DamagedArchiveException(unseen.iterator().next().key(), "is missing or truncated");
+    List<String> absent = point.archive().findAbsent(objects);
+    if (!absent.isEmpty()) {
+      throw new DamagedArchiveException(absent.getFirst(), "is missing or truncated");
+    }
+    BackupDamage known = readMetadata().backupDamage();
+    for (ObjectRef object : objects) {
+      if (known.find(object.key()).isPresent()) {
+        point.archive().verify(object);
+      }
     }
   }
 

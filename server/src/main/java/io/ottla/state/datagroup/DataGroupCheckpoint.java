@@ -376,4 +376,20 @@ record DataGroupCheckpoint(
     }
     return partitions;
   }
+
+  /** Returns a copy with other logs, which are in the order of the partitions. */
+  DataGroupCheckpoint withLogs(List<LogCheckpoint> logs) {
+    List<PartitionCheckpoint> replaced = new ArrayList<>();
+    for (PartitionCheckpoint old : partitions) {
+      replaced.add(
+          new PartitionCheckpoint(
+              old.metadata(),
+              old.config(),
+              logs.get(replaced.size()),
+              old.producers(),
+              old.kafkaProducers(),
+              old.ids()));
+    }
+    return new DataGroupCheckpoint(group, replaced, expired, splitCheckpoints, components);
+  }
 }

@@ -78,7 +78,7 @@ public final class OfflineDataGroup {
 
   /** Makes all offloaded segments local, so that the state no longer depends on their bucket. */
   public void downloadOffloadedSegments(Downloader downloader) throws IOException {
-    List<DataGroupCheckpoint.PartitionCheckpoint> partitions = new ArrayList<>();
+
     for (DataGroupCheckpoint.PartitionCheckpoint partition : checkpoint.partitions()) {
       for (SegmentSummary segment : partition.log().segments()) {
         RemoteSegment object = partition.log().remoteSegments().get(segment.baseOffset());
@@ -90,22 +90,12 @@ public final class OfflineDataGroup {
           downloader.download(object, segment.sizeBytes(), file);
         }
       }
-      partitions.add(
-          new DataGroupCheckpoint.PartitionCheckpoint(
-              partition.metadata(),
-              partition.config(),
-              partition.log().withoutRemoteSegments(),
-              partition.producers(),
-              partition.kafkaProducers(),
-              partition.ids()));
     }
     checkpoint =
-        new DataGroupCheckpoint(
-            checkpoint.group(),
-            partitions,
-            checkpoint.expired(),
-            checkpoint.splitCheckpoints(),
-            checkpoint.components());
+        checkpoint.withLogs(
+            checkpoint.partitions().stream()
+                .map(partition -> partition.log().withoutRemoteSegments())
+                .toList());
   }
 
   /**

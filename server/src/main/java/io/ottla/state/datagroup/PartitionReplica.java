@@ -1,5 +1,6 @@
 package io.ottla.state.datagroup;
 
+import io.ottla.platform.concurrent.ParallelIo;
 import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.PartitionConfig;
 import io.ottla.state.producer.KafkaProducerStates;
@@ -10,6 +11,7 @@ import io.ottla.storage.log.LogRepair;
 import io.ottla.storage.log.LogTiering;
 import io.ottla.storage.log.PartitionLog;
 import io.ottla.storage.log.RemoteExtent;
+import io.ottla.storage.segment.SegmentSalvage;
 import io.ottla.storage.segment.SegmentSummary;
 import java.io.IOException;
 import java.util.List;
@@ -17,6 +19,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
 
 /**
  * The local replica of one partition: its log, configuration and producer state. Modified only by
@@ -161,6 +164,19 @@ public final class PartitionReplica {
     return log.tiering()
         .nextRecall(belowOffset, maxBytes)
         .map(recall -> new DataCommand.RecallBatches(topicId(), partition(), recall));
+  }
+
+  /** Replaces an offloaded segment with what is left of it; see {@link LogTiering#salvage}. */
+  public void salvage(
+      SegmentSalvage.DamagedObject object,
+      ParallelIo.IoConsumer<DataCommand> apply,
+      Consumer<SegmentSalvage.Part> onLost)
+      throws IOException {
+    log.tiering()
+        .salvage(
+            object,
+            recall -> apply.accept(new DataCommand.RecallBatches(topicId(), partition(), recall)),
+            onLost);
   }
 
   /**

@@ -1,15 +1,18 @@
 package io.ottla.storage.log;
 
+import io.ottla.platform.concurrent.ParallelIo;
 import io.ottla.storage.record.BatchFormat;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.segment.RemoteSegment;
 import io.ottla.storage.segment.Segment;
+import io.ottla.storage.segment.SegmentSalvage;
 import io.ottla.storage.segment.SegmentSummary;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /**
  * Moves the closed segments of a log between the disk and the bucket. Only the log's writer calls
@@ -132,6 +135,37 @@ public final class LogTiering {
       }
     }
     return Optional.empty();
+  }
+
+  /**
+   * Recalls what is left of an offloaded segment whose object is damaged. Blocks for the bucket,
+   * and does nothing if the log no longer has that object.
+   *
+   * @param apply has all replicas {@link #recall} a step, or throws
+   * @param onLost receives each part whose records are lost, once its step has been applied
+   */
+  public void salvage(
+      SegmentSalvage.DamagedObject object,
+      ParallelIo.IoConsumer<Recall> apply,
+      Consumer<SegmentSalvage.Part> onLost)
+      throws IOException {
+    List<AbortIndex> abortIndexes = log.transactions().indexes();
+    for (Segment segment : log.currentSegments()) {
+      if (segment.remoteObject().filter(remote -> remote.key().equals(object.key())).isEmpty()) {
+        continue;
+      }
+      var salvage = new SegmentSalvage(object, segment.bounds(), log.epochs(), log.startOffset());
+      for (SegmentSalvage.Part part : salvage.findParts().reversed()) {
+        if (part.nextOffset() > log.startOffset()) {
+          ByteBuffer batches = log.reader().stripAborted(salvage.read(part), abortIndexes);
+          apply.accept(
+              new Recall(segment.baseOffset(), part.nextOffset(), part.positionBytes(), batches));
+          if (part.isLost()) {
+            onLost.accept(part);
+          }
+        }
+      }
+    }
   }
 
   /**

@@ -44,7 +44,8 @@ final class RemoteSegmentReader {
     while (true) {
       try {
         return lookup.apply(
-            segment.reader(new ObjectFile(waits), verifier), indexes(segment, waits));
+            segment.reader(new ObjectFile(store, object, waits), verifier),
+            indexes(segment, waits));
       } catch (CorruptBatchException e) {
         if (isRetry || System.nanoTime() - nextEvictionNanos < 0) {
           store.onFailure(object, true);
@@ -83,13 +84,7 @@ final class RemoteSegmentReader {
   }
 
   /** The object's batches as a read-only file. */
-  private final class ObjectFile implements DiskFile {
-    private final boolean waits;
-
-    ObjectFile(boolean waits) {
-      this.waits = waits;
-    }
-
+  record ObjectFile(RemoteLogStore store, RemoteSegment object, boolean waits) implements DiskFile {
     @Override
     public int read(ByteBuffer target, long positionBytes) throws IOException {
       int count = Math.clamp(sizeBytes() - positionBytes, 0, target.remaining());

@@ -16,6 +16,7 @@ import io.ottla.replication.api.LeaderJournal.PinnedCheckpoint;
 import io.ottla.replication.api.MissingEntryException;
 import io.ottla.replication.api.WriteBarrier;
 import io.ottla.replication.rpc.RpcDispatcher;
+import io.ottla.state.datagroup.DataCommand;
 import io.ottla.state.datagroup.PartitionReplica;
 import io.ottla.state.metadata.BackupDamage;
 import io.ottla.state.metadata.BackupWriters;
@@ -386,8 +387,13 @@ final class SimulatedCluster {
     }
 
     @Override
+    public void apply(int group, DataCommand command) {
+      throw new AssertionError("the cluster has no partitions");
+    }
+
+    @Override
     public boolean setDamage(long term, BackupDamage damage) {
-      apply(new MetadataCommand.SetBackupDamage(damage));
+      SimulatedCluster.this.apply(new MetadataCommand.SetBackupDamage(damage));
       return true;
     }
 
@@ -401,7 +407,7 @@ final class SimulatedCluster {
       if (term != journals.getFirst().term) {
         return false;
       }
-      apply(new MetadataCommand.SetBackupWriters(writers));
+      SimulatedCluster.this.apply(new MetadataCommand.SetBackupWriters(writers));
       return true;
     }
 

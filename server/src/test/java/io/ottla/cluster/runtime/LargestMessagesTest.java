@@ -96,9 +96,7 @@ class LargestMessagesTest {
         MessageShape.of(NODES, ClusterIdentity.MAX_BROKERS, 3).withText(1024),
         "fetch_deployment_view submit_deployment_command fence_quorum bootstrap_voter");
     add(MessageShape.of(NODES), "inspect_quorum");
-    add(
-        MessageShape.of(ClusterIdentity.MAX_BROKERS).withText(1024),
-        "stage_restore cancel_restore");
+    add(MessageShape.of(BackupDamage.MAX_OBJECTS).withText(1024), "stage_restore cancel_restore");
     add(
         MessageShape.of(ClusterIdentity.MAX_BROKERS + 1),
         "backup_inspect backup_hold backup_release backup_announce backup_upload_snapshot");
@@ -107,7 +105,7 @@ class LargestMessagesTest {
     add(MessageShape.of(1), "backup_progress");
     add(
         MessageShape.of(BackupDamage.MAX_OBJECTS),
-        "backup_report_damage backup_check backup_find_offloaded");
+        "backup_report_damage backup_check backup_find_offloaded backup_give_up");
     // The pools for metadata are a ninth of the heap. The cached entries have 1 MiB in all.
     long metadataBytes = HEAP_BYTES / 9 + LIMITS.of(StateKind.SCHEMAS);
     add(MessageShape.of(256).withText(4096).withBuffers(metadataBytes), "metadata_changes");

@@ -9,6 +9,7 @@ import java.util.List;
  *
  * @param cluster the name of the target cluster
  * @param time the time of the restore point
+ * @param lost the events that any restore with {@code accept_loss} has left out
  * @param topics the names of the restored topics
  * @param groups the number of consumer groups whose committed offsets were restored
  * @param continuedQueues the existing queues and webhooks that skip the restored events, except
@@ -23,6 +24,7 @@ import java.util.List;
 public record RestoredBackup(
     String cluster,
     Instant time,
+    List<EventRange> lost,
     List<String> topics,
     long groups,
     List<String> continuedQueues,
@@ -35,6 +37,7 @@ public record RestoredBackup(
     return new RestoredBackup(
         fields.text("cluster"),
         fields.instant("time"),
+        fields.objects("lost", EventRange::of),
         fields.texts("topics"),
         fields.count("groups"),
         fields.texts("continued_queues"),

@@ -4,6 +4,7 @@ import static io.ottla.http.routing.RequestHandler.orProblem;
 import static io.ottla.security.authorization.Action.OPERATE;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.ottla.cluster.archive.EventRange;
 import io.ottla.cluster.restore.RestorePointSummary;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.json.InvalidJsonException;
@@ -21,7 +22,6 @@ import io.ottla.service.admin.backup.BackupListing;
 import io.ottla.service.admin.backup.BackupProgress;
 import io.ottla.service.admin.backup.BackupSelector;
 import io.ottla.service.admin.backup.Backups;
-import io.ottla.service.admin.backup.EventRange;
 import io.ottla.service.admin.backup.RestoreBackup;
 import io.ottla.service.admin.backup.RestoreStatus;
 import io.ottla.storage.bucket.BucketUrl;
@@ -44,6 +44,7 @@ public final class BackupRoutes {
           "at",
           "take_over",
           "drill",
+          "accept_loss",
           "topics",
           "into",
           "as",
@@ -157,27 +158,37 @@ public final class BackupRoutes {
         200, new BackupProgressJson(step.phase(), step.doneBytes(), step.totalBytes()));
   }
 
-  record RestorePointJson(String cluster, long restorePoint, Instant time) {}
+  record RestorePointJson(
+      String cluster,
+      long restorePoint,
+      Instant time,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<EventRange> lost) {}
 
   /**
    * {@code POST /cluster/{name}/backup}: waits for a restore point that has all acknowledged
    * changes.
    */
   private Reply backUp(Request request) throws InvalidJsonException, ProblemException {
-    Fields fields = request.fields(Set.of("to", "take_over"));
+    Fields fields = request.fields(Set.of("to", "take_over", "accept_loss"));
     Optional<BucketUrl> to = parseLocation(request, fields, "to");
     boolean takesOver = fields.bool("take_over").orElse(false);
-    if (takesOver && to.isPresent()) {
-      throw fields.invalid("take_over", "cannot be combined with \"to\"");
+    boolean acceptsLoss = fields.bool("accept_loss").orElse(false);
+    if ((takesOver || acceptsLoss) && to.isPresent()) {
+      throw fields.invalid(
+          takesOver ? "take_over" : "accept_loss", "cannot be combined with \"to\"");
     }
     String cluster = request.pathParameter(0);
     Backups.CompletedBackup backup =
         orProblem(
             to.isPresent()
                 ? services.backups().backUpTo(cluster, to.get())
-                : services.backups().backUp(cluster, takesOver));
+                : acceptsLoss
+                    ? services.backups().backUpAcceptingLoss(cluster, takesOver)
+                    : services.backups().backUp(cluster, takesOver));
     return Reply.json(
-        200, new RestorePointJson(backup.cluster(), backup.restorePoint(), backup.time()));
+        200,
+        new RestorePointJson(
+            backup.cluster(), backup.restorePoint(), backup.time(), backup.lost()));
   }
 
   record RestoreStatusJson(
@@ -204,7 +215,10 @@ public final class BackupRoutes {
     Fields fields = request.fields(RESTORE_FIELDS);
     var selector =
         new BackupSelector(
-            parseLocation(request, fields, "from"), fields.text("cluster"), parseTime(fields));
+            parseLocation(request, fields, "from"),
+            fields.text("cluster"),
+            parseTime(fields),
+            fields.bool("accept_loss").orElse(false));
     return fields.has("topics") || fields.has("into") || fields.has("as")
         ? restoreTopics(selector, fields)
         : restoreCluster(selector, fields);
@@ -229,7 +243,8 @@ public final class BackupRoutes {
                             .restoreBackup()
                             .restoreCluster(selector, takesOver, isDrill, progress)));
     return Reply.json(
-        201, new RestorePointJson(point.cluster(), point.restorePoint(), point.time()));
+        201,
+        new RestorePointJson(point.cluster(), point.restorePoint(), point.time(), point.lost()));
   }
 
   record RestoredJson(
@@ -238,6 +253,7 @@ public final class BackupRoutes {
       Instant time,
       List<String> topics,
       long groups,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<EventRange> lost,
       @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> continuedQueues,
       @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> replayedQueues,
       @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> missingQueues,
@@ -272,6 +288,7 @@ public final class BackupRoutes {
             restored.source().time(),
             restored.topics(),
             restored.groups(),
+            restored.source().lost(),
             request.replaysQueues() ? List.of() : restored.existingQueues(),
             request.replaysQueues() ? restored.existingQueues() : List.of(),
             restored.missingQueues(),

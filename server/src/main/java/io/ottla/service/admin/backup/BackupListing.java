@@ -4,6 +4,7 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.ottla.cluster.archive.BackupManifest;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.DamagedArchiveException;
+import io.ottla.cluster.archive.EventRange;
 import io.ottla.cluster.archive.ObjectKeys;
 import io.ottla.cluster.archive.UnsupportedArchiveException;
 import io.ottla.cluster.backup.BackupStatus;

@@ -11,6 +11,12 @@ import java.util.Optional;
  * @param cluster the cluster's name or, if several have had it, {@code <name>-<id>}; may be empty
  *     if the store has only one cluster
  * @param at selects the newest restore point that is not later; empty for the newest of all
+ * @param acceptsLoss whether to do without the damaged batches of segments
  */
 public record BackupSelector(
-    Optional<BucketUrl> from, Optional<String> cluster, Optional<Instant> at) {}
+    Optional<BucketUrl> from, Optional<String> cluster, Optional<Instant> at, boolean acceptsLoss) {
+  /** Selects a restore point that must be intact. */
+  public BackupSelector(Optional<BucketUrl> from, Optional<String> cluster, Optional<Instant> at) {
+    this(from, cluster, at, false);
+  }
+}

@@ -2,6 +2,7 @@ package io.ottla.service.admin.backup;
 
 import io.ottla.cluster.archive.BackupManifest;
 import io.ottla.cluster.archive.ClusterArchive;
+import io.ottla.cluster.archive.EventRange;
 import io.ottla.cluster.archive.UnsupportedArchiveException;
 import io.ottla.cluster.backup.BackupStatus;
 import io.ottla.cluster.backup.ClusterArchiver;
@@ -62,8 +63,17 @@ public final class Backups {
     this.deployment = deployment;
   }
 
-  /** A restore point that contains everything acknowledged before it was requested. */
-  public record CompletedBackup(String cluster, long restorePoint, Instant time) {}
+  /**
+   * A restore point that contains everything acknowledged before it was requested.
+   *
+   * @param lost the events that the request has given up
+   */
+  public record CompletedBackup(
+      String cluster, long restorePoint, Instant time, List<EventRange> lost) {
+    CompletedBackup withLost(List<EventRange> ranges) {
+      return new CompletedBackup(cluster, restorePoint, time, ranges);
+    }
+  }
 
   /** Returns the configured bucket, if any. */
   public Optional<Bucket> bucket() {
@@ -124,6 +134,35 @@ public final class Backups {
             .then(cluster -> upload(cluster, archiver -> archiver.backUpNow(takesOver))));
   }
 
+  /** Like {@link #backUp}, but gives up the offloaded events whose only copy is damaged. */
+  public ServiceResult<CompletedBackup> backUpAcceptingLoss(String name, boolean takesOver) {
+    var audit =
+        AuditedOperation.begin(OperationType.BACKUP_CREATE, name)
+            .in(name)
+            .with("take_over", takesOver)
+            .with("accept_loss", true);
+    return audit.end(
+        deployment
+            .resolveCluster(Optional.of(name))
+            .then(cluster -> acceptLoss(cluster, takesOver)));
+  }
+
+  /** Only a restore point or a take-over shows that an object is not merely in another bucket. */
+  private ServiceResult<CompletedBackup> acceptLoss(Cluster cluster, boolean takesOver) {
+    Function<ClusterArchiver, ServiceResult<BackupManifest>> backUp =
+        archiver -> archiver.backUpNow(takesOver);
+    ServiceResult<CompletedBackup> first = upload(cluster, backUp);
+    if (!(first instanceof ServiceResult.Rejected<CompletedBackup>(ServiceError error))
+        || !(error.code() == ErrorCode.DAMAGED_BACKUP
+            || (takesOver && error.code() == ErrorCode.BUCKET_UNAVAILABLE))) {
+      return first;
+    }
+    return cluster
+        .backup()
+        .giveUpUnavailable()
+        .then(lost -> upload(cluster, backUp).map(backup -> backup.withLost(lost)));
+  }
+
   /** Blocks until a self-contained backup of the cluster is at the given location. */
   public ServiceResult<CompletedBackup> backUpTo(String name, BucketUrl to) {
     var audit = AuditedOperation.begin(OperationType.BACKUP_CREATE, name).in(name).with("to", to);
@@ -172,12 +211,14 @@ public final class Backups {
               (phase, done, total) -> step.set(new BackupProgress(phase, done, total)))
           .map(
               copied ->
-                  new CompletedBackup(copied.cluster(), copied.restorePoint(), copied.time()));
+                  new CompletedBackup(
+                      copied.cluster(), copied.restorePoint(), copied.time(), List.of()));
     }
   }
 
   private static CompletedBackup completed(String cluster, BackupManifest manifest) {
-    return new CompletedBackup(cluster, manifest.number(), Instant.ofEpochMilli(manifest.timeMs()));
+    return new CompletedBackup(
+        cluster, manifest.number(), Instant.ofEpochMilli(manifest.timeMs()), List.of());
   }
 
   /**

@@ -6,6 +6,7 @@ import io.ottla.cluster.restore.ReplayedCluster;
 import io.ottla.cluster.restore.RestorePointSummary;
 import io.ottla.cluster.restore.RestoreProgress;
 import io.ottla.cluster.restore.RestoreRejectedException;
+import io.ottla.cluster.restore.RestoreScope;
 import io.ottla.cluster.restore.SelectedBackup;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.ClusterRestorer;
@@ -31,6 +32,7 @@ import java.util.OptionalDouble;
 import java.util.OptionalInt;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
 
 /**
  * Restores a cluster, or some of its topics, from a backup. Runs on the controller, one restore at
@@ -119,7 +121,9 @@ public final class RestoreBackup {
                   "take_over cannot be combined with drill or from, which leave the backup"
                       + " unchanged")));
     }
-    var options = new ClusterRestorer.RestoreOptions(selector.from(), takesOver, isDrill);
+    var options =
+        new ClusterRestorer.RestoreOptions(
+            selector.from(), takesOver, isDrill, selector.acceptsLoss());
     return audit.end(
         run(
             selector,
@@ -136,7 +140,8 @@ public final class RestoreBackup {
   private static AuditedOperation beginAudit(OperationType type, BackupSelector selector) {
     return AuditedOperation.begin(type, selector.cluster().orElse(""))
         .with("from", selector.from())
-        .with("at", selector.at());
+        .with("at", selector.at())
+        .with("accept_loss", Optional.of(true).filter(_ -> selector.acceptsLoss()));
   }
 
   /**
@@ -160,7 +165,7 @@ public final class RestoreBackup {
                   .as(OperationType.TOPIC_RESTORE, point.summary().cluster())
                   .with("restore_point", point.summary().restorePoint());
               checkTopicNames(point, request);
-              try (ReplayedCluster backup = deployment.restorer().replay(point, progress)) {
+              try (ReplayedCluster backup = replay(point, selector, request, progress)) {
                 Cluster cluster =
                     findOrCreateCluster(request, backup.view().identity().orElseThrow());
                 // A cluster without topics may stem from a restore that failed before this step.
@@ -177,6 +182,26 @@ public final class RestoreBackup {
         .toOptional()
         .ifPresent(restored -> audit.in(restored.cluster()).with("topics", restored.topics()));
     return audit.end(result);
+  }
+
+  /** Replays a backup without the segments of the topics that are not requested. */
+  private ReplayedCluster replay(
+      SelectedBackup backup,
+      BackupSelector selector,
+      RestoreRequest request,
+      RestoreProgress progress)
+      throws IOException {
+    var scope =
+        RestoreScope.of(
+            RestorePlan.select(backup.readMetadata(), request).stream()
+                .map(Topic::id)
+                .collect(Collectors.toSet()));
+    return deployment
+        .restorer()
+        .replay(
+            backup,
+            selector.acceptsLoss() ? scope.acceptingLoss(backup, true, progress) : scope,
+            progress);
   }
 
   /** Rejects the usual mistakes before the replay, which can take hours. */

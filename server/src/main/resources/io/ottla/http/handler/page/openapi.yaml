@@ -405,6 +405,10 @@ paths:
           in: query
           description: 'Whether to resume a fenced backup, which fences any other server that writes it'
           schema: {type: boolean, default: false}
+        - name: accept_loss
+          in: query
+          description: 'Whether to give up, irrevocably, the offloaded events whose objects are missing or corrupt'
+          schema: {type: boolean, default: false}
       responses:
         '200':
           description: The restore point
@@ -417,6 +421,7 @@ paths:
                   cluster: {type: string}
                   restore_point: {type: integer, format: int64, description: The number of the restore point}
                   time: {type: string, format: date-time, description: The restore point has everything that was acknowledged before this time}
+                  lost: {$ref: '#/components/schemas/LostEvents'}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -502,6 +507,10 @@ paths:
           in: query
           description: 'Whether the restored cluster never writes to the bucket, and starts with paused webhooks'
           schema: {type: boolean, default: false}
+        - name: accept_loss
+          in: query
+          description: 'Whether to leave out the events of segments that are missing or corrupt, instead of failing'
+          schema: {type: boolean, default: false}
         - name: topics
           in: query
           description: 'Comma-separated names of the topics to restore. Default: all topics in the backup.'
@@ -537,6 +546,7 @@ paths:
                   restore_point: {type: integer, format: int64, description: The number of the restore point}
                   time: {type: string, format: date-time, description: The restore point has everything that was acknowledged before this time}
                   topics: {type: array, items: {type: string}}
+                  lost: {$ref: '#/components/schemas/LostEvents'}
                   groups: {type: integer, description: The number of consumer groups whose committed offsets were restored}
                   continued_queues: {type: array, items: {type: string}, description: 'With `queues=continue`: the existing queues of the restored topics'}
                   replayed_queues: {type: array, items: {type: string}, description: 'With `queues=replay`: the existing queues of the restored topics'}
@@ -5303,6 +5313,17 @@ components:
         received_bytes_per_second: {type: [integer, 'null'], format: int64, minimum: 1024}
         sent_bytes_per_second: {type: [integer, 'null'], format: int64, minimum: 1024}
         concurrent_requests: {type: [integer, 'null'], format: int64, minimum: 1}
+    LostEvents:
+      description: With `accept_loss`, the offsets whose events were given up. Absent if there are none.
+      type: array
+      items:
+        type: object
+        required: [topic, partition, first_offset, last_offset]
+        properties:
+          topic: {type: string}
+          partition: {type: integer}
+          first_offset: {type: integer, format: int64}
+          last_offset: {type: integer, format: int64, description: Inclusive}
     BackupListing:
       type: object
       required: [bucket, clusters, error]

@@ -1,0 +1,102 @@
+package io.ottla.cluster.restore;
+
+import io.ottla.cluster.archive.ClusterArchive;
+import io.ottla.cluster.archive.EventRange;
+import io.ottla.cluster.archive.GroupCut;
+import io.ottla.cluster.archive.ObjectRef;
+import io.ottla.cluster.archive.Snapshot;
+import io.ottla.cluster.restore.SnapshotFiles.StoredSegment;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.state.datagroup.CheckpointedLog;
+import io.ottla.state.metadata.BackupDamage;
+import io.ottla.state.metadata.ClusterView;
+import io.ottla.storage.segment.SegmentSalvage;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * The segments that a restore takes from a backup; see decision 114. Immutable.
+ *
+ * @param topics the topics whose events are needed; empty for all
+ * @param damagedKeys the objects of which only the intact batches are restored
+ * @param lost the events that are therefore missing
+ */
+public record RestoreScope(
+    Optional<Set<UUID>> topics, Set<String> damagedKeys, List<EventRange> lost) {
+  /** Requires every object. */
+  public static final RestoreScope ALL = new RestoreScope(Optional.empty(), Set.of(), List.of());
+
+  /** Returns a scope that requires the segments of only these topics. */
+  public static RestoreScope of(Set<UUID> topics) {
+    return new RestoreScope(Optional.of(topics), Set.of(), List.of());
+  }
+
+  boolean includes(UUID topicId) {
+    return topics.map(ids -> ids.contains(topicId)).orElse(true);
+  }
+
+  /**
+   * Downloads the segments in this scope, and returns a scope that does without their damaged
+   * batches.
+   *
+   * @param readsOffloaded whether the restore downloads offloaded segments. Otherwise only those
+   *     are examined that are missing, truncated or known to be corrupt
+   */
+  public RestoreScope acceptingLoss(
+      SelectedBackup backup, boolean readsOffloaded, RestoreProgress progress) throws IOException {
+    ClusterArchive archive = backup.point().archive();
+    ClusterView view = backup.readMetadata();
+    Set<String> suspects = new HashSet<>(archive.findAbsent(backup.objects()));
+    view.backupDamage().objects().forEach(object -> suspects.add(object.key()));
+    var examined =
+        new ProgressCounter(progress, "looking for damage", backup.summary().sizeBytes());
+    Set<String> keys = new HashSet<>();
+    List<EventRange> ranges = new ArrayList<>();
+    for (GroupCut group : backup.point().manifest().groups().stream().skip(1).toList()) {
+      Snapshot snapshot = archive.snapshot(group);
+      var files = new SnapshotFiles(archive, snapshot, this);
+      for (CheckpointedLog log :
+          CheckpointedLog.listOf(group.group(), archive.checkpoint(snapshot))) {
+        for (StoredSegment segment :
+            includes(log.metadata().topicId()) ? files.segmentsOf(log) : List.<StoredSegment>of()) {
+          ObjectRef object = segment.object();
+          if (!segment.isOffloaded() || readsOffloaded || suspects.contains(object.key())) {
+            Optional<SegmentSalvage.DamagedObject> damaged = archive.findDamaged(object);
+            if (damaged.isPresent()) {
+              keys.add(object.key());
+              ranges.addAll(findLost(log, segment.salvage(damaged.get())));
+            }
+          }
+          examined.add(object.sizeBytes());
+        }
+      }
+    }
+    if (keys.size() > BackupDamage.MAX_OBJECTS) {
+      throw new RestoreRejectedException(
+          ErrorCode.DAMAGED_BACKUP,
+          "%s segments are damaged, and a restore accepts at most %s: restore fewer topics at a time"
+              .formatted(keys.size(), BackupDamage.MAX_OBJECTS));
+    }
+    return new RestoreScope(topics, keys, EventRange.merge(ranges));
+  }
+
+  private static List<EventRange> findLost(CheckpointedLog log, SegmentSalvage salvage)
+      throws IOException {
+    long startOffset = log.log().startOffset();
+    return salvage.findParts().stream()
+        .filter(part -> part.isLost() && part.nextOffset() > startOffset)
+        .map(
+            part ->
+                new EventRange(
+                    log.metadata().topicName(),
+                    log.metadata().partition(),
+                    Math.max(part.firstOffset(), startOffset),
+                    part.nextOffset() - 1))
+        .toList();
+  }
+}

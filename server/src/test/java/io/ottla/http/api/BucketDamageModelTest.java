@@ -1,0 +1,212 @@
+package io.ottla.http.api;
+
+import static io.ottla.http.api.DamagedBucket.awaitSnapshot;
+import static io.ottla.http.api.DamagedBucket.backUp;
+import static io.ottla.http.api.DamagedBucket.status;
+import static io.ottla.http.api.TieredTopic.eventually;
+import static io.ottla.http.api.TieredTopic.range;
+import static io.ottla.http.api.TieredTopic.valuesOf;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.cluster.archive.BackupManifest;
+import io.ottla.cluster.archive.ClusterArchive;
+import io.ottla.cluster.archive.ObjectKeys;
+import io.ottla.cluster.archive.ObjectRef;
+import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.cluster.restore.BackupVerifier;
+import io.ottla.cluster.restore.RestoreProgress;
+import io.ottla.http.api.DamagedBucket.Damage;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.testkit.Seeds;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * Damages one object of each kind, at each stage of its life, in each way. A seed chooses the
+ * object and the position. No reader reports the damage, so the server must find it.
+ */
+@Tag("merge")
+class BucketDamageModelTest {
+  private static final int EVENTS = TieredTopic.EVENTS + 2;
+
+  /** What the damaged object is to the newest restore point. */
+  enum Target {
+    NEWEST_MANIFEST,
+    EARLIER_MANIFEST,
+    WAL,
+    SNAPSHOT,
+    CHECKPOINT,
+    ACTIVE_SEGMENT,
+    CLOSED_SEGMENT,
+    /** A closed segment that is due for offloading when the server starts. */
+    DUE_SEGMENT,
+    /** A segment that the snapshot has as a file, and that the WAL offloads. */
+    JUST_OFFLOADED_SEGMENT,
+    OFFLOADED_SEGMENT;
+
+    boolean isOnlyCopy() {
+      return this == JUST_OFFLOADED_SEGMENT || this == OFFLOADED_SEGMENT;
+    }
+  }
+
+  private final DamagedBucket bucket = new DamagedBucket();
+
+  @TempDir private Path directory;
+  @TempDir private Path scratch;
+
+  static Stream<Arguments> cases() {
+    return Stream.of(Target.values())
+        .flatMap(
+            target ->
+                Stream.of(Damage.values())
+                    .map(damage -> Arguments.of(target, damage, Seeds.current())));
+  }
+
+  @ParameterizedTest
+  @MethodSource("cases")
+  void damageIsRepairedOrReportedAndLosesOnlyWhatHadNoOtherCopy(
+      Target target, Damage damage, long seed) throws IOException {
+    var random = new Random(seed + 31L * target.name().hashCode() + damage.name().hashCode());
+    String topicId = writeHistory(target);
+    int baseOffset = target == Target.ACTIVE_SEGMENT ? 30 : 10 * random.nextInt(3);
+    String key = chooseObject(target, "%s/0/%020d.log".formatted(topicId, baseOffset), random);
+    bucket.damage(damage, key, random.nextInt(bucket.objects.get(key).length));
+
+    var settings = bucket.settings().withScrubInterval(Duration.ofMillis(200));
+    try (var server =
+        DamagedBucket.open(
+            directory,
+            target == Target.DUE_SEGMENT
+                ? settings.withLocalRetention(Optional.of(Duration.ZERO))
+                : settings)) {
+      Api api = server.api();
+      JsonNode status = awaitScrubAndRepair(api);
+
+      List<Integer> surviving = new ArrayList<>(range(0, EVENTS));
+      if (target.isOnlyCopy()) {
+        assertThat(status.findValuesAsString("first_offset"))
+            .containsExactly(Integer.toString(baseOffset));
+        assertRestorable(api, "other", range(0, TieredTopic.EVENTS));
+        for (JsonNode lost : backUp(api, "\"accept_loss\":true").ok(200).path("lost")) {
+          List<Integer> offsets =
+              range(
+                  lost.required("first_offset").asInt(), lost.required("last_offset").asInt() + 1);
+          assertThat(offsets)
+              .isSubsetOf(range(baseOffset, baseOffset + 10))
+              .hasSize(damage == Damage.FLIPPED_BIT ? 5 : offsets.size());
+          surviving.removeAll(offsets);
+        }
+      } else {
+        // A manifest or a snapshot cannot be written again, so earlier restore points stay damaged.
+        assertThat(status.findValuesAsString("object"))
+            .allMatch(object -> ObjectKeys.isDocument(object) && key.endsWith(object));
+      }
+
+      assertThat(
+              BackupVerifier.verify(
+                  bucket.objects.copy(),
+                  Optional.empty(),
+                  Optional.empty(),
+                  scratch,
+                  RestoreProgress.NONE))
+          .isInstanceOf(ServiceResult.Ok.class);
+      if (target == Target.DUE_SEGMENT) {
+        eventually(
+            () ->
+                assertThat(new TieredTopic(api, "t").sizes("remote_bytes"))
+                    .allMatch(bytes -> bytes > 3000));
+      }
+      eventually(
+          () ->
+              assertThat(valuesOf(new TieredTopic(api, "t").read("offset=0")))
+                  .isEqualTo(surviving));
+      assertRestorable(api, "t", surviving);
+    }
+  }
+
+  /** Leaves a snapshot, and two restore points with WAL after it. Returns the id of topic t. */
+  private String writeHistory(Target target) throws IOException {
+    try (var server = DamagedBucket.create(directory, bucket.settings())) {
+      Api api = server.api();
+      TieredTopic.create(api, "other");
+      TieredTopic topic = TieredTopic.create(api, "t");
+      awaitSnapshot(server, topic, 4);
+      if (target.isOnlyCopy()) {
+        api.send(
+                "PATCH",
+                "/topic/t",
+                "{\"configs\":{\"remote.storage.enable\":true,\"local.retention.ms\":0}}")
+            .ok(200);
+        topic.awaitOffloaded();
+      }
+      if (target == Target.OFFLOADED_SEGMENT) {
+        awaitSnapshot(server, topic, 1);
+      }
+      for (int value = TieredTopic.EVENTS; value < EVENTS; value++) {
+        api.post("/events", "{\"topic\":\"t\",\"value\":%s}".formatted(value)).ok(201);
+        backUp(api, "").ok(200);
+      }
+      return topic.id();
+    }
+  }
+
+  private String chooseObject(Target target, String segmentName, Random random) throws IOException {
+    ClusterArchive archive = ClusterArchive.list(bucket.objects).getFirst();
+    BackupManifest newest = archive.newest().orElseThrow();
+    try (RestorePoint point = RestorePoint.load(archive, newest)) {
+      Stream<String> objects = point.objects().stream().map(ObjectRef::key);
+      List<String> keys =
+          (switch (target) {
+                case NEWEST_MANIFEST -> Stream.of(ObjectKeys.manifest(newest.number()));
+                case EARLIER_MANIFEST -> point.ancestors().stream().map(ObjectKeys::manifest);
+                case WAL -> objects.filter(key -> key.startsWith("wal/"));
+                case SNAPSHOT -> objects.filter(ObjectKeys::isDocument);
+                case CHECKPOINT -> objects.filter(key -> key.contains(".checkpoint-"));
+                default -> objects.filter(key -> key.contains(segmentName));
+              })
+              .toList();
+      return archive.directory() + "/" + keys.get(random.nextInt(keys.size()));
+    }
+  }
+
+  /**
+   * Returns the status once a scrub has ended, and all that can be repaired is. A corrupt newest
+   * manifest could be another server's, so it fences the backup until an operator takes over.
+   */
+  private static JsonNode awaitScrubAndRepair(Api api) {
+    eventually(
+        () -> {
+          JsonNode status = status(api);
+          if (status.required("state").asString().equals("fenced")) {
+            assertThat(status.required("error").asString()).contains("manifest", "--take-over");
+            backUp(api, "\"take_over\":true").ok(200);
+          }
+          assertThat(status.required("checked_at").isNull()).isFalse();
+        });
+    eventually(
+        () -> {
+          JsonNode status = status(api);
+          boolean isRestorable = status.required("state").asString().equals("active");
+          assertThat(status.required("damage"))
+              .allMatch(damage -> isRestorable || !damage.required("topic").isNull());
+        });
+    return status(api);
+  }
+
+  private static void assertRestorable(Api api, String topic, List<Integer> values) {
+    api.post("/restore?topics=%s&as=%s-copy".formatted(topic, topic), "{}").ok(201);
+    assertThat(valuesOf(new TieredTopic(api, topic + "-copy").read("offset=0"))).isEqualTo(values);
+  }
+}

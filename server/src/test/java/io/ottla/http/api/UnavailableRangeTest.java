@@ -1,0 +1,163 @@
+package io.ottla.http.api;
+
+import static io.ottla.http.api.DamagedBucket.backUp;
+import static io.ottla.http.api.DamagedBucket.status;
+import static io.ottla.http.api.TieredTopic.CLOSED_EVENTS;
+import static io.ottla.http.api.TieredTopic.EVENTS;
+import static io.ottla.http.api.TieredTopic.eventually;
+import static io.ottla.http.api.TieredTopic.range;
+import static io.ottla.http.api.TieredTopic.valuesOf;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.http.api.DamagedBucket.Damage;
+import io.ottla.storage.bucket.FaultyStore.Fault;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.JsonNode;
+
+/** Tests that offloaded events which cannot be read block only themselves. */
+@Tag("merge")
+class UnavailableRangeTest {
+  private final DamagedBucket bucket = new DamagedBucket();
+
+  private EmbeddedDeployment server;
+  private Api api;
+  private TieredTopic topic;
+
+  @BeforeEach
+  void offloadATopic(@TempDir Path directory) throws IOException {
+    server = DamagedBucket.create(directory, TieredTopic.eagerSettings(bucket.store));
+    api = server.api();
+    topic = TieredTopic.create(api, "t").awaitOffloaded();
+  }
+
+  @AfterEach
+  void stop() throws IOException {
+    bucket.store.heal();
+    server.close();
+  }
+
+  private void createQueue(String moreSettings) {
+    api.post(
+            "/queue",
+            "{\"name\":\"q\",\"topics\":[\"t\"],\"from\":\"earliest\",\"lease_ms\":600000%s}"
+                .formatted(moreSettings))
+        .ok(201);
+  }
+
+  /** Takes one job at a time, until exactly these have been delivered. */
+  private void awaitDelivered(List<Integer> expected) {
+    List<Integer> delivered = new ArrayList<>();
+    eventually(
+        () -> {
+          Api.Response response;
+          while ((response = api.post("/queue/q/take", "{\"wait_ms\":0}")).status() == 200
+              && !valuesOf(response).isEmpty()) {
+            delivered.addAll(valuesOf(response));
+          }
+          assertThat(delivered).containsExactlyInAnyOrderElementsOf(expected);
+        });
+  }
+
+  private JsonNode unavailableRanges() {
+    return topic.describe().required("partitions").required(0).path("unavailable");
+  }
+
+  private static List<Integer> allEventsExcept(int from, int to) {
+    return range(0, EVENTS).stream().filter(offset -> offset < from || offset >= to).toList();
+  }
+
+  @Test
+  void queueDeliversLocalJobsDuringAnOutageAndTheOthersAfterIt() {
+    createQueue("");
+    bucket.store.inject(Fault.UNAVAILABLE);
+
+    awaitDelivered(range(CLOSED_EVENTS, EVENTS));
+    bucket.store.heal();
+
+    awaitDelivered(range(0, CLOSED_EVENTS));
+    assertThat(api.get("/queue/q").ok(200).required("dead").asInt()).isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", ",\"filter\":\"value >= 0\""})
+  void jobsInAnUnavailableRangeBecomeDeadLetters(String moreSettings) throws IOException {
+    bucket.damageSegment(Damage.REMOVED, topic, 10);
+
+    createQueue(moreSettings);
+
+    awaitDelivered(allEventsExcept(10, 20));
+    eventually(
+        () -> {
+          api.post("/queue/q/take", "{\"wait_ms\":0}");
+          assertThat(api.get("/queue/q").ok(200).required("dead").asInt()).isEqualTo(10);
+        });
+  }
+
+  @Test
+  void listingOfJobsOmitsAnUnavailableRange() throws IOException {
+    createQueue("");
+
+    bucket.damageSegment(Damage.REMOVED, topic, 10);
+
+    eventually(
+        () ->
+            assertThat(valuesOf(api.get("/queue/q/jobs?state=ready")))
+                .isEqualTo(allEventsExcept(10, 20)));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"FLIPPED_BIT, 15", "TRUNCATED, 20", "REMOVED, 20"})
+  void oneCommandGivesUpOnlyTheEventsThatAreLost(Damage damage, int endOfLoss) throws IOException {
+    bucket.damageSegment(damage, topic, 10);
+    topic.read("offset=10").problem(503, "bucket_unavailable");
+    eventually(() -> assertThat(unavailableRanges()).hasSize(1));
+    assertThat(unavailableRanges().findValuesAsString("last_offset")).containsExactly("19");
+    assertThat(backUp(api, "").text()).contains("damaged_backup", "--accept-loss");
+
+    JsonNode lost = backUp(api, "\"accept_loss\":true").ok(200).required("lost");
+
+    assertThat(lost.toString())
+        .isEqualTo(
+            "[{\"topic\":\"t\",\"partition\":0,\"first_offset\":10,\"last_offset\":%s}]",
+            endOfLoss - 1);
+    assertThat(valuesOf(topic.read("offset=0"))).isEqualTo(allEventsExcept(10, endOfLoss));
+    assertThat(unavailableRanges()).isEmpty();
+    assertThat(status(api).required("state").asString()).isEqualTo("active");
+  }
+
+  @Test
+  void outageIsNotGivenUp() {
+    bucket.store.inject(Fault.UNAVAILABLE);
+
+    backUp(api, "\"accept_loss\":true").problem(503, "bucket_unavailable");
+
+    bucket.store.heal();
+    topic.awaitReadableFrom(0);
+  }
+
+  @Test
+  void eventsThatSurviveTheLossOfTheBucketAreBackedUpAgain() throws IOException {
+    bucket.empty();
+    backUp(api, "\"accept_loss\":true").problem(409, "backup_fenced");
+    assertThat(topic.sizes("remote_bytes")).allMatch(bytes -> bytes > 3000);
+    assertThat(backUp(api, "\"take_over\":true").text()).contains("--accept-loss");
+
+    JsonNode backup = backUp(api, "\"take_over\":true,\"accept_loss\":true").ok(200);
+
+    assertThat(backup.required("lost").findValuesAsString("last_offset")).containsExactly("29");
+    api.post("/restore?topics=t&as=copy", "{}").ok(201);
+    assertThat(valuesOf(new TieredTopic(api, "copy").read("offset=0")))
+        .isEqualTo(range(CLOSED_EVENTS, EVENTS));
+  }
+}
