@@ -27,8 +27,9 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("soak")
 class ManyConnectionsIT {
-  private static final byte[] HEALTH_REQUEST =
-      "GET /health/live HTTP/1.1\r\nHost: ottla\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
+  /** Unlike a health check, this makes its connection an owner's, which is never evicted. */
+  private static final byte[] REQUEST =
+      "GET /caller HTTP/1.1\r\nHost: ottla\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
 
   @TempDir private Path directory;
 
@@ -100,7 +101,7 @@ class ManyConnectionsIT {
     connections.add(socket);
     socket.connect(new InetSocketAddress(url.getHost(), url.getPort()));
     socket.setSoTimeout(2_000);
-    socket.getOutputStream().write(HEALTH_REQUEST);
+    socket.getOutputStream().write(REQUEST);
     InputStream in = socket.getInputStream();
     try {
       return in.read() == 'H' && in.skip(in.available()) >= 0;

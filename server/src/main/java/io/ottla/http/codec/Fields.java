@@ -5,6 +5,7 @@ import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.IsoTime;
 import io.ottla.http.json.JsonTree;
 import io.ottla.http.json.KnownFields;
+import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.group.model.StartFrom;
 import java.time.Duration;
@@ -62,10 +63,16 @@ public final class Fields {
    * Parses the query parameters and {@code body[0, lengthBytes)}, which may be empty.
    *
    * @param knownFields the allowed field names
-   * @throws InvalidJsonException if the body is malformed, or a field is unknown or duplicated
+   * @param memory is charged for the parsed body
+   * @throws InvalidJsonException if the body is malformed, a field is unknown or duplicated, or
+   *     memory is lacking
    */
   public static Fields read(
-      Map<String, String> query, byte[] body, int lengthBytes, KnownFields knownFields)
+      Map<String, String> query,
+      byte[] body,
+      int lengthBytes,
+      KnownFields knownFields,
+      MemoryReservation memory)
       throws InvalidJsonException {
     Map<String, @Nullable Object> values = new LinkedHashMap<>();
     for (Map.Entry<String, String> parameter : query.entrySet()) {
@@ -73,7 +80,7 @@ public final class Fields {
     }
     if (lengthBytes > 0) {
       for (Map.Entry<String, @Nullable Object> member :
-          JsonTree.readObject(body, lengthBytes, knownFields).entrySet()) {
+          JsonTree.readObject(body, lengthBytes, knownFields, memory).entrySet()) {
         if (values.containsKey(member.getKey())) {
           throw ProduceBody.duplicateField(member.getKey());
         }
@@ -89,7 +96,7 @@ public final class Fields {
    * @param members strings, and lists and maps of strings
    * @throws InvalidJsonException if a field is unknown
    */
-  public static Fields ofUntyped(Map<String, Object> members, KnownFields knownFields)
+  public static Fields ofUntyped(Map<String, ?> members, KnownFields knownFields)
       throws InvalidJsonException {
     Map<String, @Nullable Object> values = new LinkedHashMap<>();
     members.forEach(

@@ -27,10 +27,34 @@ public final class JsonBuffer {
 
   private byte[] bytes;
   private int lengthBytes;
+  private boolean isShared;
 
   /** Creates an empty buffer with a capacity of at least {@code initialBytes}. */
   public JsonBuffer(int initialBytes) {
     bytes = new byte[Math.max(64, initialBytes)];
+  }
+
+  private JsonBuffer(byte[] shared) {
+    bytes = shared;
+    lengthBytes = shared.length;
+    isShared = true;
+  }
+
+  /** Returns a full buffer that refers to a constant array. A write copies the array first. */
+  public static JsonBuffer ofShared(byte[] content) {
+    return new JsonBuffer(content);
+  }
+
+  /** Returns the heap that only this buffer keeps in use. */
+  public int heapBytes() {
+    return isShared ? 0 : bytes.length;
+  }
+
+  /** Frees the unused capacity. */
+  public void trim() {
+    if (lengthBytes < bytes.length) {
+      bytes = Arrays.copyOf(bytes, lengthBytes);
+    }
   }
 
   /**
@@ -204,6 +228,7 @@ public final class JsonBuffer {
     if (bytes.length - lengthBytes < requiredBytes) {
       long newCapacity = Math.max((long) lengthBytes + requiredBytes, 2L * bytes.length);
       bytes = Arrays.copyOf(bytes, (int) Math.min(newCapacity, Integer.MAX_VALUE - 8));
+      isShared = false;
     }
   }
 }

@@ -1,5 +1,7 @@
 package io.ottla.http.json;
 
+import io.ottla.platform.memory.MemoryReservation;
+import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -20,7 +22,16 @@ public final class JsonTree {
   /** The maximum number of values: enough for 10,000 offsets with all their fields. */
   private static final int MAX_VALUES = 50_000;
 
+  /** The heap of one value without its text, including its copy in the request's fields. */
+  private static final int VALUE_BYTES = 256;
+
+  /** The values that are reserved at a time. The first ones count as part of the connection. */
+  private static final int VALUES_PER_RESERVATION = 32;
+
+  private static final int UNRESERVED_BODY_BYTES = 4 * 1024;
+
   private final JsonParser parser;
+  private final MemoryReservation memory;
   private final KnownFields knownFields;
   private int valueCount;
 
@@ -34,7 +45,8 @@ public final class JsonTree {
   /** A placeholder for an object or array in a position where it is not allowed. */
   record Nested() {}
 
-  private JsonTree(JsonParser parser, KnownFields knownFields) {
+  private JsonTree(JsonParser parser, KnownFields knownFields, MemoryReservation memory) {
+    this.memory = memory;
     this.parser = parser;
     this.knownFields = knownFields;
   }
@@ -43,10 +55,16 @@ public final class JsonTree {
    * Parses the object in {@code body[0, lengthBytes)}. A blank body yields an empty map.
    *
    * @param knownFields the allowed top-level fields
-   * @throws InvalidJsonException if the body is malformed or has an unknown or duplicate field
+   * @param memory is charged for the objects before they are created
+   * @throws InvalidJsonException if the body is malformed or has an unknown or duplicate field, or
+   *     if memory is lacking
    */
   public static Map<String, @Nullable Object> readObject(
-      byte[] body, int lengthBytes, KnownFields knownFields) throws InvalidJsonException {
+      byte[] body, int lengthBytes, KnownFields knownFields, MemoryReservation memory)
+      throws InvalidJsonException {
+    if (lengthBytes > UNRESERVED_BODY_BYTES) {
+      reserve(memory, (long) Character.BYTES * lengthBytes);
+    }
     int from = Json.byteOrderMarkLength(body, lengthBytes);
     if (!Utf8.isValid(body, from, lengthBytes)) {
       throw InvalidJsonException.body("The body is not valid UTF-8.");
@@ -59,7 +77,8 @@ public final class JsonTree {
       if (firstToken != JsonToken.START_OBJECT) {
         throw InvalidJsonException.body("The body must be a JSON object.");
       }
-      Map<String, @Nullable Object> members = new JsonTree(parser, knownFields).readFields();
+      Map<String, @Nullable Object> members =
+          new JsonTree(parser, knownFields, memory).readFields();
       if (parser.nextToken() != null) {
         throw InvalidJsonException.body("Unexpected content after the JSON object.");
       }
@@ -134,5 +153,19 @@ public final class JsonTree {
     if (++valueCount > MAX_VALUES) {
       throw InvalidJsonException.body("The body has more than " + MAX_VALUES + " values.");
     }
+    if (valueCount % VALUES_PER_RESERVATION == 0) {
+      reserve(memory, (long) VALUES_PER_RESERVATION * VALUE_BYTES);
+    }
+  }
+
+  private static void reserve(MemoryReservation memory, long bytes) throws InvalidJsonException {
+    if (memory.tryReserve(bytes)) {
+      return;
+    }
+    throw memory.wouldExceedCapacity(bytes)
+        ? InvalidJsonException.body("The body has more values than this client has memory for.")
+        : new InvalidJsonException(
+            ServiceError.of(ErrorCode.OVERLOADED, "the memory for requests is exhausted")
+                .retrySoon());
   }
 }

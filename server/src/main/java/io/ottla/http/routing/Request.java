@@ -121,12 +121,17 @@ public record Request(
 
   /** Parses the fields of the query string and the JSON body, rejecting unknown names. */
   public Fields fields(KnownFields knownFields) throws InvalidJsonException {
-    return Fields.read(query, body, bodyLengthBytes, knownFields);
+    return Fields.read(query, body, bodyLengthBytes, knownFields, memory.request());
+  }
+
+  /** Parses the fields of the JSON body only, rejecting unknown names. */
+  public Fields bodyFields(KnownFields knownFields) throws InvalidJsonException {
+    return Fields.read(Map.of(), body, bodyLengthBytes, knownFields, memory.request());
   }
 
   /** Parses the fields of the query string only, rejecting unknown names. */
   public Fields queryFields(KnownFields knownFields) throws InvalidJsonException {
-    return Fields.read(query, body, 0, knownFields);
+    return Fields.ofUntyped(query, knownFields);
   }
 
   /**
@@ -136,17 +141,10 @@ public record Request(
    * @param request the reservation for objects parsed from the body
    * @param response the reservation for the response
    */
-  public record RequestMemory(MemoryReservation request, MemoryReservation response)
-      implements AutoCloseable {
+  public record RequestMemory(MemoryReservation request, MemoryReservation response) {
     /** Returns reservations that are not limited by a shared pool. */
     public static RequestMemory unbounded() {
       return new RequestMemory(MemoryReservation.unbounded(), MemoryReservation.unbounded());
-    }
-
-    @Override
-    public void close() {
-      request.close();
-      response.close();
     }
   }
 }

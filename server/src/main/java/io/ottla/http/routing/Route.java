@@ -215,7 +215,7 @@ public record Route(
                     .memory()
                     .response()
                     .reserve(
-                        buffered.body().array().length, SlowClientMonitor.RESPONSE_MEMORY_TIMEOUT);
+                        buffered.body().heapBytes(), SlowClientMonitor.RESPONSE_MEMORY_TIMEOUT);
         if (!isReserved) {
           throw ProblemException.overloaded();
         }

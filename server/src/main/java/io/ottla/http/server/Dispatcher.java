@@ -22,11 +22,10 @@ import io.ottla.http.server.RouteTable.Match;
 import io.ottla.http.wire.body.BodyReader;
 import io.ottla.http.wire.body.RequestContent;
 import io.ottla.http.wire.body.StreamingRequestBody;
-import io.ottla.http.wire.connection.ClientConnection;
+import io.ottla.http.wire.connection.ClientMemory;
 import io.ottla.http.wire.connection.CloseConnectionException;
 import io.ottla.http.wire.connection.HeadMemory;
 import io.ottla.http.wire.connection.MonitoredClient;
-import io.ottla.http.wire.connection.UnauthenticatedMemory;
 import io.ottla.http.wire.head.Credentials;
 import io.ottla.http.wire.head.HostCheck;
 import io.ottla.http.wire.head.MediaType;
@@ -38,8 +37,9 @@ import io.ottla.http.wire.response.Reply;
 import io.ottla.http.wire.response.ReplyWriter;
 import io.ottla.http.wire.response.SlowClientMonitor;
 import io.ottla.http.wire.response.StreamBody;
+import io.ottla.platform.memory.Claimant;
 import io.ottla.platform.memory.MemoryPool;
-import io.ottla.platform.memory.MemoryReservation;
+import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.security.audit.AuditLog;
 import io.ottla.security.audit.AuditedRequest;
@@ -78,7 +78,6 @@ final class Dispatcher {
   private final AuthenticationFilter authFilter;
   private final SlowClientMonitor slowClients;
   private final MemoryPool requestPool;
-  private final UnauthenticatedMemory unauthenticatedMemory;
   private final int maxBodyBytes;
   private final OpenStreams streams;
   private final StreamingRequestBody.BodyContext bodyContext;
@@ -118,17 +117,13 @@ final class Dispatcher {
     this.authFilter = authFilter;
     this.slowClients = slowClients;
     this.requestPool = requestPool;
-    this.unauthenticatedMemory = new UnauthenticatedMemory(requestPool);
     this.maxBodyBytes = maxBodyBytes;
     this.streams = streams;
     this.router = new NodeRouter(hostCheck);
     this.kafkaClients = new KafkaClientDetector(router::clusters);
     this.bodyContext =
         new StreamingRequestBody.BodyContext(
-            requestPool,
-            slowClients.limits().idleTimeout(),
-            slowClients.nanoTime(),
-            () -> stopping);
+            slowClients.limits().idleTimeout(), slowClients.nanoTime(), () -> stopping);
   }
 
   /**
@@ -173,17 +168,6 @@ final class Dispatcher {
     return requestPool;
   }
 
-  /** Returns the memory for a connection's input that belongs to no single request. */
-  MemoryPool requestPoolOf(ClientConnection connection) {
-    return connection.owner().isPresent()
-        ? requestPool
-        : unauthenticatedMemory.newHolder(connection::close).pool();
-  }
-
-  UnauthenticatedMemory unauthenticatedMemory() {
-    return unauthenticatedMemory;
-  }
-
   SlowClientMonitor slowClients() {
     return slowClients;
   }
@@ -196,14 +180,14 @@ final class Dispatcher {
   /**
    * The means to read one request's body and write its response.
    *
-   * @param responseMemory the reservation of {@code writer}
    * @param headBytes the heap that the request line and headers occupy
    */
   record Transport(
       MonitoredClient client,
       RequestContent content,
       ReplyWriter writer,
-      MemoryReservation responseMemory,
+      ClientMemory memory,
+      OpenConnections.Permit permit,
       long headBytes) {}
 
   /**
@@ -214,13 +198,11 @@ final class Dispatcher {
   void handle(RequestHead request, Transport transport) throws InterruptedException {
     inFlight.incrementAndGet();
     MonitoredClient client = transport.client();
-    var memory = new RequestMemory(new MemoryReservation(requestPool), transport.responseMemory());
-    try (memory;
-        Exchange exchange = new Exchange(request, transport)) {
+    try (Exchange exchange = new Exchange(request, transport)) {
       if (exchange.body.exists()) {
         slowClients.beginReceive(exchange.receiver, client.startNanos());
       }
-      respond(request, client, exchange, memory);
+      respond(request, client, exchange);
       if (!exchange.body.isComplete()) {
         exchange.body.drain(slowClients.limits().requestTimeout());
       }
@@ -231,8 +213,7 @@ final class Dispatcher {
     }
   }
 
-  private void respond(
-      RequestHead request, MonitoredClient client, Exchange exchange, RequestMemory memory)
+  private void respond(RequestHead request, MonitoredClient client, Exchange exchange)
       throws InterruptedException {
     Destination destination = router.destinationOf(request, routes);
     Reply reply;
@@ -247,8 +228,8 @@ final class Dispatcher {
       }
       reply =
           destination == Destination.LOCAL_CONTROLLER
-              ? handleAsController(request, client, exchange, memory)
-              : handleLocally(request, client, exchange, memory);
+              ? handleAsController(request, client, exchange)
+              : handleLocally(request, client, exchange);
       ForwardingTarget target =
           reply.problem().flatMap(Problem::forwardTo).map(exchange::forwardingTarget).orElse(null);
       if (target != null) {
@@ -258,49 +239,64 @@ final class Dispatcher {
     } catch (ProblemException e) {
       reply = NodeRouter.errorReply(e.problem(), client);
     }
+    if (reply instanceof Reply.Buffered buffered && !exchange.writer.reserve(buffered)) {
+      reply = withoutBody(buffered, exchange);
+    }
     reply = withRequestId(RegistryErrors.adapt(request.target().path(), reply), request);
     exchange.markReceived();
     counts.recordResponse(exchange.route, reply);
     HttpAudit.report(exchange.audit, request, exchange.route, reply);
-    if (exchange.anonymousBody != null) {
-      exchange.anonymousBody.beginTransfer(); // the body is held until the response is sent
-    }
-    sendResponse(request, exchange, reply, memory);
+    sendResponse(request, exchange, reply);
   }
 
-  private void sendResponse(
-      RequestHead request, Exchange exchange, Reply reply, RequestMemory memory)
+  /** Returns the error that replaces a response for which there is no memory. */
+  private static Reply withoutBody(Reply.Buffered discarded, Exchange exchange) {
+    boolean isSafe = exchange.route == null || exchange.route.isSafe();
+    String detail =
+        "There is not enough memory to send the response."
+            + (isSafe ? "" : " The request was processed, with status " + discarded.status() + ".");
+    Problem problem = new Problem(503, "overloaded", true, detail, Map.of());
+    return RequestErrors.toReply(problem, exchange.client.isProduce(), true)
+        .withHeaders(exchange.corsHeaders);
+  }
+
+  private void sendResponse(RequestHead request, Exchange exchange, Reply reply)
       throws InterruptedException {
     // Clear any interrupt from a cancelled wait, or a write could close the socket.
     if (Thread.interrupted() || stopping || !exchange.body.isComplete()) {
       exchange.writer.closeAfterResponse();
     }
+    ClientMemory memory = exchange.memory;
     switch (reply) {
       case Reply.Buffered buffered ->
           exchange.writer.send(Gzip.maybeCompress(buffered, request.headers(), memory.response()));
-      case Reply.Streamed streamed -> writeStream(streamed, exchange.writer);
+      case Reply.Streamed streamed ->
+          memory
+              .claimant()
+              .call(
+                  () -> {
+                    writeStream(streamed, exchange.writer);
+                    return Done.DONE;
+                  });
     }
   }
 
-  private Reply handleAsController(
-      RequestHead request, MonitoredClient client, Exchange exchange, RequestMemory memory)
+  private Reply handleAsController(RequestHead request, MonitoredClient client, Exchange exchange)
       throws InterruptedException {
     router.refreshMetadata();
-    return router.confirmOrReject(
-        request, checkOriginAndRoute(request, client, exchange, memory), client);
+    return router.confirmOrReject(request, checkOriginAndRoute(request, client, exchange), client);
   }
 
-  private Reply handleLocally(
-      RequestHead request, MonitoredClient client, Exchange exchange, RequestMemory memory) {
+  private Reply handleLocally(RequestHead request, MonitoredClient client, Exchange exchange) {
     Optional<String> consumer =
         client.connection().isForwarded()
             ? request.headers().first(ForwardingTarget.CONSUMER_HEADER)
             : Optional.empty();
     return consumer.isEmpty()
-        ? checkOriginAndRoute(request, client, exchange, memory)
+        ? checkOriginAndRoute(request, client, exchange)
         : ScopedValue.where(
                 ConsumerRegistration.FORWARDED_CONSUMER_ID, Long.valueOf(consumer.get()))
-            .call(() -> checkOriginAndRoute(request, client, exchange, memory));
+            .call(() -> checkOriginAndRoute(request, client, exchange));
   }
 
   private void writeStream(Reply.Streamed reply, ReplyWriter writer) throws InterruptedException {
@@ -332,8 +328,9 @@ final class Dispatcher {
   }
 
   /** Discards the body of a rejected request, so that its client gets to read the response. */
-  void drain(RequestContent content) throws InterruptedException {
-    try (StreamingRequestBody body = new StreamingRequestBody(content, bodyContext)) {
+  void drain(RequestContent content, ClientMemory memory) throws InterruptedException {
+    try (StreamingRequestBody body =
+        new StreamingRequestBody(content, memory.requestPool(), bodyContext)) {
       body.drain(slowClients.limits().requestTimeout());
     }
   }
@@ -351,19 +348,18 @@ final class Dispatcher {
   private final class Exchange implements AutoCloseable {
     private final MonitoredClient client;
     private final ReplyWriter writer;
+    private final ClientMemory memory;
+    private final OpenConnections.Permit permit;
     private final long headBytes;
     private final StreamingRequestBody body;
     private final SlowClientMonitor.Receiver receiver;
     private final AuditedRequest audit;
 
     /** Buffers the body for non-streaming handlers. */
-    private final BodyReader reader = new BodyReader(requestPool);
+    private final BodyReader reader;
 
-    /** Null unless the head is large and the request is not yet authenticated. */
-    private @Nullable HeadMemory headMemory;
-
-    /** The memory of the body; null unless the route is anonymous. */
-    private UnauthenticatedMemory.@Nullable Holder anonymousBody;
+    /** The headers that let the requesting page read the response. */
+    private Map<String, String> corsHeaders = Map.of();
 
     /** Null until a route has matched. */
     private @Nullable Route route;
@@ -375,11 +371,15 @@ final class Dispatcher {
       this.audit = new AuditedRequest(auditLog, () -> originOf(request));
       this.client = transport.client();
       this.writer = transport.writer();
+      this.memory = transport.memory();
+      this.permit = transport.permit();
+      this.reader = new BodyReader(memory);
       this.headBytes = transport.headBytes();
       this.receiver = transport.content()::expire;
       this.body =
           new StreamingRequestBody(
               transport.content(),
+              memory.requestPool(),
               bodyContext,
               bytes -> client.quotaTracker().recordReceived(bytes));
     }
@@ -394,22 +394,25 @@ final class Dispatcher {
     }
 
     private void reserveHead() throws ProblemException {
-      if (headBytes > HeadMemory.UNTRACKED_BYTES) {
-        headMemory = new HeadMemory(unauthenticatedMemory, client::disconnect);
-        if (!headMemory.ensureReserved(headBytes)) {
-          throw ProblemException.overloaded();
-        }
+      if (headBytes > HeadMemory.UNTRACKED_BYTES
+          && !memory.request().reserve(headBytes, HeadMemory.TIMEOUT)) {
+        throw ProblemException.overloaded();
       }
     }
 
     /**
-     * Makes the request and its connection owned. Nothing else ends their unauthenticated state.
+     * Charges the request and its connection to the principal's owner. Nothing else ends their
+     * unauthenticated state.
      */
-    private void setOwner(Principal owner, RequestMemory memory) throws ProblemException {
-      client.setOwner(owner);
-      HeadMemory unauthenticated = headMemory;
-      headMemory = null;
-      if (unauthenticated != null && !unauthenticated.moveTo(memory.request())) {
+    private void setOwner(Principal authenticated) throws ProblemException {
+      principal = authenticated;
+      Claimant owner = authenticated.permissions().claimant();
+      if (owner.equals(Claimant.UNAUTHENTICATED)) {
+        return;
+      }
+      permit.assignTo(owner);
+      client.connection().setOwner(owner);
+      if (!memory.assignTo(owner)) {
         throw ProblemException.overloaded();
       }
     }
@@ -424,12 +427,6 @@ final class Dispatcher {
       markReceived();
       reader.close();
       body.close();
-      if (headMemory != null) {
-        headMemory.close();
-      }
-      if (anonymousBody != null) {
-        anonymousBody.endTransfer();
-      }
     }
 
     /** Returns the forwarding target for a request whose body has already been read. */
@@ -445,7 +442,7 @@ final class Dispatcher {
    * Rejects requests from disallowed origins and routes the others, adding CORS headers if needed.
    */
   private Reply checkOriginAndRoute(
-      RequestHead request, MonitoredClient client, Exchange exchange, RequestMemory memory) {
+      RequestHead request, MonitoredClient client, Exchange exchange) {
     RequestHeaders headers = request.headers();
     Optional<String> corsOrigin;
     try {
@@ -456,16 +453,12 @@ final class Dispatcher {
     } catch (ProblemException e) {
       return RequestErrors.toReply(e.problem(), client.isProduce(), false);
     }
-    Reply reply =
-        RequestErrors.suppressLoginDialog(
-            exchange.audit.call(() -> route(request, client, exchange, memory)), headers);
-    return corsOrigin.isEmpty()
-        ? reply
-        : reply.withHeaders(CrossOrigin.headers(corsOrigin.get(), headers));
+    corsOrigin.ifPresent(origin -> exchange.corsHeaders = CrossOrigin.headers(origin, headers));
+    Reply reply = exchange.audit.call(() -> route(request, client, exchange));
+    return RequestErrors.suppressLoginDialog(reply, headers).withHeaders(exchange.corsHeaders);
   }
 
-  private Reply route(
-      RequestHead request, MonitoredClient client, Exchange exchange, RequestMemory memory) {
+  private Reply route(RequestHead request, MonitoredClient client, Exchange exchange) {
     RequestHeaders headers = request.headers();
     StreamingRequestBody body = exchange.body;
     BodyReader reader = exchange.reader;
@@ -484,13 +477,13 @@ final class Dispatcher {
       Match.Found found = RequestErrors.requireRoute(match, request);
       exchange.route = found.route();
       checkSite(found.route(), request);
-      Map<String, String> query = authorizeAndParseQuery(found.route(), request, exchange, memory);
+      Map<String, String> query = authorizeAndParseQuery(found.route(), request, exchange);
       Deduplication.rejectUnsupported(found.route(), headers, query);
       BodyHandler bodyHandler = selectHandler(found.route(), headers, body);
       if (bodyHandler instanceof BodyHandler.Buffered(RequestHandler _, int maxBytes)
           && body.exists()) {
-        readBody(found.route(), client, exchange, maxBytes);
-        memory.request().setBodyBytes(reader.bytes().length);
+        reader.read(body, Math.min(maxBytes, maxBodyBytesFor(exchange.principal)));
+        exchange.memory.request().setBodyBytes(reader.bytes().length);
       }
       exchange.markReceived();
       Request parsed =
@@ -500,7 +493,7 @@ final class Dispatcher {
               headers,
               reader.bytes(),
               reader.lengthBytes(),
-              memory,
+              new RequestMemory(exchange.memory.request(), exchange.memory.response()),
               exchange.principal == null ? Principal.ANONYMOUS : exchange.principal,
               client::onDisconnect,
               () -> streams.acquire(client),
@@ -534,21 +527,6 @@ final class Dispatcher {
     }
   }
 
-  private void readBody(Route route, MonitoredClient client, Exchange exchange, int maxRouteBytes)
-      throws ProblemException {
-    int maxBytes = Math.min(maxRouteBytes, maxBodyBytesFor(exchange.principal));
-    if (route.isAnonymous()) {
-      UnauthenticatedMemory.Holder holder = unauthenticatedMemory.newHolder(client::disconnect);
-      exchange.anonymousBody = holder;
-      exchange.reader.setPool(holder.pool(), UnauthenticatedMemory.TIMEOUT);
-      holder.beginTransfer();
-      exchange.reader.read(exchange.body, maxBytes);
-      holder.endTransfer();
-    } else {
-      exchange.reader.read(exchange.body, maxBytes);
-    }
-  }
-
   /** A stream retains its request body, so end users may send only small ones. */
   private int maxBodyBytesFor(@Nullable Principal principal) {
     return principal != null && principal.permissions().hasOnlyReadGrants()
@@ -566,16 +544,16 @@ final class Dispatcher {
 
   /** Returns the query parameters, without a token. Handlers therefore cannot log or echo it. */
   private Map<String, String> authorizeAndParseQuery(
-      Route route, RequestHead request, Exchange exchange, RequestMemory memory)
+      Route route, RequestHead request, Exchange exchange)
       throws ProblemException, InterruptedException {
     if (!route.acceptsTokenInUrl()) {
-      authorize(route, request.headers(), Optional.empty(), exchange, memory);
+      authorize(route, request.headers(), Optional.empty(), exchange);
       return PercentEncoding.parseQuery(request.target().query());
     }
     Map<String, String> query =
         new LinkedHashMap<>(PercentEncoding.parseQuery(request.target().query()));
     Optional<String> urlToken = Optional.ofNullable(query.remove("access_token"));
-    authorize(route, request.headers(), urlToken, exchange, memory);
+    authorize(route, request.headers(), urlToken, exchange);
     return query;
   }
 
@@ -584,24 +562,18 @@ final class Dispatcher {
    * allowed.
    */
   private void authorize(
-      Route route,
-      RequestHeaders headers,
-      Optional<String> urlToken,
-      Exchange exchange,
-      RequestMemory memory)
+      Route route, RequestHeaders headers, Optional<String> urlToken, Exchange exchange)
       throws ProblemException, InterruptedException {
     Permission required = route.permission().orElse(DEFAULT_PERMISSION);
     if (required instanceof Permission.None) {
       return;
     }
     if (authFilter.isDisabled()) {
-      exchange.principal = Principal.ANONYMOUS;
-      exchange.setOwner(Principal.ANONYMOUS, memory);
+      exchange.setOwner(Principal.ANONYMOUS);
       return;
     }
     Principal principal = authFilter.authenticate(route, headers, urlToken, exchange.client);
-    exchange.principal = principal;
-    exchange.setOwner(principal, memory);
+    exchange.setOwner(principal);
     if (!required.isGrantedBy(principal.permissions())) {
       throw AuthenticationFilter.forbidden(principal, required);
     }

@@ -5,7 +5,11 @@ import io.ottla.http.problem.ProblemException;
 import io.ottla.http.wire.connection.ClientConnection;
 import io.ottla.http.wire.connection.HeadMemory;
 import io.ottla.http.wire.response.SlowClientMonitor;
+import io.ottla.platform.memory.Claimant;
+import io.ottla.platform.memory.EvictableClient;
+import io.ottla.platform.memory.MemoryReservation;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import org.eclipse.jetty.http.HttpCompliance;
 import org.eclipse.jetty.http.HttpException;
 import org.eclipse.jetty.http.HttpField;
@@ -159,14 +163,22 @@ final class Http1Connection extends HttpConnection {
 
   /** The deadline and the memory of a head that has partly arrived. Thread-safe. */
   private final class UnfinishedHead implements SlowClientMonitor.Receiver {
-    private final HeadMemory memory =
-        new HeadMemory(dispatcher.unauthenticatedMemory(), client::close);
+    private final long startNanos = System.nanoTime();
+    private final MemoryReservation memory =
+        new MemoryReservation(
+            dispatcher
+                .requestPool()
+                .shareOf(
+                    Claimant.UNAUTHENTICATED,
+                    EvictableClient.of(
+                        () -> Duration.ofNanos(System.nanoTime() - startNanos), client::close)));
     private volatile @Nullable Problem expiry;
 
     /** Returns the error that ends the request, if any. May wait for memory. */
     @Nullable Problem check(long sizeBytes) {
       boolean hasMemory =
-          sizeBytes <= HeadMemory.UNTRACKED_BYTES || memory.ensureReserved(sizeBytes);
+          sizeBytes <= HeadMemory.UNTRACKED_BYTES
+              || memory.ensureReserved(sizeBytes, HeadMemory.TIMEOUT);
       return hasMemory ? expiry : ProblemException.overloaded().problem();
     }
 

@@ -111,7 +111,7 @@ final class Http2Connections extends HTTP2ServerConnectionFactory {
       }
       if (memory == null) {
         ClientConnection client = ClientConnection.of(connection.getEndPoint());
-        memory = new MemoryReservation(dispatcher.requestPoolOf(client));
+        memory = new MemoryReservation(dispatcher.requestPool().shareOf(client.owner()));
       }
       return memory.tryReserve(Math.max(0, retainedBytes - memory.reservedBytes()));
     }

@@ -104,7 +104,9 @@ final class HttpListener implements AutoCloseable {
     this.config = config;
     this.dispatcher = dispatcher;
     this.connections =
-        new OpenConnections(config.maxConnections(), config.limits().connectionsPerAddress());
+        new OpenConnections(
+            ConnectionSlots.start(config.maxConnections(), dispatcher.slowClients().nanoTime()),
+            config.limits().connectionsPerAddress());
     this.connector = new ClientConnector(connectionFactories());
   }
 
@@ -253,6 +255,7 @@ final class HttpListener implements AutoCloseable {
     } catch (Exception e) {
       LOG.warn("failed to stop the HTTP listener", e);
     }
+    connections.close();
   }
 
   private final class Http1Connections extends AbstractConnectionFactory {

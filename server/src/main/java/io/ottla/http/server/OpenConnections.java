@@ -6,28 +6,41 @@ import io.ottla.http.security.AddressLimit;
 import io.ottla.http.security.AddressQuotas;
 import io.ottla.http.wire.connection.ClientConnection;
 import io.ottla.http.wire.connection.CloseConnectionException;
+import io.ottla.platform.memory.Claimant;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the connections per client address, and the concurrent requests of HTTP/2 connections.
- * Jetty limits the total number of connections. Thread-safe.
+ * Limits the connections per client address and per owner, and the concurrent requests of HTTP/2
+ * connections. Jetty limits the total number of connections. Thread-safe.
  *
  * <p>The memory budget allows for one request per connection. Each further concurrent request
- * therefore counts as a connection, against both limits.
+ * therefore counts as a connection, against all limits.
  */
-final class OpenConnections {
+final class OpenConnections implements AutoCloseable {
   /** The connections and requests over a limit that may be waiting to receive the error. */
   private static final int MAX_REJECTIONS = 64;
 
-  private final int maxConnections;
+  private static final Problem OWNER_LIMIT =
+      new Problem(
+          429,
+          "too_many_connections",
+          true,
+          "This owner uses its whole share of the server's connections. Close idle connections, or"
+              + " raise limits.connections.",
+          Map.of());
+
   private final AddressQuotas addressQuotas;
-  private final AtomicInteger count = new AtomicInteger();
+  private final ConnectionSlots slots;
+  private final Map<ClientConnection, ConnectionSlots.Slot> slotsByConnection =
+      new ConcurrentHashMap<>();
   private final Semaphore rejections = new Semaphore(MAX_REJECTIONS);
 
-  OpenConnections(int maxConnections, AddressLimit addressLimit) {
-    this.maxConnections = maxConnections;
+  /** Creates an empty registry, which closes {@code slots} when it is closed itself. */
+  OpenConnections(ConnectionSlots slots, AddressLimit addressLimit) {
+    this.slots = slots;
     this.addressQuotas = new AddressQuotas("too_many_connections", "connections", addressLimit);
   }
 
@@ -38,20 +51,27 @@ final class OpenConnections {
    *     connection at once
    */
   boolean tryAcquire(ClientConnection connection) {
-    if (addressQuotas.tryAcquire(connection.address())) {
-      count.incrementAndGet();
-      return true;
+    if (!addressQuotas.tryAcquire(connection.address())) {
+      connection.markOverQuota();
+      return rejections.tryAcquire();
     }
-    connection.markOverQuota();
-    return rejections.tryAcquire();
+    // Jetty does not know about the further requests, which may have used up the limit.
+    if (slots.isFull() && slots.count() > slotsByConnection.size()) {
+      addressQuotas.release(connection.address());
+      return false;
+    }
+    slotsByConnection.put(connection, slots.acquire(connection::close));
+    return true;
   }
 
   /** Stops counting a closed connection. */
   void release(ClientConnection connection) {
-    if (connection.isOverQuota()) {
+    ConnectionSlots.Slot slot = slotsByConnection.remove(connection);
+    if (slot == null) {
       rejections.release();
     } else {
-      releaseOne(connection);
+      slot.release();
+      addressQuotas.release(connection.address());
     }
   }
 
@@ -59,8 +79,22 @@ final class OpenConnections {
    * What a request in flight occupies until it is closed.
    *
    * @param rejection the 429 or 503 to respond with if the request exceeds a limit
+   * @param slot null if the request is rejected, or another node has forwarded it
    */
-  record Permit(@Nullable Problem rejection, Runnable release) implements AutoCloseable {
+  record Permit(@Nullable Problem rejection, ConnectionSlots.@Nullable Slot slot, Runnable release)
+      implements AutoCloseable {
+    /**
+     * Charges the request's slot to an owner. A connection stays with the owner of its latest
+     * authenticated request.
+     *
+     * @throws ProblemException with status 429 if that owner has too many
+     */
+    void assignTo(Claimant owner) throws ProblemException {
+      if (slot != null && !slot.tryAssignTo(owner)) {
+        throw new ProblemException(OWNER_LIMIT);
+      }
+    }
+
     @Override
     public void close() {
       release.run();
@@ -74,30 +108,41 @@ final class OpenConnections {
    */
   Permit beginRequest(ClientConnection connection) {
     if (connection.isOverQuota()) {
-      return new Permit(addressQuotas.quotaExceeded(), () -> {});
+      return new Permit(addressQuotas.quotaExceeded(), null, () -> {});
     }
     if (connection.hasRequest().compareAndSet(false, true)) {
-      return new Permit(null, () -> connection.hasRequest().set(false));
+      return new Permit(
+          null, slotsByConnection.get(connection), () -> connection.hasRequest().set(false));
+    }
+    if (slots.isFull()) {
+      return reject(ProblemException.overloaded().problem());
     }
     if (!addressQuotas.tryAcquire(connection.address())) {
       return reject(addressQuotas.quotaExceeded());
     }
-    if (count.incrementAndGet() > maxConnections) {
-      releaseOne(connection);
-      return reject(ProblemException.overloaded().problem());
+    ConnectionSlots.Slot slot = slots.acquire(connection::close);
+    Runnable release =
+        () -> {
+          slot.release();
+          addressQuotas.release(connection.address());
+        };
+    // A client can open requests faster than they could be evicted, so they are limited at once.
+    if (!slot.tryAssignTo(connection.owner())) {
+      release.run();
+      return reject(OWNER_LIMIT);
     }
-    return new Permit(null, () -> releaseOne(connection));
+    return new Permit(null, slot, release);
   }
 
   private Permit reject(Problem problem) {
     if (!rejections.tryAcquire()) {
       throw new CloseConnectionException("Too many requests are being rejected.");
     }
-    return new Permit(problem, rejections::release);
+    return new Permit(problem, null, rejections::release);
   }
 
-  private void releaseOne(ClientConnection connection) {
-    count.decrementAndGet();
-    addressQuotas.release(connection.address());
+  @Override
+  public void close() {
+    slots.close();
   }
 }

@@ -3,13 +3,13 @@ package io.ottla.http.server;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.wire.body.RequestContent;
+import io.ottla.http.wire.connection.ClientMemory;
 import io.ottla.http.wire.connection.CloseConnectionException;
 import io.ottla.http.wire.connection.HeadMemory;
 import io.ottla.http.wire.connection.MonitoredClient;
 import io.ottla.http.wire.head.PercentEncoding;
 import io.ottla.http.wire.head.RequestHead;
 import io.ottla.http.wire.response.ReplyWriter;
-import io.ottla.platform.memory.MemoryReservation;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
@@ -87,7 +87,8 @@ final class RequestAdapter extends Handler.Abstract {
   private void respond(
       Request request, Response response, Callback callback, @Nullable Problem rejection) {
     MonitoredClient client = new MonitoredClient(request, mayProduce(request));
-    MemoryReservation memory = new MemoryReservation(dispatcher.slowClients().responsePool());
+    var memory =
+        new ClientMemory(client, dispatcher.requestPool(), dispatcher.slowClients().responsePool());
     ReplyWriter writer = new ReplyWriter(response, dispatcher.slowClients(), client, memory);
     @Nullable RequestHead head = null;
     try (client;
@@ -97,17 +98,18 @@ final class RequestAdapter extends Handler.Abstract {
         dispatcher.reject(rejection, client, writer);
       } else {
         client.listenForFailures();
-        try (RequestContent content = new RequestContent(request)) {
+        try (RequestContent content = new RequestContent(request, client.receiveTimer())) {
           try {
             head = RequestHead.of(request);
             checkConnection(request, permit, writer);
             checkPort(request, head);
             dispatcher.handle(
                 head,
-                new Dispatcher.Transport(client, content, writer, memory, headSizeBytes(request)));
+                new Dispatcher.Transport(
+                    client, content, writer, memory, permit, headSizeBytes(request)));
           } catch (ProblemException e) {
             dispatcher.reject(e.problem(), client, writer);
-            dispatcher.drain(content);
+            dispatcher.drain(content, memory);
           }
           if (writer.isComplete() && !content.isComplete()) {
             declineRestOfBody(request);

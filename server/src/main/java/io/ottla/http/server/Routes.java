@@ -112,7 +112,7 @@ final class Routes {
     GetConsole console = new GetConsole(ConsoleFiles.loadFromClassPath());
     routes.add(Route.of("GET", RouteTable.CONSOLE, console).allowAnonymous().onAnyNode());
     routes.add(Route.of("GET", "/docs", console).allowAnonymous().onAnyNode());
-    routes.add(Route.listing("/console/{file}", console).allowAnonymous().onAnyNode());
+    routes.add(Route.of("GET", "/console/{file}", console).allowAnonymous().onAnyNode());
     routes.add(
         Route.listing("/metrics", new GetMetrics(services, counts))
             .requires(new Permission.AllResources(DESCRIBE))

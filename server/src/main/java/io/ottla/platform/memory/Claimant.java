@@ -34,8 +34,13 @@ public record Claimant(String owner, int percent) {
     return ScopedValue.where(CURRENT, this).call(operation);
   }
 
+  /** Like {@link #call}, for a task without a result. */
+  public void run(Runnable task) {
+    ScopedValue.where(CURRENT, this).run(task);
+  }
+
   /** Returns this claimant's part of a non-negative amount, rounded down. */
-  long partOf(long amount) {
+  public long partOf(long amount) {
     return amount / 100 * percent + amount % 100 * percent / 100;
   }
 }

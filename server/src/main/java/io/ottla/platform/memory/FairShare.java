@@ -17,20 +17,74 @@ public final class FairShare extends MemoryPool {
   private static final int SPARE_DIVISOR = 8;
 
   private final OwnerAccounts accounts;
-  private final Claimant claimant;
   private final @Nullable EvictableClient client;
+
+  private volatile Claimant claimant;
+
+  /** Lets the many shares that never hold memory avoid the lock of {@link #accounts}. */
+  private volatile boolean hasReserved;
+
   private volatile boolean evicted;
 
   FairShare(OwnerAccounts accounts, Claimant claimant, @Nullable EvictableClient client) {
-    super(claimant.partOf(accounts.capacityBytes()));
+    super(accounts.capacityBytes());
     this.accounts = accounts;
     this.claimant = claimant;
     this.client = client;
   }
 
+  /** Returns the owner that is charged for this share. */
+  public Claimant claimant() {
+    return claimant;
+  }
+
+  /**
+   * Moves this share and its memory to another owner. No other thread may be reserving from it.
+   *
+   * @return false, without a change, if the memory would exceed that owner's limit
+   */
+  public boolean tryAssignTo(Claimant owner) {
+    if (hasReserved) {
+      return accounts.tryTransfer(this, owner);
+    }
+    claimant = owner;
+    return true;
+  }
+
+  void setClaimant(Claimant owner) {
+    claimant = owner;
+  }
+
+  @Override
+  public long limitBytes() {
+    return claimant.partOf(accounts.capacityBytes());
+  }
+
   @Override
   public boolean tryReserve(long bytes) {
-    return accounts.tryReserve(this, claimant, bytes);
+    return tryReserve(claimant, bytes);
+  }
+
+  private boolean tryReserve(Claimant limit, long bytes) {
+    if (bytes == 0) {
+      return true;
+    }
+    hasReserved = true;
+    return accounts.tryReserve(this, limit, bytes);
+  }
+
+  /** Like {@link #tryReserve}, but waits for the memory of clients that {@link #evictFor} finds. */
+  public boolean reserveByEvicting(long bytes, Duration timeout) {
+    return tryReserve(bytes) || (evictFor(bytes) && reserve(bytes, timeout));
+  }
+
+  /**
+   * Evicts stalled clients to make room for a reservation. Does not block.
+   *
+   * @return whether it will fit once the evicted clients have released their memory
+   */
+  public boolean evictFor(long bytes) {
+    return accounts.evict(this, claimant, bytes);
   }
 
   /** Also evicts stalled clients while it waits, and fails once this client has been evicted. */
@@ -51,7 +105,7 @@ public final class FairShare extends MemoryPool {
 
   private boolean reserve(Claimant limit, long bytes, Duration timeout) {
     long startNanos = System.nanoTime();
-    while (!accounts.tryReserve(this, limit, bytes)) {
+    while (!tryReserve(limit, bytes)) {
       long waitedNanos = System.nanoTime() - startNanos;
       if (waitedNanos >= timeout.toNanos()
           || bytes > limit.partOf(accounts.capacityBytes())
@@ -67,12 +121,14 @@ public final class FairShare extends MemoryPool {
 
   @Override
   public void release(long bytes) {
-    accounts.release(this, bytes);
+    if (bytes != 0) {
+      accounts.release(this, bytes);
+    }
   }
 
   @Override
   public long reservedBytes() {
-    return accounts.heldBy(this);
+    return hasReserved ? accounts.heldBy(this) : 0;
   }
 
   @Override
@@ -82,6 +138,10 @@ public final class FairShare extends MemoryPool {
 
   String owner() {
     return claimant.owner();
+  }
+
+  boolean isEvicted() {
+    return evicted;
   }
 
   /** Returns zero if this share cannot be evicted, or already has been. */

@@ -10,12 +10,9 @@ import org.jspecify.annotations.Nullable;
  * nothing; reservations are estimates that never understate actual usage. Thread-safe.
  */
 public sealed class MemoryPool permits FairShare {
-  /** Interval between reservation attempts. {@link #reclaimer} has to run before each retry. */
   private static final long RETRY_INTERVAL_NANOS = Duration.ofMillis(10).toNanos();
 
   private final long limitBytes;
-  private final Runnable reclaimer;
-  private final @Nullable MemoryPool parent;
   private final AtomicLong reservedBytes = new AtomicLong();
 
   /** Null until the first {@link FairShare} is created, which most pools never have. */
@@ -23,32 +20,7 @@ public sealed class MemoryPool permits FairShare {
 
   /** Creates a pool with the given capacity. */
   public MemoryPool(long limitBytes) {
-    this(limitBytes, () -> {});
-  }
-
-  /**
-   * Creates a pool with the given capacity.
-   *
-   * @param reclaimer makes a current holder release unused memory; called repeatedly by waiting
-   *     threads
-   */
-  public MemoryPool(long limitBytes, Runnable reclaimer) {
-    this(limitBytes, reclaimer, null);
-  }
-
-  private MemoryPool(long limitBytes, Runnable reclaimer, @Nullable MemoryPool parent) {
     this.limitBytes = limitBytes;
-    this.reclaimer = reclaimer;
-    this.parent = parent;
-  }
-
-  /**
-   * Returns a pool that reserves from this one, up to a percentage of its capacity.
-   *
-   * @param shareReclaimer see {@link #MemoryPool(long, Runnable)}
-   */
-  public MemoryPool share(int percent, Runnable shareReclaimer) {
-    return new MemoryPool(limitBytes / 100 * percent, shareReclaimer, this);
   }
 
   /** Returns a share of this pool for one client of an owner. Its memory is never taken away. */
@@ -61,7 +33,12 @@ public sealed class MemoryPool permits FairShare {
     return new FairShare(accounts(), claimant, client);
   }
 
-  synchronized OwnerAccounts accounts() {
+  OwnerAccounts accounts() {
+    OwnerAccounts current = accounts;
+    return current == null ? createAccounts() : current;
+  }
+
+  private synchronized OwnerAccounts createAccounts() {
     OwnerAccounts current = accounts;
     if (current == null) {
       current = new OwnerAccounts(this);
@@ -72,8 +49,7 @@ public sealed class MemoryPool permits FairShare {
 
   /** Reserves memory without blocking. Returns false and reserves nothing if not enough is free. */
   public boolean tryReserve(long bytes) {
-    if (reservedBytes.addAndGet(bytes) <= limitBytes
-        && (parent == null || parent.tryReserve(bytes))) {
+    if (reservedBytes.addAndGet(bytes) <= limitBytes) {
       return true;
     }
     reservedBytes.addAndGet(-bytes);
@@ -94,7 +70,6 @@ public sealed class MemoryPool permits FairShare {
     while (bytes <= limitBytes
         && System.nanoTime() - startNanos < timeout.toNanos()
         && !Thread.currentThread().isInterrupted()) {
-      reclaimer.run();
       OwnerAccounts owners = accounts;
       if (owners != null) {
         owners.evictIfDue(null, Claimant.UNRESTRICTED, bytes);
@@ -109,9 +84,6 @@ public sealed class MemoryPool permits FairShare {
 
   /** Releases previously reserved memory. */
   public void release(long bytes) {
-    if (parent != null) {
-      parent.release(bytes);
-    }
     reservedBytes.addAndGet(-bytes);
   }
 

@@ -60,18 +60,36 @@ final class OwnerAccounts {
   }
 
   synchronized boolean tryReserve(FairShare share, Claimant claimant, long bytes) {
-    if (bytes == 0) {
-      return true;
-    }
     long ownBytes = heldBy(claimant);
     if (!fits(claimant, ownBytes + bytes, pool.reservedBytes() - ownBytes)
         || !pool.tryReserve(bytes)) {
       return false;
     }
-    Account account = accounts.computeIfAbsent(claimant.owner(), _ -> new Account());
+    add(share, bytes);
+    return true;
+  }
+
+  /** Moves a share to another owner, unless its memory would exceed that owner's limit. */
+  synchronized boolean tryTransfer(FairShare share, Claimant owner) {
+    long bytes = heldBy(share);
+    if (bytes == 0 || share.owner().equals(owner.owner())) {
+      share.setClaimant(owner);
+      return true;
+    }
+    long ownBytes = heldBy(owner) + bytes;
+    if (!fits(owner, ownBytes, pool.reservedBytes() - ownBytes)) {
+      return false;
+    }
+    remove(share, bytes);
+    share.setClaimant(owner);
+    add(share, bytes);
+    return true;
+  }
+
+  private void add(FairShare share, long bytes) {
+    Account account = accounts.computeIfAbsent(share.owner(), _ -> new Account());
     account.bytes += bytes;
     account.bytesByShare.merge(share, bytes, Long::sum);
-    return true;
   }
 
   private boolean fits(Claimant claimant, long ownBytes, long otherBytes) {
@@ -79,9 +97,11 @@ final class OwnerAccounts {
   }
 
   synchronized void release(FairShare share, long bytes) {
-    if (bytes == 0) {
-      return;
-    }
+    remove(share, bytes);
+    pool.release(bytes);
+  }
+
+  private void remove(FairShare share, long bytes) {
     Account account = accounts.get(share.owner());
     long remainingBytes = heldBy(share) - bytes;
     if (account == null || remainingBytes < 0) {
@@ -92,7 +112,6 @@ final class OwnerAccounts {
     if (account.bytes == 0) {
       accounts.remove(share.owner());
     }
-    pool.release(bytes);
   }
 
   synchronized long heldBy(FairShare share) {
@@ -116,7 +135,7 @@ final class OwnerAccounts {
     return accounts.size();
   }
 
-  /** Calls {@link #evict}, unless that has just found nobody for the same owner. */
+  /** Calls {@link #evict}, unless that has just found too few for the same owner. */
   void evictIfDue(@Nullable FairShare waiting, Claimant claimant, long bytes) {
     Account account;
     synchronized (this) {
@@ -137,7 +156,7 @@ final class OwnerAccounts {
    *
    * @param waiting the share that lacks the memory, which is never evicted; null for the pool
    *     itself
-   * @return whether a client was evicted
+   * @return whether the reservation will fit once all evicted clients have released their memory
    */
   boolean evict(@Nullable FairShare waiting, Claimant claimant, long bytes) {
     long ownBytes;
@@ -148,7 +167,13 @@ final class OwnerAccounts {
       otherBytes = pool.reservedBytes() - ownBytes;
       holders = evictableBy(claimant, ownBytes);
     }
-    boolean hasEvicted = false;
+    for (Holder holder : holders) {
+      if (holder.share().isEvicted() && !holder.share().equals(waiting)) {
+        boolean isOwn = holder.share().owner().equals(claimant.owner());
+        ownBytes -= isOwn ? holder.bytes() : 0;
+        otherBytes -= isOwn ? 0 : holder.bytes();
+      }
+    }
     for (Holder holder : stalledInOrder(holders)) {
       if (fits(claimant, ownBytes + bytes, otherBytes)) {
         break;
@@ -157,12 +182,11 @@ final class OwnerAccounts {
       // The memory of others does not help an owner that is at its limit for an empty pool.
       if (!holder.share().equals(waiting) && (isOwn || fits(claimant, ownBytes + bytes, 0))) {
         holder.share().evict();
-        hasEvicted = true;
         ownBytes -= isOwn ? holder.bytes() : 0;
         otherBytes -= isOwn ? 0 : holder.bytes();
       }
     }
-    return hasEvicted;
+    return fits(claimant, ownBytes + bytes, otherBytes);
   }
 
   private List<Holder> evictableBy(Claimant claimant, long ownBytes) {

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KnownFields;
+import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.state.group.model.StartFrom;
 import java.util.Map;
@@ -106,7 +107,13 @@ class FieldsTest {
     assertFieldError("colour", () -> readBody("{\"colour\":null}"));
     assertFieldError(
         "colour",
-        () -> Fields.read(Map.of("colour", "1"), new byte[0], 0, KnownFields.of(FIELD_NAMES)));
+        () ->
+            Fields.read(
+                Map.of("colour", "1"),
+                new byte[0],
+                0,
+                KnownFields.of(FIELD_NAMES),
+                MemoryReservation.unbounded()));
     assertFieldError("text", () -> readBody("{\"text\":\"a\",\"text\":\"a\"}"));
     assertFieldError(
         "list[0].text", () -> readBody("{\"list\":[{\"text\":\"a\",\"text\":\"b\"}]}"));
@@ -114,7 +121,12 @@ class FieldsTest {
         "text",
         () -> {
           byte[] json = "{\"text\":\"a\"}".getBytes(UTF_8);
-          Fields.read(Map.of("text", "a"), json, json.length, KnownFields.of(FIELD_NAMES));
+          Fields.read(
+              Map.of("text", "a"),
+              json,
+              json.length,
+              KnownFields.of(FIELD_NAMES),
+              MemoryReservation.unbounded());
         });
   }
 
@@ -141,7 +153,13 @@ class FieldsTest {
     InvalidJsonException e =
         catchThrowableOfType(
             InvalidJsonException.class,
-            () -> Fields.read(Map.of(), bytes, bytes.length, KnownFields.of(FIELD_NAMES)));
+            () ->
+                Fields.read(
+                    Map.of(),
+                    bytes,
+                    bytes.length,
+                    KnownFields.of(FIELD_NAMES),
+                    MemoryReservation.unbounded()));
 
     assertThat(e.error().detail())
         .containsAnyOf("The body", "Unexpected content after")
@@ -181,12 +199,14 @@ class FieldsTest {
 
   private static Fields readBody(String json) throws InvalidJsonException {
     byte[] bytes = json.getBytes(UTF_8);
-    return Fields.read(Map.of(), bytes, bytes.length, KnownFields.of(FIELD_NAMES));
+    return Fields.read(
+        Map.of(), bytes, bytes.length, KnownFields.of(FIELD_NAMES), MemoryReservation.unbounded());
   }
 
   private static Fields query(Map<String, String> parameters) {
     try {
-      return Fields.read(parameters, new byte[0], 0, KnownFields.of(FIELD_NAMES));
+      return Fields.read(
+          parameters, new byte[0], 0, KnownFields.of(FIELD_NAMES), MemoryReservation.unbounded());
     } catch (InvalidJsonException e) {
       throw new AssertionError(e);
     }

@@ -28,7 +28,7 @@ class FairShareTest {
   private final MemoryPool pool = new MemoryPool(CAPACITY);
 
   private static final class Client implements EvictableClient {
-    final Claimant claimant;
+    Claimant claimant;
     final FairShare share;
     Duration stalledTime = Duration.ZERO;
     long bytes;
@@ -113,11 +113,12 @@ class FairShareTest {
       for (int i = 0; i < 1_000; i++) {
         Client client = clients.get(random.nextInt(clients.size()));
         long bytes = 1 + random.nextInt(random.nextBoolean() ? 300 : 4_000);
-        switch (random.nextInt(8)) {
+        switch (random.nextInt(9)) {
           case 0 -> release(client, Math.min(bytes, client.bytes));
           case 1 -> client.stalledTime = Duration.ofMillis(random.nextInt(3) * 1_000L + i % 999);
           case 2 -> changeDirectReservation(bytes);
           case 3 -> evictFor(client, bytes);
+          case 4 -> assign(client, CLAIMANTS.get(random.nextInt(CLAIMANTS.size())));
           default -> reserve(client, bytes);
         }
         assertThat(client.share.reservedBytes()).isEqualTo(client.bytes);
@@ -153,6 +154,14 @@ class FairShareTest {
       client.bytes += fits ? bytes : 0;
     }
 
+    void assign(Client client, Claimant owner) {
+      Claimant previous = client.claimant;
+      client.claimant = owner;
+      boolean fits = client.bytes == 0 || owner.owner().equals(previous.owner()) || fits(client, 0);
+      assertThat(client.share.tryAssignTo(owner)).isEqualTo(fits);
+      client.claimant = fits ? owner : previous;
+    }
+
     void release(Client client, long bytes) {
       client.share.release(bytes);
       client.bytes -= bytes;
@@ -178,9 +187,8 @@ class FairShareTest {
       List<Client> victims = new ArrayList<>();
       clients.forEach(client -> client.onEviction = () -> victims.add(client));
 
-      boolean hasEvicted = pool.accounts().evict(waiting.share, waiting.claimant, bytes);
+      boolean willFit = waiting.share.evictFor(bytes);
 
-      assertThat(hasEvicted).isEqualTo(!victims.isEmpty());
       assertThat(victims)
           .isSubsetOf(candidates)
           .isSortedAccordingTo(
@@ -195,6 +203,7 @@ class FairShareTest {
         clients.set(clients.indexOf(victim), newClient());
         evictions++;
       }
+      assertThat(willFit).isEqualTo(fits(waiting, bytes));
       if (isWithinCap && !fits(waiting, bytes)) {
         assertThat(victims).as("a stalled client was spared").hasSameSizeAs(candidates);
       }

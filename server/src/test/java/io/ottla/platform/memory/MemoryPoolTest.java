@@ -3,7 +3,6 @@ package io.ottla.platform.memory;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class MemoryPoolTest {
@@ -26,23 +25,15 @@ class MemoryPoolTest {
   }
 
   @Test
-  void blockedReservationTriggersReclaim() {
-    AtomicInteger reclaimCalls = new AtomicInteger();
+  void blockedReservationEvictsAStalledClient() {
+    MemoryPool pool = new MemoryPool(10);
     MemoryReservation[] idle = new MemoryReservation[1];
-    MemoryPool pool =
-        new MemoryPool(
-            10,
-            () -> {
-              reclaimCalls.incrementAndGet();
-              idle[0].close();
-            });
-    idle[0] = new MemoryReservation(pool);
+    var client = EvictableClient.of(() -> Duration.ofDays(1), () -> idle[0].close());
+    idle[0] = new MemoryReservation(pool.shareOf(Claimant.UNRESTRICTED, client));
     assertThat(idle[0].reserve(8, TIMEOUT)).isTrue();
-    assertThat(reclaimCalls).hasValue(0);
 
     assertThat(new MemoryReservation(pool).reserve(5, TIMEOUT)).isTrue();
 
-    assertThat(reclaimCalls).hasValue(1);
     assertThat(pool.reservedBytes()).isEqualTo(5);
   }
 

@@ -1,22 +1,17 @@
 package io.ottla.http.handler.console;
 
 import io.ottla.http.wire.response.ContentTypes;
-import java.io.ByteArrayOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
+import io.ottla.http.wire.response.StaticBody;
 import java.util.Map;
 import java.util.zip.CRC32C;
-import java.util.zip.GZIPOutputStream;
 
 /**
- * A static file of the console. Callers must not modify the arrays.
+ * A static file of the console. Immutable.
  *
- * @param gzipped the gzip-compressed content
  * @param etag the entity tag (RFC 9110, 8.8.3), derived from the content. It is weak because the
  *     compressed and uncompressed representations have the same tag
  */
-@SuppressWarnings("ArrayRecordComponent")
-record ConsoleFile(String contentType, byte[] bytes, byte[] gzipped, String etag) {
+record ConsoleFile(StaticBody body, String etag) {
   private static final Map<String, String> CONTENT_TYPES =
       Map.of(
           "html", ContentTypes.HTML,
@@ -39,19 +34,7 @@ record ConsoleFile(String contentType, byte[] bytes, byte[] gzipped, String etag
     CRC32C checksum = new CRC32C();
     checksum.update(bytes);
     return new ConsoleFile(
-        contentType,
-        bytes,
-        gzip(bytes),
+        new StaticBody(contentType, bytes),
         "W/\"%08x-%x\"".formatted(checksum.getValue(), bytes.length));
-  }
-
-  private static byte[] gzip(byte[] bytes) {
-    ByteArrayOutputStream gzipped = new ByteArrayOutputStream();
-    try (GZIPOutputStream out = new GZIPOutputStream(gzipped)) {
-      out.write(bytes);
-    } catch (IOException e) {
-      throw new UncheckedIOException("unexpected failure writing to an in-memory buffer", e);
-    }
-    return gzipped.toByteArray();
   }
 }

@@ -5,7 +5,6 @@ import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
-import io.ottla.http.wire.response.Gzip;
 import io.ottla.http.wire.response.Reply;
 import java.util.List;
 import java.util.Map;
@@ -39,7 +38,7 @@ public final class GetConsole implements RequestHandler {
                     new ProblemException(
                         Problem.of(404, "route_not_found", "The console has no such file.")));
     boolean etagMatches = request.headers().list("If-None-Match").contains(file.etag());
-    return (etagMatches ? Reply.notModified() : contentReply(file, request))
+    return (etagMatches ? Reply.notModified() : file.body().replyTo(request.headers()))
         .withHeaders(
             Map.of(
                 "Vary",
@@ -52,11 +51,5 @@ public final class GetConsole implements RequestHandler {
                 file.etag(),
                 "Referrer-Policy",
                 "same-origin"));
-  }
-
-  private static Reply contentReply(ConsoleFile file, Request request) {
-    return Gzip.isAccepted(request.headers())
-        ? Reply.bytes(file.contentType(), file.gzipped()).withHeader("Content-Encoding", "gzip")
-        : Reply.bytes(file.contentType(), file.bytes());
   }
 }

@@ -112,7 +112,7 @@ public record ProduceQuery(
     Map<String, String> values = new LinkedHashMap<>();
     id.ifPresent(value -> values.put(PRODUCER_ID, value));
     sequence.ifPresent(value -> values.put(SEQUENCE, value));
-    Fields fields = Fields.read(values, new byte[0], 0, KnownFields.of(values.keySet()));
+    Fields fields = Fields.ofUntyped(values, KnownFields.of(values.keySet()));
     return ProducerParams.of(fields, PRODUCER_ID, SEQUENCE);
   }
 

@@ -9,6 +9,7 @@ import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.ContentTypes;
 import io.ottla.http.wire.response.Reply;
+import io.ottla.http.wire.response.StaticBody;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
 import io.ottla.service.admin.ClusterDescription;
@@ -41,13 +42,18 @@ public final class PageRoutes {
   private static final String FOOTER =
       "Read with GET /events?topic=NAME&partition=0 and publish with POST /events. See /docs.";
 
-  /** Converts the OpenAPI specification to JSON lazily, on first use. */
+  private static final StaticBody ICON = new StaticBody(ContentTypes.PNG, readResource("icon.png"));
+
+  /** Loads the OpenAPI specification and converts it to JSON lazily, on first use. */
   private static final class OpenApiHolder {
-    static final byte[] JSON =
-        new YAMLMapper()
-            .readTree(readResource("openapi.yaml"))
-            .toString()
-            .getBytes(StandardCharsets.UTF_8);
+    static final StaticBody YAML = new StaticBody(ContentTypes.YAML, readResource("openapi.yaml"));
+    static final StaticBody JSON =
+        new StaticBody(
+            ContentTypes.JSON,
+            new YAMLMapper()
+                .readTree(readResource("openapi.yaml"))
+                .toString()
+                .getBytes(StandardCharsets.UTF_8));
   }
 
   private final Services services;
@@ -61,7 +67,7 @@ public final class PageRoutes {
         Route.of("GET", "/", this::index).requires(DESCRIBE),
         Route.of("GET", "/favicon.ico", this::icon).allowAnonymous().onAnyNode(),
         Route.of("GET", "/openapi.yaml", this::openApi).allowAnonymous().onAnyNode(),
-        Route.listing("/docs/{file}", this::docsFile).allowAnonymous().onAnyNode());
+        Route.of("GET", "/docs/{file}", this::docsFile).allowAnonymous().onAnyNode());
   }
 
   /**
@@ -96,16 +102,16 @@ public final class PageRoutes {
     return text.append("\n").append(FOOTER).append("\n").toString();
   }
 
-  /** {@code GET /favicon.ico}: returns the site icon. */
+  /** {@code GET /favicon.ico}: returns the site icon, which browsers may cache for one day. */
   private Reply icon(Request request) throws InvalidJsonException {
     request.fields(Set.of());
-    return Reply.image(readResource("icon.png"));
+    return ICON.replyTo(request.headers()).withHeader("Cache-Control", "max-age=86400");
   }
 
   /** {@code GET /openapi.yaml}: returns the OpenAPI 3.1 specification. */
   private Reply openApi(Request request) throws InvalidJsonException {
     request.fields(Set.of());
-    return Reply.bytes(ContentTypes.YAML, readResource("openapi.yaml"));
+    return OpenApiHolder.YAML.replyTo(request.headers());
   }
 
   /**
@@ -117,7 +123,7 @@ public final class PageRoutes {
     if (!request.pathParameter(0).equals("openapi.json")) {
       throw new ProblemException(Problem.of(404, "route_not_found", "No such file under /docs."));
     }
-    return Reply.bytes(ContentTypes.JSON, OpenApiHolder.JSON);
+    return OpenApiHolder.JSON.replyTo(request.headers());
   }
 
   /** Reads a class path resource of this package. */

@@ -118,13 +118,12 @@ record RegistryRequest(Request http, Schemas schemas) {
 
   /** Parses the body, and rejects all other fields. */
   Fields body(String... knownFields) throws InvalidJsonException {
-    return Fields.read(
-        Map.of(), http.body(), http.bodyLengthBytes(), KnownFields.of(Set.of(knownFields)));
+    return http.bodyFields(KnownFields.of(Set.of(knownFields)));
   }
 
-  /** Parses a body that has a schema, after reserving memory for its text and its command. */
+  /** Parses a body that has a schema, after reserving memory for its command. */
   Registration registration() throws InvalidJsonException, ProblemException {
-    reserve(http.memory().request(), 4L * http.bodyLengthBytes());
+    reserve(http.memory().request(), 2L * http.bodyLengthBytes());
     return SchemaFields.parseBody(subject(), http);
   }
 

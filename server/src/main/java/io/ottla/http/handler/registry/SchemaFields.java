@@ -45,7 +45,7 @@ public final class SchemaFields {
   private SchemaFields() {}
 
   static Registration parseBody(String subject, Request request) throws InvalidJsonException {
-    Fields fields = Fields.read(Map.of(), request.body(), request.bodyLengthBytes(), BODY);
+    Fields fields = request.bodyFields(BODY);
     // Confluent's Java client sends -1 and 0 for absent values.
     int id = fields.integer("id", -1, Integer.MAX_VALUE).orElse(-1);
     int version = fields.integer("version", -1, Registration.MAX_VERSION).orElse(0);

@@ -2,8 +2,7 @@ package io.ottla.http.wire.body;
 
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
-import io.ottla.platform.memory.MemoryPool;
-import java.time.Duration;
+import io.ottla.http.wire.connection.ClientMemory;
 import java.util.Arrays;
 
 /**
@@ -30,20 +29,13 @@ public final class BodyReader implements AutoCloseable {
 
   private static final byte[] EMPTY = new byte[0];
 
-  private MemoryPool memory;
-  private Duration memoryTimeout = Duration.ZERO;
+  private final ClientMemory memory;
   private byte[] bytes = EMPTY;
   private int lengthBytes;
   private long reservedBytes;
 
-  public BodyReader(MemoryPool memory) {
+  public BodyReader(ClientMemory memory) {
     this.memory = memory;
-  }
-
-  /** Makes {@link #read} reserve from another pool, and wait for it up to the given time. */
-  public void setPool(MemoryPool pool, Duration timeout) {
-    memory = pool;
-    memoryTimeout = timeout;
   }
 
   /** Returns the buffer, whose first {@link #lengthBytes} bytes are the body. */
@@ -98,7 +90,7 @@ public final class BodyReader implements AutoCloseable {
       newCapacity = (int) Math.min(newCapacity, contentLength);
     }
     long neededBytes = Math.max(0, newCapacity - INITIAL_BUFFER_BYTES);
-    if (!memory.reserve(neededBytes - reservedBytes, memoryTimeout)) {
+    if (!memory.reserveBody(neededBytes - reservedBytes)) {
       throw ProblemException.overloaded();
     }
     reservedBytes = neededBytes;
@@ -113,7 +105,7 @@ public final class BodyReader implements AutoCloseable {
 
   @Override
   public void close() {
-    memory.release(reservedBytes);
+    memory.requestPool().release(reservedBytes);
     reservedBytes = 0;
   }
 }

@@ -2,6 +2,7 @@ package io.ottla.http.wire.body;
 
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
+import io.ottla.http.wire.connection.StallTimer;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.ReentrantLock;
 import org.eclipse.jetty.http.HttpHeader;
@@ -26,6 +27,7 @@ public final class RequestContent implements ByteSource, AutoCloseable {
   public static final long UNKNOWN_LENGTH = -1;
 
   private final Request request;
+  private final StallTimer timer;
   private final boolean isHttp2;
   private final long contentLength;
   private final ReentrantLock lock = new ReentrantLock();
@@ -41,8 +43,9 @@ public final class RequestContent implements ByteSource, AutoCloseable {
   private volatile @Nullable Problem expiry;
 
   /** Creates an unread body. Call {@link #close} before the request completes. */
-  public RequestContent(Request request) {
+  public RequestContent(Request request, StallTimer timer) {
     this.request = request;
+    this.timer = timer;
     this.isHttp2 = request.getConnectionMetaData().getHttpVersion() == HttpVersion.HTTP_2;
     long declaredLength = request.getLength();
     if (isHttp2) {
@@ -93,9 +96,12 @@ public final class RequestContent implements ByteSource, AutoCloseable {
       if (problem != null) {
         throw new ProblemException(problem);
       }
+      timer.beginWait();
       wakeUps.acquireUninterruptibly();
+      timer.endWait();
       bytesRead = tryRead(buffer, from, length);
     }
+    timer.recordProgress(Math.max(0, bytesRead));
     return bytesRead;
   }
 

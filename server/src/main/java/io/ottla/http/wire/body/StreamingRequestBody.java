@@ -3,6 +3,7 @@ package io.ottla.http.wire.body;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.wire.head.RequestHeaders;
+import io.ottla.platform.memory.Claimant;
 import io.ottla.platform.memory.MemoryPool;
 import io.ottla.storage.record.Compression;
 import java.time.Duration;
@@ -50,31 +51,34 @@ public final class StreamingRequestBody implements ByteSource, AutoCloseable {
   /**
    * Server-wide dependencies of request bodies.
    *
-   * @param memory the pool shared by all bodies
    * @param idleTimeout how long a streamed body may go without data
    * @param nanoTime the clock of the idle timeout
    * @param stopping returns whether the server is stopping
    */
   public record BodyContext(
-      MemoryPool memory, Duration idleTimeout, LongSupplier nanoTime, BooleanSupplier stopping) {}
+      Duration idleTimeout, LongSupplier nanoTime, BooleanSupplier stopping) {}
 
   /** Creates an unread body that is not subject to a byte rate quota. */
-  public StreamingRequestBody(RequestContent content, BodyContext context) {
-    this(content, context, _ -> Duration.ZERO);
+  public StreamingRequestBody(RequestContent content, MemoryPool memory, BodyContext context) {
+    this(content, memory, context, _ -> Duration.ZERO);
   }
 
   /**
    * Creates an unread body.
    *
+   * @param memory the request's share of the request pool
    * @param throttle records decompressed bytes against a quota and returns the delay before the
    *     next read
    */
   public StreamingRequestBody(
-      RequestContent content, BodyContext context, LongFunction<Duration> throttle) {
+      RequestContent content,
+      MemoryPool memory,
+      BodyContext context,
+      LongFunction<Duration> throttle) {
     this.throttle = throttle;
     this.content = content;
     this.source = content;
-    this.memory = context.memory();
+    this.memory = memory;
     this.idleTimeout = context.idleTimeout();
     this.nanoTime = context.nanoTime();
     this.lastReadNanos = nanoTime.getAsLong();
@@ -136,7 +140,7 @@ public final class StreamingRequestBody implements ByteSource, AutoCloseable {
     }
   }
 
-  /** Returns the memory pool shared by all bodies. */
+  /** Returns the request's share of the request pool. */
   public MemoryPool memory() {
     return memory;
   }
@@ -162,13 +166,14 @@ public final class StreamingRequestBody implements ByteSource, AutoCloseable {
   }
 
   /**
-   * Runs a task that reads the body on a new virtual thread, and then discards whatever it left
-   * unread.
+   * Runs a task that reads the body on a new virtual thread, as the current {@link Claimant}, and
+   * then discards whatever it left unread.
    */
   public void readAsync(Runnable task) {
+    Claimant claimant = Claimant.current();
     startReader(
         () -> {
-          task.run();
+          claimant.run(task);
           discardRemaining();
         });
   }

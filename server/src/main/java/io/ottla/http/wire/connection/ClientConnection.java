@@ -1,20 +1,18 @@
 package io.ottla.http.wire.connection;
 
-import io.ottla.security.authentication.Principal;
+import io.ottla.platform.memory.Claimant;
 import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.eclipse.jetty.io.EndPoint;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A client's connection, from its acceptance to its close. Thread-safe; compared by identity.
  *
- * <p>A connection is unauthenticated until {@link MonitoredClient#setOwner} is called for one of
- * its requests. A proxy may send the requests of several principals on it, and the latest one is
- * the owner.
+ * <p>A connection is unauthenticated until {@link #setOwner} is called for one of its requests. A
+ * proxy may send the requests of several principals on it, and the latest one is the owner.
  */
 public final class ClientConnection {
   private final EndPoint socket;
@@ -22,7 +20,7 @@ public final class ClientConnection {
   private final boolean isForwarded;
   private final AtomicBoolean hasRequest = new AtomicBoolean();
   private volatile List<X509Certificate> certificates = List.of();
-  private volatile @Nullable Principal owner;
+  private volatile Claimant owner = Claimant.UNAUTHENTICATED;
   private volatile boolean overQuota;
 
   /** A Jetty end point that is not layered on another one. */
@@ -77,13 +75,14 @@ public final class ClientConnection {
     certificates = List.copyOf(chain);
   }
 
-  /** Returns the principal of the latest authenticated request, or empty if there was none. */
-  public Optional<Principal> owner() {
-    return Optional.ofNullable(owner);
+  /** Returns the owner of the latest authenticated request, or else the unauthenticated clients. */
+  public Claimant owner() {
+    return owner;
   }
 
-  void setOwner(Principal principal) {
-    owner = principal;
+  /** Records that a request has been authenticated. */
+  public void setOwner(Claimant claimant) {
+    owner = claimant;
   }
 
   /** Returns whether the connection exceeds its address's limit, and only gets an error. */

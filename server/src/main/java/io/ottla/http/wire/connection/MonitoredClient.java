@@ -1,6 +1,5 @@
 package io.ottla.http.wire.connection;
 
-import io.ottla.security.authentication.Principal;
 import io.ottla.security.authentication.QuotaTracker;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,6 +19,8 @@ public final class MonitoredClient implements AutoCloseable {
   private final ClientConnection connection;
   private final HttpVersion version;
   private final boolean isProduce;
+  private final StallTimer receiveTimer = new StallTimer();
+  private final StallTimer sendTimer = new StallTimer();
 
   /** Guards {@link #listeners}, {@link #closed} and changes of {@link #disconnected}. */
   private final ReentrantLock lock = new ReentrantLock();
@@ -82,9 +83,14 @@ public final class MonitoredClient implements AutoCloseable {
     return request.getBeginNanoTime();
   }
 
-  /** Records that the request is authenticated, which makes the principal own the connection. */
-  public void setOwner(Principal principal) {
-    connection.setOwner(principal);
+  /** Returns the timer of the waits for the request's body. */
+  public StallTimer receiveTimer() {
+    return receiveTimer;
+  }
+
+  /** Returns the timer of the waits for the client to read the response. */
+  public StallTimer sendTimer() {
+    return sendTimer;
   }
 
   /** Charges the rest of the request to the given principal's quotas. */

@@ -3,6 +3,7 @@ package io.ottla.http.wire.response;
 import io.ottla.http.json.JsonBuffer;
 import io.ottla.http.wire.head.RequestHeaders;
 import io.ottla.platform.memory.MemoryReservation;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -30,7 +31,8 @@ public final class Gzip {
 
   /**
    * Compresses the response if it is large enough and the client accepts gzip. Returns it unchanged
-   * if memory for the compressed copy is not immediately available.
+   * if it is a {@link StaticBody}, or if memory for the compressed copy is not immediately
+   * available.
    *
    * @param memory the reservation to which the compressed copy is charged
    */
@@ -38,18 +40,29 @@ public final class Gzip {
       Reply.Buffered reply, RequestHeaders request, MemoryReservation memory) {
     int lengthBytes = reply.body().lengthBytes();
     if (lengthBytes < MIN_COMPRESS_BYTES
-        || reply.headers().containsKey("Content-Encoding")
+        || reply.body().heapBytes() == 0
         || !isAccepted(request)
         || !memory.tryReserve(lengthBytes)) {
       return reply;
     }
     JsonBuffer compressed = compress(reply.body());
-    memory.release(Math.max(0, lengthBytes - compressed.array().length));
+    memory.release(Math.max(0, lengthBytes - compressed.heapBytes()));
     String vary = reply.headers().get("Vary");
     return new Reply.Buffered(
             reply.status(), reply.contentType(), compressed, reply.headers(), reply.problem())
         .withHeader("Content-Encoding", "gzip")
         .withHeader("Vary", vary == null ? "Accept-Encoding" : vary + ", Accept-Encoding");
+  }
+
+  /** Compresses a constant, for which size matters more than time. */
+  static byte[] compressThoroughly(byte[] bytes) {
+    ByteArrayOutputStream gzipped = new ByteArrayOutputStream();
+    try (OutputStream out = new GZIPOutputStream(gzipped)) {
+      out.write(bytes);
+    } catch (IOException e) {
+      throw new UncheckedIOException("unexpected failure writing to an in-memory buffer", e);
+    }
+    return gzipped.toByteArray();
   }
 
   private static JsonBuffer compress(JsonBuffer body) {

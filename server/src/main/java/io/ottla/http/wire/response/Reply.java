@@ -101,22 +101,13 @@ public sealed interface Reply {
 
   /** Returns a plain-text response. */
   static Buffered text(String text) {
-    return buffered(ContentTypes.TEXT, text.getBytes(StandardCharsets.UTF_8), Map.of());
-  }
-
-  /** Returns a PNG image that browsers may cache for one day. */
-  static Buffered image(byte[] png) {
-    return buffered(ContentTypes.PNG, png, Map.of("Cache-Control", "max-age=86400"));
+    return bytes(ContentTypes.TEXT, text.getBytes(StandardCharsets.UTF_8));
   }
 
   /** Returns a 200 response with the given content type and body. */
   static Buffered bytes(String contentType, byte[] body) {
-    return buffered(contentType, body, Map.of());
-  }
-
-  private static Buffered buffered(String contentType, byte[] body, Map<String, String> headers) {
     JsonBuffer out = new JsonBuffer(body.length).raw(body, 0, body.length);
-    return new Buffered(200, contentType, out, headers);
+    return new Buffered(200, contentType, out, Map.of());
   }
 
   /** Returns a buffered NDJSON response. */

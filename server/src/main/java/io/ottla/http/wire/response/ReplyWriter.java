@@ -2,9 +2,9 @@ package io.ottla.http.wire.response;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.ottla.http.wire.connection.ClientMemory;
 import io.ottla.http.wire.connection.CloseConnectionException;
 import io.ottla.http.wire.connection.MonitoredClient;
-import io.ottla.platform.memory.MemoryReservation;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -22,6 +22,8 @@ import org.eclipse.jetty.util.Callback;
 /**
  * Writes the response to one request. Every body passes through {@link #write}: those of handlers,
  * streams, other nodes and errors. Used once, by the request's thread.
+ *
+ * <p>Invariant: a body is written only while memory is reserved for it, whichever handler built it.
  *
  * <p>Writes block while the client is slow to read, and throw {@link CloseConnectionException} if
  * it has disconnected. A response that was not written to its end is aborted.
@@ -55,21 +57,17 @@ public final class ReplyWriter {
   private final Response response;
   private final SlowClientMonitor slowClients;
   private final MonitoredClient client;
-  private final MemoryReservation memory;
+  private final ClientMemory memory;
   private final boolean isHead;
   private boolean chunked;
   private boolean complete;
 
-  /**
-   * Creates the writer of a response that has not been started.
-   *
-   * @param memory the reservation for the body, from the monitor's response pool
-   */
+  /** Creates the writer of a response that has not been started. */
   public ReplyWriter(
       Response response,
       SlowClientMonitor slowClients,
       MonitoredClient client,
-      MemoryReservation memory) {
+      ClientMemory memory) {
     this.response = response;
     this.slowClients = slowClients;
     this.client = client;
@@ -89,8 +87,28 @@ public final class ReplyWriter {
     }
   }
 
-  /** Writes a buffered response. */
+  /**
+   * Reserves the memory that a handler has not reserved for its response.
+   *
+   * @return false if there is not enough, in which case the response must be discarded
+   */
+  public boolean reserve(Reply.Buffered reply) {
+    if (memory.coverResponse(reply.body().heapBytes())) {
+      return true;
+    }
+    reply.body().trim();
+    return memory.coverResponse(reply.body().heapBytes());
+  }
+
+  /**
+   * Writes a buffered response.
+   *
+   * @throws CloseConnectionException if {@link #reserve} fails
+   */
   public void send(Reply.Buffered reply) {
+    if (!reserve(reply)) {
+      throw new CloseConnectionException("There is no memory for the response.");
+    }
     int status = reply.status();
     boolean hasContent =
         status != HttpStatus.NO_CONTENT_204 && status != HttpStatus.NOT_MODIFIED_304;
@@ -196,7 +214,9 @@ public final class ReplyWriter {
       throw new CloseConnectionException("The stream was reset.");
     }
     Callback.Completable written = new Callback.Completable();
+    int lengthBytes = bytes.remaining();
     slowClients.beginWrite(client);
+    client.sendTimer().beginWait();
     try {
       response.write(isLast, bytes, written);
       written.join();
@@ -204,6 +224,8 @@ public final class ReplyWriter {
     } catch (CompletionException e) {
       throw new CloseConnectionException("The client disconnected.", e);
     } finally {
+      client.sendTimer().endWait();
+      client.sendTimer().recordProgress(lengthBytes);
       slowClients.endWrite(client);
     }
   }
@@ -215,7 +237,9 @@ public final class ReplyWriter {
     @Override
     public void send(ByteBuffer part) throws IOException {
       int lengthBytes = part.remaining();
-      if (!memory.ensureReserved(lengthBytes, SlowClientMonitor.RESPONSE_MEMORY_TIMEOUT)) {
+      if (!memory
+          .response()
+          .ensureReserved(lengthBytes, SlowClientMonitor.RESPONSE_MEMORY_TIMEOUT)) {
         throw new IOException("not enough memory to buffer the stream");
       }
       try {
@@ -225,7 +249,7 @@ public final class ReplyWriter {
       } catch (CloseConnectionException e) {
         throw new IOException("the client has disconnected", e);
       } finally {
-        memory.releaseAll();
+        memory.response().releaseAll();
       }
     }
 

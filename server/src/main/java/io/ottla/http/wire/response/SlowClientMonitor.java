@@ -6,10 +6,8 @@ import io.ottla.http.wire.connection.MonitoredClient;
 import io.ottla.platform.concurrent.RecurringTask;
 import io.ottla.platform.memory.MemoryPool;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /**
@@ -19,8 +17,7 @@ import java.util.function.LongSupplier;
  * <p>A TLS handshake and a request must each be received within the request timeout. For a request,
  * it runs from the first byte to the end of the body, and the error is 408. It does not apply to a
  * body that a streaming handler reads. Each chunk of a response must be written within the write
- * timeout. When the response memory pool is exhausted, stalled clients are disconnected early,
- * oldest stall first.
+ * timeout.
  *
  * <h2>Invariant</h2>
  *
@@ -35,9 +32,6 @@ import java.util.function.LongSupplier;
 public final class SlowClientMonitor implements AutoCloseable {
   private static final Problem TIMED_OUT =
       Problem.of(408, "request_timeout", "Timed out receiving the request.");
-
-  private static final long STALL_THRESHOLD_NANOS = Duration.ofMillis(250).toNanos();
-  private static final long EVICTION_INTERVAL_NANOS = Duration.ofMillis(10).toNanos();
 
   /** The maximum time that a response waits for other responses to release memory. */
   public static final Duration RESPONSE_MEMORY_TIMEOUT = Duration.ofSeconds(5);
@@ -57,8 +51,6 @@ public final class SlowClientMonitor implements AutoCloseable {
 
   /** The memory pool for responses that have not been fully written. */
   private final MemoryPool responsePool;
-
-  private final AtomicLong lastEvictionNanos;
 
   /**
    * The limits that the monitor enforces or provides to body readers.
@@ -89,8 +81,7 @@ public final class SlowClientMonitor implements AutoCloseable {
     this.timeoutTask = RecurringTask.onDemand("slow-clients", checkInterval, this::enforceTimeouts);
     this.limits = limits;
     this.nanoTime = nanoTime;
-    this.lastEvictionNanos = new AtomicLong(nanoTime.getAsLong());
-    this.responsePool = new MemoryPool(limits.responsePoolBytes(), this::reclaimMemory);
+    this.responsePool = new MemoryPool(limits.responsePoolBytes());
   }
 
   /** Creates a monitor and starts its thread. */
@@ -162,26 +153,6 @@ public final class SlowClientMonitor implements AutoCloseable {
   /** Stops the write timeout after a write has completed or failed. */
   void endWrite(MonitoredClient client) {
     pendingWrites.remove(client);
-  }
-
-  /**
-   * Disconnects the client with the oldest stalled write. Rate-limited, so that one scan serves all
-   * threads waiting for memory.
-   */
-  private void reclaimMemory() {
-    long nowNanos = nanoTime.getAsLong();
-    long lastNanos = lastEvictionNanos.get();
-    if (nowNanos - lastNanos >= EVICTION_INTERVAL_NANOS
-        && lastEvictionNanos.compareAndSet(lastNanos, nowNanos)) {
-      closeOldestStalled(nowNanos);
-    }
-  }
-
-  private void closeOldestStalled(long nowNanos) {
-    pendingWrites.entrySet().stream()
-        .filter(entry -> nowNanos - entry.getValue() > STALL_THRESHOLD_NANOS)
-        .min(Comparator.comparingLong(entry -> entry.getValue() - nowNanos))
-        .ifPresent(entry -> entry.getKey().disconnect());
   }
 
   private Duration enforceTimeouts() {

@@ -5236,7 +5236,7 @@ components:
         - 415 `unsupported_media_type`, `unsupported_encoding`: the route does not support this `Content-Type` or `Content-Encoding`
         - 417 `bad_request`: `Expect` is not `100-continue`
         - 429 `rate_limited`: the token's quota is exceeded
-        - 429 `too_many_connections`: the connection limit of the client's IP address is reached
+        - 429 `too_many_connections`: the connection limit of the client's IP address or of its owner is reached
         - 431 `headers_too_large`: the URL and headers exceed 32 KiB
         - 500 `internal_error`: an unexpected failure; see the server log
         - 501 `unsupported_transfer_encoding`: only `chunked` is supported

@@ -18,7 +18,7 @@ class EventsFormTest {
   private static ResponseFormat negotiate(String accept, String follow) throws Exception {
     Map<String, String> query = follow == null ? Map.of() : Map.of("follow", follow);
     return ResponseFormat.negotiate(
-        accept, Fields.read(query, new byte[0], 0, KnownFields.of(Set.of("follow"))));
+        accept, Fields.ofUntyped(query, KnownFields.of(Set.of("follow"))));
   }
 
   @ParameterizedTest

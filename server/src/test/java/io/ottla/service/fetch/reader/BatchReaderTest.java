@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.cluster.api.LaggingSchemas;
+import io.ottla.platform.memory.Claimant;
+import io.ottla.platform.memory.EvictableClient;
 import io.ottla.platform.memory.MemoryPool;
 import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.service.fetch.reader.BatchReader.RecordRead;
@@ -84,23 +86,37 @@ class BatchReaderTest {
   @Test
   void readerWaitsForMemoryWithoutHoldingItsBatch() throws IOException {
     append(RawBatches.of(Compression.ZSTD, 1, 1_000, 0));
-    var otherResponse = new ArrayList<MemoryReservation>();
     var heldBatch = new AtomicBoolean(true);
-    var pool =
-        new MemoryPool(
+    var pool = new MemoryPool(10_000);
+    var _ =
+        stalledResponse(
+            pool,
             10_000,
             () -> {
               System.gc();
               heldBatch.set(lastReadBuffer.get() != null);
-              otherResponse.getFirst().close();
             });
-    otherResponse.add(new MemoryReservation(pool));
-    assertThat(otherResponse.getFirst().tryReserve(10_000)).isTrue();
 
     var limits = new ReadLimits(1, 1 << 20, Duration.ZERO, new MemoryReservation(pool));
 
     assertThat(offsetsOf(read(0, limits))).containsExactly(0L);
     assertThat(heldBatch).isFalse();
+  }
+
+  /** Returns a reservation that is released as soon as another one waits for the pool. */
+  private static MemoryReservation stalledResponse(
+      MemoryPool pool, long bytes, Runnable beforeRelease) {
+    var holder = new ArrayList<MemoryReservation>();
+    var client =
+        EvictableClient.of(
+            () -> Duration.ofDays(1),
+            () -> {
+              beforeRelease.run();
+              holder.getFirst().close();
+            });
+    holder.add(new MemoryReservation(pool.shareOf(Claimant.UNRESTRICTED, client)));
+    assertThat(holder.getFirst().tryReserve(bytes)).isTrue();
+    return holder.getFirst();
   }
 
   @Test
@@ -111,10 +127,8 @@ class BatchReaderTest {
           0, null, ByteBuffer.allocate(i == 0 ? 10 : 1_000_000).put(4, (byte) 1), List.of());
     }
     append(builder.build());
-    var otherResponse = new ArrayList<MemoryReservation>();
-    var pool = new MemoryPool(5_000_000, () -> otherResponse.getFirst().close());
-    otherResponse.add(new MemoryReservation(pool));
-    assertThat(otherResponse.getFirst().tryReserve(4_000_000)).isTrue();
+    var pool = new MemoryPool(5_000_000);
+    var _ = stalledResponse(pool, 4_000_000, () -> {});
 
     var limits = new ReadLimits(1, 1 << 20, Duration.ZERO, new MemoryReservation(pool));
 
@@ -138,15 +152,13 @@ class BatchReaderTest {
   @Test
   void readerWaitsForTheMemoryOfItsReadBuffer() throws IOException {
     append(RawBatches.of(Compression.NONE, 1_000, 1_000, 0));
-    var otherResponse = new ArrayList<MemoryReservation>();
-    var pool = new MemoryPool(5_000_000, () -> otherResponse.getFirst().close());
-    otherResponse.add(new MemoryReservation(pool));
-    assertThat(otherResponse.getFirst().tryReserve(4_500_000)).isTrue();
+    var pool = new MemoryPool(5_000_000);
+    var otherResponse = stalledResponse(pool, 4_500_000, () -> {});
 
     var limits = new ReadLimits(1, 1 << 20, Duration.ZERO, new MemoryReservation(pool));
 
     assertThat(offsetsOf(read(0, limits))).containsExactly(0L);
-    assertThat(otherResponse.getFirst().reservedBytes()).isZero();
+    assertThat(otherResponse.reservedBytes()).isZero();
   }
 
   @Test

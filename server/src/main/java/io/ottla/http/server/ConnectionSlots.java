@@ -1,0 +1,171 @@
+package io.ottla.http.server;
+
+import io.ottla.platform.concurrent.RecurringTask;
+import io.ottla.platform.memory.Claimant;
+import io.ottla.platform.memory.FairShare;
+import io.ottla.platform.memory.MemoryPool;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Divides the connection limit among owners. A connection, or a further request on an HTTP/2
+ * connection, has one slot. It is unauthenticated until it is assigned to an owner. Thread-safe;
+ * the monitor guards all slots, and is not held while a client is evicted.
+ *
+ * <h2>Invariants</h2>
+ *
+ * <ol>
+ *   <li>An owner gets at most its percentage of the slots that other owners leave.
+ *   <li>Unauthenticated clients may use free slots, because every client begins as one. Once seven
+ *       eighths of all slots are in use, they are reduced to their percentage of what the owners
+ *       leave. The oldest are evicted first, and none within {@link #GRACE_PERIOD}.
+ * </ol>
+ */
+final class ConnectionSlots implements AutoCloseable {
+  /** The time that a new client has to authenticate. */
+  static final Duration GRACE_PERIOD = Duration.ofSeconds(1);
+
+  private static final Duration CHECK_INTERVAL = Duration.ofMillis(250);
+
+  /** The smallest capacity of which every percentage is at least one slot. */
+  private static final int MIN_CAPACITY = 4;
+
+  private final int capacity;
+  private final LongSupplier nanoTime;
+
+  /** Counts the slots that have an owner, as one byte each. */
+  private final MemoryPool owned;
+
+  /** In the order of their acquisition. */
+  private final Set<Slot> unauthenticated = new LinkedHashSet<>();
+
+  private final RecurringTask evictionTask =
+      RecurringTask.onDemand(
+          "connection-eviction", CHECK_INTERVAL, () -> RecurringTask.repeatIf(evictExcess()));
+  private volatile int count;
+
+  /** Creates slots that are evicted only by calls of {@link #evictExcess}. */
+  ConnectionSlots(int capacity, LongSupplier nanoTime) {
+    this.capacity = capacity;
+    this.nanoTime = nanoTime;
+    this.owned = new MemoryPool(Math.max(MIN_CAPACITY, capacity));
+  }
+
+  /** Creates slots, and starts the thread that evicts. */
+  static ConnectionSlots start(int capacity, LongSupplier nanoTime) {
+    ConnectionSlots slots = new ConnectionSlots(capacity, nanoTime);
+    slots.evictionTask.start(Thread.ofVirtual());
+    return slots;
+  }
+
+  /** One client's slot. Compared by identity. */
+  final class Slot {
+    private final long startNanos = nanoTime.getAsLong();
+    private final Runnable evict;
+    private volatile @Nullable FairShare share;
+    private boolean released;
+
+    private Slot(Runnable evict) {
+      this.evict = evict;
+    }
+
+    /** Returns false and changes nothing if the owner has too many slots. */
+    boolean tryAssignTo(Claimant owner) {
+      FairShare current = share;
+      if (current != null && current.claimant().equals(owner)) {
+        return true;
+      }
+      synchronized (ConnectionSlots.this) {
+        if (released) {
+          return true;
+        }
+        if (current != null) {
+          return current.tryAssignTo(owner);
+        }
+        FairShare first = owned.shareOf(owner);
+        if (!first.tryReserve(1)) {
+          return false;
+        }
+        share = first;
+        unauthenticated.remove(this);
+        return true;
+      }
+    }
+
+    /** Frees the slot. Must be called exactly once, also after an eviction. */
+    void release() {
+      synchronized (ConnectionSlots.this) {
+        released = true;
+        count = count - 1;
+        unauthenticated.remove(this);
+        FairShare current = share;
+        if (current != null) {
+          current.release(1);
+        }
+      }
+    }
+  }
+
+  /**
+   * Returns an unauthenticated slot, even if {@link #isFull}.
+   *
+   * @param evict disconnects the client; must not block
+   */
+  Slot acquire(Runnable evict) {
+    Slot slot;
+    synchronized (this) {
+      slot = new Slot(evict);
+      unauthenticated.add(slot);
+      count = count + 1;
+    }
+    if (isScarce()) {
+      evictionTask.wakeUp();
+    }
+    return slot;
+  }
+
+  int count() {
+    return count;
+  }
+
+  boolean isFull() {
+    return count >= capacity;
+  }
+
+  private boolean isScarce() {
+    return count >= capacity - capacity / 8;
+  }
+
+  /** Enforces the second invariant. Returns whether a later call may have to evict more. */
+  boolean evictExcess() {
+    List<Slot> evicted = new ArrayList<>();
+    boolean mayEvictMore;
+    synchronized (this) {
+      if (!isScarce()) {
+        return false;
+      }
+      long allowed = Claimant.UNAUTHENTICATED.partOf(Math.max(0, capacity - owned.reservedBytes()));
+      long nowNanos = nanoTime.getAsLong();
+      for (Slot slot : unauthenticated) {
+        if (unauthenticated.size() - evicted.size() <= allowed
+            || nowNanos - slot.startNanos < GRACE_PERIOD.toNanos()) {
+          break;
+        }
+        evicted.add(slot);
+      }
+      mayEvictMore = !unauthenticated.isEmpty();
+    }
+    evicted.forEach(slot -> slot.evict.run());
+    return mayEvictMore;
+  }
+
+  @Override
+  public void close() {
+    evictionTask.close();
+  }
+}

@@ -1,0 +1,211 @@
+package io.ottla.http.server;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.ottla.http.json.JsonBuffer;
+import io.ottla.http.routing.RequestHandler;
+import io.ottla.http.routing.Route;
+import io.ottla.http.server.AttackSocket.Response;
+import io.ottla.http.wire.head.AllowedOrigins;
+import io.ottla.http.wire.response.Reply;
+import io.ottla.http.wire.response.SlowClientMonitor;
+import io.ottla.platform.memory.MemoryBudget;
+import io.ottla.security.audit.AuditLog;
+import io.ottla.security.authentication.Authentication;
+import io.ottla.security.authentication.Authenticator;
+import io.ottla.security.authentication.AuthenticatorChain;
+import io.ottla.security.authentication.Principal;
+import io.ottla.security.authentication.RateLimits;
+import io.ottla.security.authorization.Action;
+import io.ottla.security.authorization.Permissions;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests that no owner, and no client without one, can take all memory or all connections. */
+class OwnerSharingTest {
+  private static final Duration HOUR = Duration.ofHours(1);
+  private static final MemoryBudget MEMORY = MemoryBudget.ofHeap(128 << 20);
+  private static final int MAX_CONNECTIONS = 32;
+  private static final int LARGE_BYTES = 900_000;
+  private static final int RESPONSE_POOL_BYTES = 9 * LARGE_BYTES;
+
+  private final AtomicLong nanoTime = new AtomicLong();
+  private final AtomicInteger largeResponses = new AtomicInteger();
+  private final List<AttackSocket> sockets = new ArrayList<>();
+  private final HttpServer server = start();
+
+  /** Each token is the name of an owner that may publish. */
+  private static final class AnyToken implements Authenticator {
+    @Override
+    public Optional<Principal> authenticate(String token) {
+      Permissions permissions = Permissions.parse("produce:*");
+      return Optional.of(
+          new Principal(token, permissions, RateLimits.NONE, token, Authentication.TOKEN));
+    }
+
+    @Override
+    public boolean isValid(Principal principal) {
+      return true;
+    }
+  }
+
+  private HttpServer start() {
+    RequestHandler reservesNothing =
+        _ -> {
+          largeResponses.incrementAndGet();
+          var body = new JsonBuffer(LARGE_BYTES + 1).raw(new byte[LARGE_BYTES], 0, LARGE_BYTES);
+          return Reply.json(200, body);
+        };
+    RequestHandler parses =
+        request -> {
+          request.fields(Set.of("items"));
+          return Reply.noContent();
+        };
+    var security =
+        new HttpServer.Security(
+            AuthenticatorChain.of(List.of(new AnyToken()), Optional.empty()),
+            Optional.empty(),
+            Optional.empty(),
+            AllowedOrigins.of("127.0.0.1"),
+            new AuditLog());
+    return HttpServer.start(
+        new HttpServer.Config(
+            "127.0.0.1",
+            0,
+            MAX_CONNECTIONS,
+            MEMORY,
+            () -> {},
+            HttpServer.ClientLimits.DEFAULT,
+            security),
+        new RouteTable(
+            List.of(
+                Route.of("POST", "/small", _ -> Reply.noContent()).requires(Action.PRODUCE),
+                Route.of("POST", "/fields", parses).requires(Action.PRODUCE),
+                Route.of("POST", "/large", reservesNothing).requires(Action.PRODUCE),
+                Route.of("POST", "/public", reservesNothing).allowAnonymous())),
+        SlowClientMonitor.start(
+            new SlowClientMonitor.HttpTimeouts(HOUR, HOUR, HOUR, RESPONSE_POOL_BYTES),
+            nanoTime::get,
+            HOUR));
+  }
+
+  @AfterEach
+  void stop() throws IOException {
+    for (AttackSocket socket : sockets) {
+      socket.close();
+    }
+    await().until(() -> server.requestsInFlight() == 0 && server.reservedRequestBytes() == 0);
+    server.stop();
+  }
+
+  private AttackSocket connect() throws IOException {
+    sockets.add(new AttackSocket(server.port()));
+    return sockets.getLast();
+  }
+
+  private static byte[] post(String token, String path, String body) {
+    String head =
+        "POST %s HTTP/1.1\r\n"
+            + "Host: localhost\r\n"
+            + "Authorization: Bearer %s\r\n"
+            + "Content-Length: %d\r\n\r\n";
+    return (head.formatted(path, token, body.length()) + body).getBytes(US_ASCII);
+  }
+
+  @Test
+  void unfinishedBodiesOfOneOwnerLeaveMemoryForAnother() throws IOException {
+    byte[] unfinished = post("hostile", "/small", "x".repeat(LARGE_BYTES));
+    for (int i = 0; i < MEMORY.requestBytes() / LARGE_BYTES + 2; i++) {
+      connect().sendInBackground(unfinished, unfinished.length - 1, 1);
+      int expected = Math.min(i + 1, 7);
+      await().until(() -> server.reservedRequestBytes() > expected * (LARGE_BYTES - 5_000L));
+    }
+
+    for (int i = 0; i < 3; i++) {
+      Response response = connect().exchange(post("other", "/small", "x".repeat(LARGE_BYTES)));
+      assertThat(response.status()).isEqualTo(204);
+    }
+  }
+
+  @Test
+  void unreadResponsesAreBoundedEvenIfTheirHandlerReservesNothing() throws IOException {
+    byte[] request = post("", "/public", "");
+    for (int i = 0; i < 12; i++) {
+      connect().sendInBackground(request, request.length, 1);
+    }
+
+    // A quarter of the pool holds two of them.
+    await().until(() -> largeResponses.get() == 12 && server.requestsInFlight() <= 2);
+    Response response = connect().exchange(post("other", "/large", ""));
+
+    assertThat(response.lengthBytes()).isGreaterThan(LARGE_BYTES);
+  }
+
+  @Test
+  void responseWithoutMemoryIsReplacedByAnErrorThatStatesItsStatus() throws IOException {
+    byte[] request = post("hostile", "/large", "");
+    for (int i = 0; i < 6; i++) {
+      connect().sendInBackground(request, request.length, 1);
+    }
+    AttackSocket reader = connect();
+
+    // A slow machine lets the stalled clients be evicted, so they are replaced.
+    Response response =
+        await()
+            .until(
+                () -> {
+                  connect().sendInBackground(request, request.length, 1);
+                  return reader.exchange(request);
+                },
+                candidate -> candidate.status() == 503);
+
+    assertThat(response.bodyStart()).contains("The request was processed, with status 200");
+  }
+
+  @Test
+  void parsedBodyIsChargedToItsOwner() throws IOException {
+    String body = "{\"items\":[" + "{},".repeat(49_000) + "{}]}";
+
+    Response response = connect().exchange(post("hostile", "/fields", body));
+
+    assertThat(response.status()).isEqualTo(400);
+    assertThat(response.bodyStart()).contains("more values than this client has memory for");
+  }
+
+  @Test
+  void connectionsOfOneOwnerLeaveRoomForAnother() throws IOException {
+    List<Integer> statuses = new ArrayList<>();
+    for (int i = 0; i < 24; i++) {
+      statuses.add(connect().exchange(post("hostile", "/small", "")).status());
+    }
+
+    assertThat(statuses.subList(0, 21)).containsOnly(204);
+    assertThat(statuses.subList(21, 24)).containsOnly(429);
+    assertThat(connect().exchange(post("other", "/small", "")).status()).isEqualTo(204);
+  }
+
+  @Test
+  void silentConnectionsGiveWayButAnOwnersDoNot() throws IOException {
+    AttackSocket owned = connect();
+    assertThat(owned.exchange(post("first", "/small", "")).status()).isEqualTo(204);
+    for (int i = 1; i < MAX_CONNECTIONS; i++) {
+      connect();
+    }
+    await().until(() -> server.connections() == MAX_CONNECTIONS);
+
+    nanoTime.addAndGet(Duration.ofSeconds(2).toNanos());
+
+    assertThat(connect().exchange(post("second", "/small", "")).status()).isEqualTo(204);
+    assertThat(owned.exchange(post("first", "/small", "")).status()).isEqualTo(204);
+  }
+}
