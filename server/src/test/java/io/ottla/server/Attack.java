@@ -12,9 +12,11 @@ public interface Attack {
    * The server to attack.
    *
    * @param token the attacker's token, or empty if it has none
+   * @param adminToken a token for preparations that the attacker may not make itself
    * @param clients how many connections send each kind of request at once
    */
-  record Target(int httpPort, int kafkaPort, Optional<String> token, int clients) {}
+  record Target(
+      int httpPort, int kafkaPort, Optional<String> token, String adminToken, int clients) {}
 
   /** Returns the name of the route or API. */
   String name();

@@ -2,6 +2,7 @@ package io.ottla.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.http.server.RouteAttacks;
 import io.ottla.kafka.server.KafkaAttacks;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.security.authorization.Permissions;
@@ -16,12 +17,15 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -48,7 +52,9 @@ class AvailabilityTest {
 
   private static List<Attack> attacks() {
     String names = System.getProperty("ottla.attacks", ".*");
-    return KafkaAttacks.all().stream().filter(attack -> attack.name().matches(names)).toList();
+    return Stream.concat(RouteAttacks.all().stream(), KafkaAttacks.all().stream())
+        .filter(attack -> attack.name().matches(names))
+        .toList();
   }
 
   @Test
@@ -58,52 +64,65 @@ class AvailabilityTest {
     kafkaPort = httpPort + 1;
     adminToken = tokenFor("admin");
     victimToken = tokenFor("produce:%s consume:%s".formatted(VICTIM_TOPIC, VICTIM_TOPIC));
+    String workerToken = tokenFor(RouteAttacks.WORKER);
     attacks().forEach(attack -> attack.permissions().ifPresent(this::tokenFor));
 
     try (ServerProcess server = start();
         Api admin = api(adminToken);
-        Api victim = api(victimToken)) {
+        Api worker = api(workerToken)) {
       admin.post("/cluster", Api.object().put("name", "main").put("num_brokers", 1)).expect(201);
       admin.post("/topic", Api.object().put("name", VICTIM_TOPIC)).expect(201);
+      admin
+          .post("/topic", Api.object().put("name", Attack.TOPIC).put("partitions", 20))
+          .expect(201);
+      RouteAttacks.prepare(admin, worker);
+      List<String> failures = new ArrayList<>();
       for (Attack attack : attacks()) {
+        System.out.println(Instant.now() + " " + attack.name());
         try {
-          run(attack, admin, victim);
+          run(attack, admin);
         } catch (Exception | AssertionError e) {
-          assertLogIsClean(server, attack.name());
-          throw new AssertionError(attack.name() + ": " + e, e);
+          e.printStackTrace(System.out);
+          failures.add(attack.name() + ": " + e);
         }
         assertLogIsClean(server, attack.name());
       }
+      assertThat(failures).isEmpty();
     }
 
     try (ServerProcess server = start();
         Api victim = api(victimToken)) {
       Awaitility.await().until(() -> victim.get("/health/ready").status() == 200);
-      publishAndRead(victim);
+      publishAndRead();
       assertLogIsClean(server, "restart");
     }
   }
 
-  private void run(Attack attack, Api admin, Api victim) throws Exception {
+  private void run(Attack attack, Api admin) throws Exception {
     var topic = Api.object().put("name", Attack.TOPIC).put("partitions", 20);
     assertThat(admin.post("/topic", topic).status()).isIn(201, 409);
     KafkaAttacks.prepare(kafkaPort, adminToken);
     attack.run(
-        new Attack.Target(httpPort, kafkaPort, attack.permissions().map(this::tokenFor), CLIENTS),
+        new Attack.Target(
+            httpPort, kafkaPort, attack.permissions().map(this::tokenFor), adminToken, CLIENTS),
         () -> {
-          publishAndRead(victim);
+          publishAndRead();
           return null;
         });
   }
 
-  private void publishAndRead(Api victim) throws IOException, InterruptedException {
+  /** Makes one attempt over each protocol, on new connections. */
+  private void publishAndRead() throws IOException, InterruptedException {
     KafkaAttacks.publishAndRead(kafkaPort, victimToken, VICTIM_TOPIC, VALUE_BYTES);
 
-    var event = Api.object().put("topic", VICTIM_TOPIC).put("partition", 0);
-    var published = victim.post("/events", event.put("value", "v".repeat(VALUE_BYTES))).expect(201);
-    String read = "/events?topic=%s&partition=0&offset=%d";
-    var page = victim.get(read.formatted(VICTIM_TOPIC, published.required("offset").asLong()));
-    assertThat(page.expect(200).at("/events/0/value").asString().length()).isEqualTo(VALUE_BYTES);
+    try (Api victim = api(victimToken)) {
+      var event = Api.object().put("topic", VICTIM_TOPIC).put("partition", 0);
+      var published =
+          victim.post("/events", event.put("value", "v".repeat(VALUE_BYTES))).expect(201);
+      String read = "/events?topic=%s&partition=0&offset=%d";
+      var page = victim.get(read.formatted(VICTIM_TOPIC, published.required("offset").asLong()));
+      assertThat(page.expect(200).at("/events/0/value").asString().length()).isEqualTo(VALUE_BYTES);
+    }
   }
 
   private static void assertLogIsClean(ServerProcess server, String step) throws IOException {
