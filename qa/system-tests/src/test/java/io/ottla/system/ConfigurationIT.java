@@ -167,6 +167,7 @@ class ConfigurationIT {
     try (ServerProcess server = start("limits:", "  connections_per_address: 1");
         Socket first = awaitConnection(server)) {
       try (Socket second = connect(server)) {
+        send(second, "GET /health/live HTTP/1.1\r\nHost: localhost\r\n\r\n");
         assertThat(readStatusLine(second)).contains("429");
       }
 

@@ -6,6 +6,7 @@ import io.ottla.http.wire.connection.ClientConnection;
 import io.ottla.http.wire.connection.HeadMemory;
 import io.ottla.http.wire.response.SlowClientMonitor;
 import java.nio.ByteBuffer;
+import java.util.concurrent.TimeoutException;
 import org.eclipse.jetty.http.HttpCompliance;
 import org.eclipse.jetty.http.HttpException;
 import org.eclipse.jetty.http.HttpField;
@@ -94,6 +95,12 @@ final class Http1Connection extends HttpConnection {
     parser.setHeaderCacheSize(config.getHeaderCacheSize());
     parser.setHeaderCacheCaseSensitive(config.isHeaderCacheCaseSensitive());
     return parser;
+  }
+
+  /** An unfinished head is left to the request timeout, which responds with an error. */
+  @Override
+  public boolean onIdleExpired(TimeoutException timeout) {
+    return unfinished == null && super.onIdleExpired(timeout);
   }
 
   @Override
