@@ -10,6 +10,7 @@ import io.ottla.platform.memory.EvictableClient;
 import io.ottla.platform.memory.MemoryReservation;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.concurrent.TimeoutException;
 import org.eclipse.jetty.http.HttpCompliance;
 import org.eclipse.jetty.http.HttpException;
 import org.eclipse.jetty.http.HttpField;
@@ -98,6 +99,12 @@ final class Http1Connection extends HttpConnection {
     parser.setHeaderCacheSize(config.getHeaderCacheSize());
     parser.setHeaderCacheCaseSensitive(config.isHeaderCacheCaseSensitive());
     return parser;
+  }
+
+  /** An unfinished head is left to the request timeout, which responds with an error. */
+  @Override
+  public boolean onIdleExpired(TimeoutException timeout) {
+    return unfinished == null && super.onIdleExpired(timeout);
   }
 
   @Override
