@@ -59,6 +59,7 @@ for_each_step() {
   "$step" torture-restore "${torture[@]}" restore --nodes 1 --restores $((scale * 5 / 3 + 2))
   "$step" torture-restore-nodes "${torture[@]}" restore --nodes 3 --restores $((scale * 5 / 3 + 2))
   "$step" torture-clients "${torture[@]}" clients --minutes "$scale"
+  "$step" torture-clients-tls "${torture[@]}" clients --tls --minutes "$scale"
   # These scenarios run until they reach their counts. --minutes is only a limit for slow machines.
   "$step" torture-kill "${torture[@]}" kill --kills $((scale * 4)) --events $((scale * 17000)) --minutes $((scale * 3 + 10))
   "$step" torture-damage "${torture[@]}" damage --damages $((scale * 34)) --minutes $((scale * 3 + 10))

@@ -11,11 +11,11 @@ import io.ottla.torture.run.HeapLeakCheck;
 import io.ottla.torture.run.JournalFiles;
 import io.ottla.torture.run.RetryingRequests;
 import io.ottla.torture.run.Run;
+import io.ottla.torture.run.ServerCertificate;
 import io.ottla.torture.run.ServerTokens;
 import io.ottla.torture.run.ServerUnderTest;
 import io.ottla.torture.run.Workspace;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -94,13 +94,20 @@ public final class HostileClientsScenario {
     this.totalTime = totalTime;
   }
 
-  /** Runs the scenario to completion and adds any anomalies to the run's findings. */
-  public void execute() throws IOException, InterruptedException {
+  /**
+   * Runs the scenario to completion and adds any anomalies to the run's findings.
+   *
+   * @param usesTls whether the server and all its clients use TLS
+   */
+  public void execute(boolean usesTls) throws IOException, InterruptedException {
     try (Workspace workspace = run.createWorkspace()) {
       ServerTokens tokens = ServerTokens.create(workspace.resolve("tokens.json"));
       ServerUnderTest server =
           new ServerUnderTest(
               workspace.directory(), workspace.resolve("data"), JVM_OPTIONS, Optional.of(tokens));
+      if (usesTls) {
+        server.useTls(ServerCertificate.issueAndTrust(workspace.resolve("certificates")));
+      }
       SingleNodeHarness harness = SingleNodeHarness.start(run, server, Workload.Size.normal());
       try {
         harness.workload().context().setThinkTime(THINK_TIME);
@@ -118,9 +125,8 @@ public final class HostileClientsScenario {
     long endNanos = System.nanoTime() + totalTime.toNanos();
     try (Api api = harness.server().api()) {
       createTopics(api);
-      InetSocketAddress address = new InetSocketAddress(api.url().getHost(), api.url().getPort());
       HostileClients clients =
-          new HostileClients(address, HOSTILE_TOPIC, run.findings(), run.random().split());
+          new HostileClients(api.url(), HOSTILE_TOPIC, run.findings(), run.random().split());
       LatencyCanary canary = new LatencyCanary(api, CANARY_TOPIC);
       canary.measure(baselineTime.toNanos());
       // Use the first round as a warm-up if the time budget allows.

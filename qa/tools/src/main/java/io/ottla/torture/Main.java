@@ -101,6 +101,9 @@ public final class Main implements Callable<Integer> {
       description = "For --faults requests: number of requests. Default: ${DEFAULT-VALUE}.")
   private long requests;
 
+  @Option(names = "--tls", description = "For --faults clients: connect with TLS.")
+  private boolean usesTls;
+
   @Option(
       names = "--restores",
       defaultValue = "100",
@@ -195,6 +198,9 @@ public final class Main implements Callable<Integer> {
       throw new ParameterException(
           command.commandLine(), "--upgrade-from requires --faults restart and a built checkout");
     }
+    if (usesTls && fault != Fault.clients) {
+      throw new ParameterException(command.commandLine(), "--tls requires --faults clients");
+    }
     if (restores < 1) {
       throw new ParameterException(command.commandLine(), "--restores must be at least 1");
     }
@@ -241,7 +247,7 @@ public final class Main implements Callable<Integer> {
       case pause -> supported = new PauseScenario(run, PAUSES).execute();
       case clients ->
           new HostileClientsScenario(run, BASELINE_TIME, HOSTILE_TIME, Duration.ofMinutes(minutes))
-              .execute();
+              .execute(usesTls);
       case requests -> new MalformedRequestsScenario(run, requests).execute();
       case nodes ->
           supported =

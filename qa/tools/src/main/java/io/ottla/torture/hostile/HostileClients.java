@@ -3,6 +3,7 @@ package io.ottla.torture.hostile;
 import io.ottla.torture.history.Findings;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,6 +25,7 @@ public final class HostileClients {
   private final List<Abuse> abuses = new ArrayList<>();
   private final Map<String, LongAdder> completedCounts = new TreeMap<>();
   private final InetSocketAddress server;
+  private final boolean usesTls;
   private final String topic;
   private final ResponseTally responses;
   private final SplittableRandom random;
@@ -35,9 +37,9 @@ public final class HostileClients {
    * @param findings receives an anomaly for each response that indicates a server failure
    * @param random the source of all random choices
    */
-  public HostileClients(
-      InetSocketAddress server, String topic, Findings findings, SplittableRandom random) {
-    this.server = server;
+  public HostileClients(URI url, String topic, Findings findings, SplittableRandom random) {
+    this.server = new InetSocketAddress(url.getHost(), url.getPort());
+    this.usesTls = url.getScheme().equals("https");
     this.topic = topic;
     this.responses = new ResponseTally(findings);
     this.random = random;
@@ -56,7 +58,8 @@ public final class HostileClients {
    */
   public Session start(String token, Duration thinkTime) {
     Session session = new Session();
-    TargetServer target = new TargetServer(server, token, topic, responses, session.stopped::get);
+    TargetServer target =
+        new TargetServer(server, usesTls, token, topic, responses, session.stopped::get);
     for (Abuse abuse : abuses) {
       for (int i = 0; i < THREADS_PER_KIND; i++) {
         SplittableRandom threadRandom = random.split();

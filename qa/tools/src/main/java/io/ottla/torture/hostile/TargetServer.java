@@ -9,6 +9,7 @@ import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import javax.net.ssl.SSLSocketFactory;
 
 /**
  * Gives hostile clients raw socket access to the server under test. Thread-safe.
@@ -20,6 +21,7 @@ import java.util.function.BooleanSupplier;
  */
 record TargetServer(
     InetSocketAddress address,
+    boolean usesTls,
     String token,
     String topic,
     ResponseTally responses,
@@ -28,9 +30,12 @@ record TargetServer(
   private static final int READ_TIMEOUT_MS = 20_000;
   private static final int READ_BYTES = 4_096;
 
-  /** Opens a connection with a read timeout of 20 seconds. */
+  /**
+   * Opens a connection with a read timeout of 20 seconds. A TLS handshake begins with its first
+   * use.
+   */
   Socket connect() throws IOException {
-    Socket socket = new Socket();
+    Socket socket = usesTls ? SSLSocketFactory.getDefault().createSocket() : new Socket();
     try {
       socket.connect(address, CONNECT_TIMEOUT_MS);
       socket.setSoTimeout(READ_TIMEOUT_MS);

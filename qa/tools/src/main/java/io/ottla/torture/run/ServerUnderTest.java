@@ -35,6 +35,8 @@ public final class ServerUnderTest {
   private final List<String> jvmOptions;
   private final Optional<ServerTokens> tokens;
 
+  private Optional<ServerCertificate> certificate = Optional.empty();
+
   /** The most recently started process, or null before the first start. */
   private @Nullable ServerProcess process;
 
@@ -68,6 +70,11 @@ public final class ServerUnderTest {
     return PackagedServer.find(Path.of(System.getProperty("ottla.home", ".")));
   }
 
+  /** Makes the server use TLS from its next start. */
+  public void useTls(ServerCertificate files) {
+    certificate = Optional.of(files);
+  }
+
   private ServerProcess.Command command() {
     return command(0);
   }
@@ -78,6 +85,10 @@ public final class ServerUnderTest {
     arguments.addAll(List.of("--data-dir", dataDirectory.toString()));
     tokens.ifPresent(
         serverTokens -> arguments.addAll(List.of("--tokens", serverTokens.file().toString())));
+    certificate.ifPresent(
+        files ->
+            arguments.addAll(
+                List.of("--tls-cert=" + files.certificate(), "--tls-key=" + files.key())));
     return new ServerProcess.Command(packaged.classPath(), jvmOptions, arguments, directory, log());
   }
 
