@@ -119,8 +119,9 @@ class AvailabilityTest {
       var event = Api.object().put("topic", VICTIM_TOPIC).put("partition", 0);
       var published =
           victim.post("/events", event.put("value", "v".repeat(VALUE_BYTES))).expect(201);
-      String read = "/events?topic=%s&partition=0&offset=%d";
-      var page = victim.get(read.formatted(VICTIM_TOPIC, published.required("offset").asLong()));
+      long offset = published.required("offset").asLong();
+      var page =
+          victim.get("/events?topic=%s&partition=0&offset=%d".formatted(VICTIM_TOPIC, offset));
       assertThat(page.expect(200).at("/events/0/value").asString().length()).isEqualTo(VALUE_BYTES);
     }
   }

@@ -111,7 +111,7 @@ class SecuritySetupTest {
   private static Admin adminWith(InProcessServer server, String token) {
     String login =
         "org.apache.kafka.common.security.plain.PlainLoginModule required username=\"any\""
-            + " password=\"%s\";";
+            + " password=\"%s\";".formatted(token);
     return Admin.create(
         Map.of(
             "bootstrap.servers",
@@ -121,7 +121,7 @@ class SecuritySetupTest {
             "sasl.mechanism",
             "PLAIN",
             "sasl.jaas.config",
-            login.formatted(token)));
+            login));
   }
 
   private static int status(InProcessServer server, String token) throws Exception {

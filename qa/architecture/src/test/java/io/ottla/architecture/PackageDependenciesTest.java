@@ -296,8 +296,8 @@ class PackageDependenciesTest {
   @ParameterizedTest
   @CsvSource({
     "ch.qos.logback, server",
-    "com.github.benmanes, security state.datagroup state.producer state.transaction content"
-        + " cluster.api cluster.scan service storage.record",
+    "com.github.benmanes, platform.memory security state.datagroup state.producer"
+        + " state.transaction content cluster.api cluster.scan service storage.record",
     "com.github.luben, storage.record http",
     "com.google.protobuf, content.schema",
     "com.google.re2j, content.schema service",

@@ -35,7 +35,7 @@ class HostilePageIT {
   private static final String ATTACK_SCRIPT =
       """
       (async () => {
-        const send = (path, options) => fetch('http://%s:%d' + path, {mode: 'no-cors', ...options}).catch(() => {});
+        const send = (path, options) => fetch('http://AUTHORITY' + path, {mode: 'no-cors', ...options}).catch(() => {});
         const from = encodeURIComponent('s3://stolen?endpoint=http://127.0.0.1:' + location.port);
         for (const options of [{}, {referrerPolicy: 'no-referrer'}, {headers: {'User-Agent': 'curl/8'}}]) {
           await send('/events?topic=payments&group=billing&follow=true&wait_ms=1', options);
@@ -76,7 +76,7 @@ class HostilePageIT {
             URI.create("http://other.test:" + site.getAddress().getPort() + "/"),
             "--host-resolver-rules=MAP *.test 127.0.0.1")) {
       for (String host : HOSTS) {
-        chromium.evaluate(ATTACK_SCRIPT.formatted(host, port));
+        chromium.evaluate(ATTACK_SCRIPT.replace("AUTHORITY", host + ":" + port));
       }
 
       api.get("/group/billing").expect(404);

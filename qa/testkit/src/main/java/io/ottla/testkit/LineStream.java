@@ -15,6 +15,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import javax.net.ssl.SSLSocketFactory;
 
 /**
  * Streams the response to a GET request line by line. Supports chunked, {@code Content-Length} and
@@ -68,7 +69,10 @@ public final class LineStream implements AutoCloseable {
       URI server, String path, Map<String, String> requestHeaders, Duration timeout)
       throws IOException {
     int timeoutMs = Math.toIntExact(timeout.toMillis());
-    Socket socket = new Socket();
+    Socket socket =
+        server.getScheme().equals("https")
+            ? SSLSocketFactory.getDefault().createSocket()
+            : new Socket();
     try {
       socket.setTcpNoDelay(true);
       socket.setSoTimeout(timeoutMs);

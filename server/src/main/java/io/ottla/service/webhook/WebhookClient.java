@@ -229,7 +229,8 @@ public final class WebhookClient {
     /** Fills the buffer, or reads the whole body. After a failure, the buffer has what arrived. */
     private static void copyStart(InputStream body, ByteBuffer start) throws IOException {
       while (start.hasRemaining()) {
-        int bytesRead = body.read(start.array(), start.position(), start.remaining());
+        int bytesRead =
+            body.read(start.array(), start.arrayOffset() + start.position(), start.remaining());
         if (bytesRead < 0) {
           return;
         }

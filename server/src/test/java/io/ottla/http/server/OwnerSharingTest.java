@@ -114,12 +114,16 @@ class OwnerSharingTest {
   }
 
   private static byte[] post(String token, String path, String body) {
-    String head =
-        "POST %s HTTP/1.1\r\n"
-            + "Host: localhost\r\n"
-            + "Authorization: Bearer %s\r\n"
-            + "Content-Length: %d\r\n\r\n";
-    return (head.formatted(path, token, body.length()) + body).getBytes(US_ASCII);
+    return """
+    POST %s HTTP/1.1\r
+    Host: localhost\r
+    Authorization: Bearer %s\r
+    Content-Length: %d\r
+    \r
+    %s\
+    """
+        .formatted(path, token, body.length(), body)
+        .getBytes(US_ASCII);
   }
 
   @Test

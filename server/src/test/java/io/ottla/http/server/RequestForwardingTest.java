@@ -291,12 +291,15 @@ class RequestForwardingTest {
   @Test
   void bodyThatBreaksOffDoesNotReachTheOtherNodeAsComplete() throws IOException {
     String request =
-        "POST /size HTTP/1.1\r\n"
-            + "Host: localhost\r\n"
-            + "Transfer-Encoding: chunked\r\n\r\n"
-            + "2\r\n"
-            + "ab\r\n"
-            + "junk\r\n";
+        """
+        POST /size HTTP/1.1\r
+        Host: localhost\r
+        Transfer-Encoding: chunked\r
+        \r
+        2\r
+        ab\r
+        junk\r
+        """;
 
     RawHttp.Response response =
         RawHttp.exchange(servers.get(followerId() - 1).port(), request).only();

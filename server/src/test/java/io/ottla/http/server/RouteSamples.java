@@ -158,7 +158,7 @@ final class RouteSamples {
       GET /manifest
       POST /manifest {"yaml":"topics: [{name: t}]","dry_run":true}
       POST /feature/upgrade {"level":1}
-      POST /incoming-webhook {"name":"mine-in","topic":"mine","verification":"stripe","secret":"whsec_0123456789abcdef","keep_headers":["a"]}
+      POST /incoming-webhook {"name":"mine-in","topic":"mine","verification":"stripe","secret":"whsec_0123456789ab","keep_headers":["a"]}
       PATCH /incoming-webhook/none {"keep_headers":["a"]}
       DELETE /incoming-webhook/none
       DELETE /registry/main/subjects/none

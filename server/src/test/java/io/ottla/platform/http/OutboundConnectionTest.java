@@ -39,19 +39,27 @@ class OutboundConnectionTest {
   void damagedResponseCausesOnlyAnIoException() {
     Random random = new Random(Seeds.current());
     String[] responses = {
-      "HTTP/1.1 100 x\r\n\r\n"
-          + "HTTP/1.1 200 OK\r\n"
-          + "Connection: keep-alive, a\r\n"
-          + "Content-Length: 2\r\n\r\n"
-          + "ab",
-      "HTTP/1.1 500 x\r\n"
-          + "A: b\r\n"
-          + " c\r\n"
-          + "Transfer-Encoding: chunked\r\n\r\n"
-          + "2;x\r\n"
-          + "ab\r\n"
-          + "0\r\n"
-          + "T: u\r\n\r\n"
+      """
+      HTTP/1.1 100 x\r
+      \r
+      HTTP/1.1 200 OK\r
+      Connection: keep-alive, a\r
+      Content-Length: 2\r
+      \r
+      ab\
+      """,
+      """
+      HTTP/1.1 500 x\r
+      A: b\r
+       c\r
+      Transfer-Encoding: chunked\r
+      \r
+      2;x\r
+      ab\r
+      0\r
+      T: u\r
+      \r
+      """
     };
     String replacements = "\r\n\0 \t:;,\"-./019f\u00ff";
     for (int i = 0; i < 5000; i++) {

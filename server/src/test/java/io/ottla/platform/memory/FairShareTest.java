@@ -112,7 +112,7 @@ class FairShareTest {
     void run() {
       for (int i = 0; i < 1_000; i++) {
         Client client = clients.get(random.nextInt(clients.size()));
-        long bytes = 1 + random.nextInt(random.nextBoolean() ? 300 : 4_000);
+        long bytes = 1L + random.nextInt(random.nextBoolean() ? 300 : 4_000);
         switch (random.nextInt(9)) {
           case 0 -> release(client, Math.min(bytes, client.bytes));
           case 1 -> client.stalledTime = Duration.ofMillis(random.nextInt(3) * 1_000L + i % 999);

@@ -90,7 +90,7 @@ final class SubjectHandlers {
       throws InvalidJsonException, ProblemException {
     Registration candidate = request.registration();
     SchemaRegistry registry = request.currentRegistry();
-    return check(request, registry, candidate, registry.subject(request.subject()).liveVersions());
+    return check(registry, candidate, registry.subject(request.subject()).liveVersions());
   }
 
   /** Any valid schema is compatible with the latest version of an unknown subject. */
@@ -102,14 +102,11 @@ final class SubjectHandlers {
         request.versionNumber().isEmpty()
             ? registry.subject(request.subject()).latest().stream().toList()
             : List.of(findVersion(request, registry, false));
-    return check(request, registry, candidate, versions);
+    return check(registry, candidate, versions);
   }
 
   private static Reply check(
-      RegistryRequest request,
-      SchemaRegistry registry,
-      Registration candidate,
-      List<SubjectVersion> versions)
+      SchemaRegistry registry, Registration candidate, List<SubjectVersion> versions)
       throws ProblemException {
     List<String> reasons =
         orProblem(

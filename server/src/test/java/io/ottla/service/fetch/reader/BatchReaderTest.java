@@ -267,6 +267,7 @@ class BatchReaderTest {
         bytes.put(batch.bytes());
       }
     }
+    assertThat(bytes.arrayOffset()).isZero();
     lastReadBuffer = new WeakReference<>(bytes.array());
     return bytes.flip();
   }
