@@ -65,8 +65,8 @@ final class ConnectionSlots implements AutoCloseable {
 
   /** One client's slot. Compared by identity. */
   final class Slot {
-    private final long startNanos = nanoTime.getAsLong();
     private final Runnable evict;
+    private long startNanos = nanoTime.getAsLong();
     private volatile @Nullable FairShare share;
     private boolean released;
 
@@ -97,6 +97,26 @@ final class ConnectionSlots implements AutoCloseable {
       }
     }
 
+    /**
+     * Makes the slot of an end user unauthenticated again. All end users share one account, which
+     * the idle connections of a single one would otherwise fill.
+     */
+    void onRequestEnd() {
+      FairShare current = share;
+      if (current == null || current.claimant().endUser().isEmpty()) {
+        return;
+      }
+      synchronized (ConnectionSlots.this) {
+        if (!released) {
+          current.release(1);
+          share = null;
+          startNanos = nanoTime.getAsLong();
+          unauthenticated.add(this);
+        }
+      }
+      wakeUpIfScarce();
+    }
+
     /** Frees the slot. Must be called exactly once, also after an eviction. */
     void release() {
       synchronized (ConnectionSlots.this) {
@@ -123,10 +143,14 @@ final class ConnectionSlots implements AutoCloseable {
       unauthenticated.add(slot);
       count = count + 1;
     }
+    wakeUpIfScarce();
+    return slot;
+  }
+
+  private void wakeUpIfScarce() {
     if (isScarce()) {
       evictionTask.wakeUp();
     }
-    return slot;
   }
 
   int count() {

@@ -3,13 +3,17 @@ package io.ottla.http.server;
 import io.ottla.http.wire.connection.ClientConnection;
 import io.ottla.http.wire.connection.HeadMemory;
 import io.ottla.platform.memory.MemoryReservation;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.eclipse.jetty.http2.BufferingFlowControlStrategy;
 import org.eclipse.jetty.http2.ErrorCode;
 import org.eclipse.jetty.http2.HTTP2Connection;
 import org.eclipse.jetty.http2.HTTP2Session;
 import org.eclipse.jetty.http2.api.Session;
 import org.eclipse.jetty.http2.api.Stream;
+import org.eclipse.jetty.http2.frames.DataFrame;
+import org.eclipse.jetty.http2.frames.Frame;
 import org.eclipse.jetty.http2.server.HTTP2ServerConnectionFactory;
+import org.eclipse.jetty.io.AbstractEndPoint;
 import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.io.WindowRateControl;
@@ -27,6 +31,9 @@ final class Http2Connections extends HTTP2ServerConnectionFactory {
    * empty frames. A client that sends more is disconnected. A page can cancel all its streams.
    */
   static final int MAX_CONTROL_FRAMES_PER_SECOND = 2 * MAX_STREAMS;
+
+  /** Enough to open, extend and cancel every stream while a single write is in progress. */
+  private static final int MAX_FRAMES_PER_WRITE = 4 * MAX_STREAMS;
 
   /** The bytes of one body that may arrive before its handler reads them. */
   private static final int STREAM_WINDOW_BYTES = 128 * 1024;
@@ -57,7 +64,38 @@ final class Http2Connections extends HTTP2ServerConnectionFactory {
     var flowControl = (MeteredFlowControl) connection.getSession().getFlowControlStrategy();
     flowControl.attach(connection);
     connection.addEventListener(flowControl);
+    connection.getSession().addEventListener(new BlockedWriteLimit((AbstractEndPoint) endPoint));
     return connection;
+  }
+
+  /**
+   * Closes the connection of a client that keeps sending frames while it does not read. Jetty
+   * continues to parse, and queues each window update and each reply until its write completes. The
+   * data of open streams is left to {@link MeteredFlowControl}. Thread-safe.
+   */
+  private static final class BlockedWriteLimit implements HTTP2Session.FrameListener {
+    private final AbstractEndPoint endPoint;
+    private final AtomicInteger frames = new AtomicInteger();
+
+    BlockedWriteLimit(AbstractEndPoint endPoint) {
+      this.endPoint = endPoint;
+    }
+
+    @Override
+    public void onIncomingFrame(Session session, Frame frame) {
+      if (frame instanceof DataFrame data && session.getStream(data.getStreamId()) != null) {
+        return;
+      }
+      if (endPoint.getWriteFlusher().isPending()
+          && frames.incrementAndGet() > MAX_FRAMES_PER_WRITE) {
+        ClientConnection.of(endPoint).close();
+      }
+    }
+
+    @Override
+    public void onOutgoingFrame(Session session, Frame frame) {
+      frames.set(0);
+    }
   }
 
   /**

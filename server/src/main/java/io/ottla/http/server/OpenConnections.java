@@ -111,8 +111,16 @@ final class OpenConnections implements AutoCloseable {
       return new Permit(addressQuotas.quotaExceeded(), null, () -> {});
     }
     if (connection.hasRequest().compareAndSet(false, true)) {
+      ConnectionSlots.Slot own = slotsByConnection.get(connection);
       return new Permit(
-          null, slotsByConnection.get(connection), () -> connection.hasRequest().set(false));
+          null,
+          own,
+          () -> {
+            if (own != null) {
+              own.onRequestEnd();
+            }
+            connection.hasRequest().set(false);
+          });
     }
     if (slots.isFull()) {
       return reject(ProblemException.overloaded().problem());

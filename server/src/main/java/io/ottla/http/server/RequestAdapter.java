@@ -38,6 +38,12 @@ final class RequestAdapter extends Handler.Abstract {
   /** The maximum size of a request's line and headers together. */
   static final int MAX_HEAD_BYTES = 32 * 1024;
 
+  /** A request retains its headers, each of which occupies far more memory than a short line. */
+  private static final int MAX_HEADERS = 200;
+
+  private static final Problem TOO_MANY_HEADERS =
+      Problem.of(431, "headers_too_large", "A request may have " + MAX_HEADERS + " headers.");
+
   /** The name of the connector that serves only incoming webhooks. */
   static final String INGEST_CONNECTOR = "ingest";
 
@@ -146,11 +152,14 @@ final class RequestAdapter extends Handler.Abstract {
     return HeadMemory.sizeBytes(lengthBytes, headers);
   }
 
-  /** Throws if the request's connection exceeds a limit or lacks TLS. */
+  /** Throws if the request or its connection exceeds a limit, or lacks TLS. */
   private void checkConnection(Request request, OpenConnections.Permit permit, ReplyWriter writer)
       throws ProblemException {
     if (permit.rejection() != null) {
       throw new ProblemException(permit.rejection());
+    }
+    if (request.getHeaders().size() > MAX_HEADERS) {
+      throw new ProblemException(TOO_MANY_HEADERS);
     }
     if (request.getConnectionMetaData().getConnection() instanceof Http1Connection http1) {
       if (requiresTls && !http1.isSecure() && !http1.client().isForwarded()) {

@@ -1,5 +1,7 @@
 package io.ottla.platform.memory;
 
+import java.util.Optional;
+
 /**
  * The owner for whom a transient resource is held, and how much of it that owner may hold.
  * Immutable.
@@ -7,8 +9,10 @@ package io.ottla.platform.memory;
  * @param owner identifies the account. Claimants with the same owner share it
  * @param percent the part of a resource that the owner may hold, from 1 to 100. It applies to what
  *     other owners leave of a {@link MemoryPool}, and to all permits of a {@link FairPermits}
+ * @param endUser identifies one of the end users that share the account, each of whom may hold one
+ *     permit; empty for other owners
  */
-public record Claimant(String owner, int percent) {
+public record Claimant(String owner, int percent, Optional<String> endUser) {
   /** The server's own tasks, and the only owner of a server without authentication. */
   public static final Claimant UNRESTRICTED = new Claimant("unrestricted", 100);
 
@@ -22,6 +26,11 @@ public record Claimant(String owner, int percent) {
     if (percent < 1 || percent > 100) {
       throw new IllegalArgumentException("the percentage must be from 1 to 100: " + percent);
     }
+  }
+
+  /** Creates the claimant of an owner that has an account of its own. */
+  public Claimant(String owner, int percent) {
+    this(owner, percent, Optional.empty());
   }
 
   /** Returns the claimant whose request this thread serves, or else {@link #UNRESTRICTED}. */

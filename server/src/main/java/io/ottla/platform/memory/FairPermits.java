@@ -12,8 +12,9 @@ import java.util.concurrent.TimeUnit;
  * claimant} acquires. Thread-safe, and not reentrant.
  *
  * <p>Invariant: a claimant holds or awaits at most its percentage of the permits, or one if that is
- * more. Its further requests wait behind its own. Permits are granted in arrival order, so a
- * request waits for a few requests of each other owner, however many they have sent.
+ * more or it is an end user. Its further requests wait behind its own. Permits are granted in
+ * arrival order, so a request waits for a few requests of each other owner, however many they have
+ * sent.
  */
 public final class FairPermits {
   private final int count;
@@ -83,6 +84,9 @@ public final class FairPermits {
   private Semaphore ownSemaphore() {
     return byClaimant.get(
         Claimant.current(),
-        claimant -> new Semaphore(Math.clamp(claimant.partOf(count), 1, count), true));
+        claimant ->
+            new Semaphore(
+                claimant.endUser().isPresent() ? 1 : Math.clamp(claimant.partOf(count), 1, count),
+                true));
   }
 }

@@ -139,10 +139,16 @@ public record Permissions(
     return Optional.of(names);
   }
 
-  /** Returns the owner's claim to transient resources, such as memory and connections. */
+  /**
+   * Returns the owner's claim to transient resources, such as memory and connections. End users
+   * share one account, because anyone who can sign up for an application can have many identities.
+   */
   public Claimant claimant() {
     if (owner.equals(Owner.ANONYMOUS)) {
       return isEmpty() ? Claimant.UNAUTHENTICATED : Claimant.UNRESTRICTED;
+    }
+    if (hasOnlyReadGrants()) {
+      return new Claimant("end users", BULK_PERCENT, Optional.of(owner.id()));
     }
     boolean isBulk = allows(Action.PRODUCE) || allows(Action.CONSUME);
     return new Claimant(owner.id(), isBulk ? BULK_PERCENT : LIGHT_PERCENT);

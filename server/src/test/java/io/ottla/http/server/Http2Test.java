@@ -301,6 +301,38 @@ class Http2Test {
   }
 
   @Test
+  void disconnectsClientThatSendsFramesButDoesNotRead() throws IOException {
+    try (RawHttp2 http = connect()) {
+      http.send(RawHttp2.windowUpdate(0, 1 << 30));
+      for (int stream = 1; stream < 20; stream += 2) {
+        http.send(get(stream, "/large"));
+        http.send(RawHttp2.windowUpdate(stream, 1 << 30));
+      }
+
+      // Each of these stays in the heap until the server can write again.
+      await().until(() -> !http.send(windowUpdates(1_000)));
+    }
+  }
+
+  @Test
+  void clientThatReadsMaySendAnyNumberOfWindowUpdates() throws IOException {
+    try (RawHttp2 http = connect()) {
+      http.send(windowUpdates(5_000));
+      http.send(get(1, "/one"));
+
+      assertThat(http.read(DATA, 1).text()).isEqualTo("one");
+    }
+  }
+
+  private static byte[] windowUpdates(int count) {
+    ByteArrayOutputStream frames = new ByteArrayOutputStream();
+    for (int i = 0; i < count; i++) {
+      frames.writeBytes(RawHttp2.windowUpdate(0, 1));
+    }
+    return frames.toByteArray();
+  }
+
+  @Test
   void stalledSenderGets408() throws IOException {
     try (RawHttp2 http = connect()) {
       http.send(request(1, "POST", "/events", END_HEADERS));

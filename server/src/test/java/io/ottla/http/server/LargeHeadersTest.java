@@ -73,7 +73,13 @@ class LargeHeadersTest {
   void unfinishedHeadersGiveWayToANewerRequestWithLargeHeaders() throws IOException {
     sendUnfinishedHeaders();
 
-    await().until(() -> post("a:b\r\n".repeat(6_000), 1).status() == 204);
+    await().until(() -> post(("a:" + "b".repeat(150) + "\r\n").repeat(190), 1).status() == 204);
+  }
+
+  @Test
+  void rejectsTooManyHeaders() throws IOException {
+    assertThat(post("a:b\r\n".repeat(198), 1).status()).isEqualTo(204);
+    assertThat(post("a:b\r\n".repeat(199), 1).body()).contains("headers_too_large", "200 headers");
   }
 
   @Test

@@ -26,6 +26,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
@@ -41,14 +42,17 @@ class OwnerSharingTest {
 
   private final AtomicLong nanoTime = new AtomicLong();
   private final AtomicInteger largeResponses = new AtomicInteger();
+  private final AtomicInteger waitingRequests = new AtomicInteger();
+  private final CountDownLatch testEnded = new CountDownLatch(1);
   private final List<AttackSocket> sockets = new ArrayList<>();
   private final HttpServer server = start();
 
-  /** Each token is the name of an owner that may publish. */
+  /** Each token is the name of an end user, or of an owner that may publish. */
   private static final class AnyToken implements Authenticator {
     @Override
     public Optional<Principal> authenticate(String token) {
-      Permissions permissions = Permissions.parse("produce:*");
+      Permissions permissions =
+          Permissions.parse(token.startsWith("user") ? "read:*" : "produce:*");
       return Optional.of(
           new Principal(token, permissions, RateLimits.NONE, token, Authentication.TOKEN));
     }
@@ -71,6 +75,12 @@ class OwnerSharingTest {
           request.fields(Set.of("items"));
           return Reply.noContent();
         };
+    RequestHandler waits =
+        _ -> {
+          waitingRequests.incrementAndGet();
+          testEnded.await();
+          return Reply.noContent();
+        };
     var security =
         new HttpServer.Security(
             AuthenticatorChain.of(List.of(new AnyToken()), Optional.empty()),
@@ -90,6 +100,8 @@ class OwnerSharingTest {
         new RouteTable(
             List.of(
                 Route.of("POST", "/small", _ -> Reply.noContent()).requires(Action.PRODUCE),
+                Route.of("POST", "/read", _ -> Reply.noContent()).requires(Action.READ),
+                Route.of("POST", "/wait", waits).requires(Action.READ),
                 Route.of("POST", "/fields", parses).requires(Action.PRODUCE),
                 Route.of("POST", "/large", reservesNothing).requires(Action.PRODUCE),
                 Route.of("POST", "/public", reservesNothing).allowAnonymous())),
@@ -101,6 +113,7 @@ class OwnerSharingTest {
 
   @AfterEach
   void stop() throws IOException {
+    testEnded.countDown();
     for (AttackSocket socket : sockets) {
       socket.close();
     }
@@ -196,6 +209,30 @@ class OwnerSharingTest {
     assertThat(statuses.subList(0, 21)).containsOnly(204);
     assertThat(statuses.subList(21, 24)).containsOnly(429);
     assertThat(connect().exchange(post("other", "/small", "")).status()).isEqualTo(204);
+  }
+
+  @Test
+  void endUsersTogetherHaveThePartOfOneOwner() throws IOException {
+    for (int user = 0; user < 21; user++) {
+      byte[] request = post("user" + user, "/wait", "");
+      connect().sendInBackground(request, request.length, 1);
+    }
+    await().until(() -> waitingRequests.get() == 21);
+
+    assertThat(connect().exchange(post("user-late", "/read", "")).status()).isEqualTo(429);
+    assertThat(connect().exchange(post("other", "/small", "")).status()).isEqualTo(204);
+  }
+
+  @Test
+  void idleConnectionsOfAnEndUserGiveWayToOtherEndUsers() throws IOException {
+    for (int i = 0; i < MAX_CONNECTIONS; i++) {
+      assertThat(connect().exchange(post("user", "/read", "")).status()).isEqualTo(204);
+    }
+    await().until(() -> server.requestsInFlight() == 0);
+
+    nanoTime.addAndGet(Duration.ofSeconds(2).toNanos());
+
+    assertThat(connect().exchange(post("user-late", "/read", "")).status()).isEqualTo(204);
   }
 
   @Test

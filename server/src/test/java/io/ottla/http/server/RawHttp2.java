@@ -8,6 +8,7 @@ import io.ottla.testkit.HangTimeout;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
@@ -24,6 +25,7 @@ final class RawHttp2 implements AutoCloseable {
   static final int RST_STREAM = 3;
   static final int SETTINGS = 4;
   static final int GOAWAY = 7;
+  static final int WINDOW_UPDATE = 8;
   static final int CONTINUATION = 9;
 
   static final int END_STREAM = 1;
@@ -48,7 +50,9 @@ final class RawHttp2 implements AutoCloseable {
   }
 
   RawHttp2(SSLContext context, int port) throws IOException {
-    socket = (SSLSocket) context.getSocketFactory().createSocket("localhost", port);
+    socket = (SSLSocket) context.getSocketFactory().createSocket();
+    socket.setReceiveBufferSize(64 * 1024); // or it grows, and the server never has to wait
+    socket.connect(new InetSocketAddress("localhost", port));
     socket.setSoTimeout(HangTimeout.MILLIS);
     SSLParameters parameters = socket.getSSLParameters();
     parameters.setApplicationProtocols(new String[] {"h2"});
@@ -103,6 +107,11 @@ final class RawHttp2 implements AutoCloseable {
 
   static byte[] get(int stream, String path) {
     return request(stream, "GET", path, END_HEADERS | END_STREAM);
+  }
+
+  static byte[] windowUpdate(int stream, int bytes) {
+    return frame(
+        WINDOW_UPDATE, 0, stream, ByteBuffer.allocate(Integer.BYTES).putInt(bytes).array());
   }
 
   static byte[] cancel(int stream) {

@@ -22,7 +22,7 @@ info:
     **`HEAD`** is supported wherever `GET` has no side effects, which is everywhere except `/events`. `OPTIONS` lists the methods allowed
     for a path.
 
-    **Limits:** 32 KiB for the URL and headers together, and 1 MiB for the body of a request that does not publish. JSON may be
+    **Limits:** 32 KiB for the URL and at most 200 headers, and 1 MiB for the body of a request that does not publish. JSON may be
     nested 500 levels deep. A decoded path must not have `.` or `..` as a segment.
     An `X-Request-Id` of up to 128 visible ASCII characters is echoed in the response.
 servers:
@@ -5237,7 +5237,7 @@ components:
         - 417 `bad_request`: `Expect` is not `100-continue`
         - 429 `rate_limited`: the token's quota is exceeded
         - 429 `too_many_connections`: the connection limit of the client's IP address or of its owner is reached
-        - 431 `headers_too_large`: the URL and headers exceed 32 KiB
+        - 431 `headers_too_large`: the URL and headers exceed 32 KiB, or there are more than 200 headers
         - 500 `internal_error`: an unexpected failure; see the server log
         - 501 `unsupported_transfer_encoding`: only `chunked` is supported
         - 503 `not_ready`, `overloaded`: the server is starting or stopping, or lacks memory for the request
