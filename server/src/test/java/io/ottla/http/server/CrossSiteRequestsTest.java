@@ -111,6 +111,15 @@ class CrossSiteRequestsTest {
         .isEqualTo(204);
   }
 
+  @ParameterizedTest
+  @CsvSource({"Sec-Purpose: prefetch", "Sec-Purpose: prefetch;prerender", "Purpose: prefetch"})
+  void speculativeRequestIsRejectedBecauseItHidesItsSite(String purpose) throws IOException {
+    String[] typed = {"Host: localhost", BROWSER, "Sec-Fetch-Site: none"};
+
+    assertThat(status(local, "/private", typed)).isEqualTo(204);
+    assertThat(status(local, "/private", typed[0], typed[1], typed[2], purpose)).isEqualTo(403);
+  }
+
   @Test
   void passwordThatBrowserRemembersDoesNotServeOtherSites() throws IOException {
     String host = "Host: 10.0.0.1";

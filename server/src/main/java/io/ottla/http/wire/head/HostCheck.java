@@ -73,6 +73,10 @@ public final class HostCheck {
           "Cross-site requests are not allowed. For trusted pages, remove the Sec-Fetch-Site"
               + " header in a proxy.");
     }
+    // Any page can cause these with speculation rules, but they claim to come from no site.
+    if (headers.first("Sec-Purpose").isPresent() || headers.list("Purpose").contains("prefetch")) {
+      throw forbidden("Prefetching is not allowed, because it does not show which site wants it.");
+    }
     return Optional.empty();
   }
 
