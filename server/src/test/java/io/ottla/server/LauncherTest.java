@@ -296,6 +296,12 @@ class LauncherTest {
   }
 
   @Test
+  void serversJarPrecedesTheLibrariesOfAnInstallation() throws IOException, InterruptedException {
+    assertThat(awaitOutput(serve(Map.of())))
+        .contains("-cp %1$s/lib/ottla-server-1.jar:%1$s/lib/* ".formatted(workDirectory));
+  }
+
+  @Test
   void signalToLauncherTerminatesAotTraining() throws IOException, InterruptedException {
     stubAotTraining(HANGING_SCRIPT);
 

@@ -20,12 +20,13 @@ class KafkaLibraryTest {
           Pattern.MULTILINE);
 
   /**
-   * Files that may import other Kafka classes. All but the first two use the public clients: for a
-   * training run, benchmarks and fault injection.
+   * Files that may import other Kafka classes. All but the first three use the public clients: for
+   * a training run, benchmarks and fault injection.
    */
   private static final List<String> EXEMPT_FILES =
       List.of(
           "Records.java",
+          "server/KafkaServer.java",
           "race/WriteProbe.java",
           "race/KafkaSender.java",
           "race/TopicAdmin.java",

@@ -11,9 +11,11 @@ import io.ottla.service.monitoring.KafkaRequestMetrics;
 import java.io.IOException;
 import java.nio.channels.ServerSocketChannel;
 import java.time.Duration;
+import java.util.AbstractCollection;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.apache.kafka.common.utils.internals.ImplicitLinkedHashMultiCollection;
 
 /**
  * The Kafka protocol server. Each running broker of each cluster has its own listener, which the
@@ -74,6 +76,10 @@ public final class KafkaServer implements AutoCloseable {
 
   static KafkaServer start(
       Config config, Services services, ApiTable apis, KafkaRequestMetrics metrics) {
+    if (ImplicitLinkedHashMultiCollection.class.getSuperclass() != AbstractCollection.class) {
+      throw new IllegalStateException(
+          "the server's jar must precede kafka-clients on the class path");
+    }
     ConnectionQuotas quotas =
         ConnectionQuotas.start(
             new ConnectionQuotas.ConnectionLimits(

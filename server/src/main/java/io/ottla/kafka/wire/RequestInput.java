@@ -24,7 +24,7 @@ public final class RequestInput implements Readable {
   /** Estimated heap size of an element that is only parsed, such as a name or a number. */
   private static final int PLAIN_ELEMENT_BYTES = 64;
 
-  /** Hashed collections are slow for equal keys, so the parser must yield. */
+  /** A large request takes many time slices to parse. */
   private static final int VALUES_PER_STEP = 256;
 
   private final Readable delegate;

@@ -40,13 +40,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import org.apache.kafka.common.TopicIdPartition;
 import org.apache.kafka.common.message.ShareAcknowledgeRequestData;
 import org.apache.kafka.common.message.ShareAcknowledgeResponseData;
+import org.apache.kafka.common.message.ShareAcknowledgeResponseData.ShareAcknowledgeTopicResponse;
 import org.apache.kafka.common.message.ShareFetchRequestData;
 import org.apache.kafka.common.message.ShareFetchResponseData.AcquiredRecords;
 import org.apache.kafka.common.message.ShareFetchResponseData.PartitionData;
+import org.apache.kafka.common.message.ShareFetchResponseData.ShareFetchableTopicResponse;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ShareAcknowledgeResponse;
 import org.apache.kafka.common.requests.ShareFetchResponse;
@@ -326,31 +328,40 @@ final class ShareFetch {
     return queue == null ? 0 : queue.queue().settings().effectiveLeaseMs();
   }
 
-  private ShareFetchResponse fetchResponse() {
-    var partitions = new LinkedHashMap<TopicIdPartition, PartitionData>();
+  /** Kafka's own grouping of the partitions takes quadratic time. */
+  private Map<UUID, List<PartitionData>> responsesByTopic() {
+    Map<UUID, List<PartitionData>> byTopic = new LinkedHashMap<>();
     responses.forEach(
-        (id, data) ->
-            partitions.put(
-                new TopicIdPartition(toKafkaUuid(id.topicId()), id.partition(), ""), data));
-    return ShareFetchResponse.of(error, 0, partitions, List.of(), leaseMs());
+        (id, data) -> byTopic.computeIfAbsent(id.topicId(), _ -> new ArrayList<>()).add(data));
+    return byTopic;
+  }
+
+  private ShareFetchResponse fetchResponse() {
+    var response = ShareFetchResponse.of(error, 0, new LinkedHashMap<>(), List.of(), leaseMs());
+    for (var topic : responsesByTopic().entrySet()) {
+      var result = new ShareFetchableTopicResponse().setTopicId(toKafkaUuid(topic.getKey()));
+      response.data().responses().add(result.setPartitions(topic.getValue()));
+    }
+    return response;
   }
 
   private ShareAcknowledgeResponse acknowledgeResponse() {
-    var partitions =
-        new LinkedHashMap<TopicIdPartition, ShareAcknowledgeResponseData.PartitionData>();
-    responses.forEach(
-        (id, data) -> {
-          var response =
-              new ShareAcknowledgeResponseData.PartitionData()
-                  .setErrorCode(data.acknowledgeErrorCode());
-          response
-              .setPartitionIndex(id.partition())
-              .currentLeader()
-              .setLeaderId(-1)
-              .setLeaderEpoch(-1);
-          partitions.put(
-              new TopicIdPartition(toKafkaUuid(id.topicId()), id.partition(), ""), response);
-        });
-    return ShareAcknowledgeResponse.of(error, 0, partitions, List.of(), leaseMs());
+    var response =
+        new ShareAcknowledgeResponseData()
+            .setErrorCode(error.code())
+            .setAcquisitionLockTimeoutMs(leaseMs());
+    for (var topic : responsesByTopic().entrySet()) {
+      var result = new ShareAcknowledgeTopicResponse().setTopicId(toKafkaUuid(topic.getKey()));
+      for (PartitionData data : topic.getValue()) {
+        var partition =
+            new ShareAcknowledgeResponseData.PartitionData()
+                .setPartitionIndex(data.partitionIndex())
+                .setErrorCode(data.acknowledgeErrorCode());
+        partition.currentLeader().setLeaderId(-1).setLeaderEpoch(-1);
+        result.partitions().add(partition);
+      }
+      response.responses().add(result);
+    }
+    return new ShareAcknowledgeResponse(response);
   }
 }

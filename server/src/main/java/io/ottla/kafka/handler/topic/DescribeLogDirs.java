@@ -11,8 +11,12 @@ import io.ottla.service.admin.TopicDescription;
 import io.ottla.service.admin.TopicDescription.PartitionDescription;
 import io.ottla.service.admin.TopicDescription.ReplicaDescription;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
 import java.util.function.IntPredicate;
 import org.apache.kafka.common.message.DescribeLogDirsRequestData;
 import org.apache.kafka.common.message.DescribeLogDirsRequestData.DescribableLogDirTopic;
@@ -67,10 +71,11 @@ final class DescribeLogDirs implements Handler<DescribeLogDirsRequestData> {
 
   private static List<DescribeLogDirsTopic> hostedTopics(
       Call<DescribeLogDirsRequestData> call, List<TopicDescription> topics) {
+    Function<String, IntPredicate> selection = selection(call.body().topics());
     List<DescribeLogDirsTopic> hosted = new ArrayList<>();
     for (TopicDescription topic : topics) {
       call.budget().step();
-      IntPredicate isRequested = selection(call.body().topics(), topic.name());
+      IntPredicate isRequested = selection.apply(topic.name());
       List<DescribeLogDirsPartition> partitions = new ArrayList<>();
       for (PartitionDescription partition : topic.partitions()) {
         if (isRequested.test(partition.partition())) {
@@ -95,15 +100,16 @@ final class DescribeLogDirs implements Handler<DescribeLogDirsRequestData> {
     return hosted;
   }
 
-  /** Returns the requested partitions of a topic. A null topic collection selects all. */
-  private static IntPredicate selection(
-      @Nullable DescribableLogDirTopicCollection requestedTopics, String topic) {
+  /** Returns the requested partitions by topic name. A null topic collection selects all. */
+  private static Function<String, IntPredicate> selection(
+      @Nullable DescribableLogDirTopicCollection requestedTopics) {
     if (requestedTopics == null) {
-      return _ -> true;
+      return _ -> _ -> true;
     }
-    DescribableLogDirTopic requestedTopic = requestedTopics.find(topic);
-    return requestedTopic == null
-        ? _ -> false
-        : new HashSet<>(requestedTopic.partitions())::contains;
+    Map<String, Set<Integer>> byTopic = new HashMap<>();
+    for (DescribableLogDirTopic topic : requestedTopics) {
+      byTopic.computeIfAbsent(topic.topic(), _ -> new HashSet<>()).addAll(topic.partitions());
+    }
+    return topic -> byTopic.getOrDefault(topic, Set.of())::contains;
   }
 }
