@@ -10,6 +10,7 @@ import io.ottla.state.queue.JobPage;
 import io.ottla.state.queue.JobPage.JobRange;
 import io.ottla.state.queue.JobState;
 import io.ottla.storage.record.StoredRecord;
+import io.ottla.storage.segment.ReadTarget;
 import java.io.IOException;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -71,7 +72,12 @@ final class JobReader {
       batch = null; // The read may wait for memory.
       batch =
           batchCache.batchAt(
-              partition.reader(offset), partition.cluster().id(), partition.id(), offset, false);
+              partition.reader(offset),
+              partition.cluster().id(),
+              partition.id(),
+              offset,
+              false,
+              ReadTarget.HEAP);
     }
     if (batch == null) {
       return null;

@@ -23,6 +23,7 @@ import io.ottla.storage.record.DecompressionBusyException;
 import io.ottla.storage.record.DueTime;
 import io.ottla.storage.record.StoredRecord;
 import io.ottla.storage.segment.BucketUnavailableException;
+import io.ottla.storage.segment.ReadTarget;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -91,16 +92,22 @@ public final class QueueReader {
     return reader.toResult();
   }
 
-  private @Nullable DecodedBatch batchAt(QueuePartition partition, long offset) throws IOException {
+  private @Nullable DecodedBatch batchAt(QueuePartition partition, long offset, ReadTarget target)
+      throws IOException {
     boolean isScattered = partition.queue().settings().orderedByKey();
     return batchCache.batchAt(
-        partition.reader(offset), partition.cluster().id(), partition.id(), offset, isScattered);
+        partition.reader(offset),
+        partition.cluster().id(),
+        partition.id(),
+        offset,
+        isScattered,
+        target);
   }
 
   /** Returns the key of an event, or empty if it has none or cannot be read. */
   public Optional<byte[]> readKey(QueuePartition partition, long offset) {
     try {
-      DecodedBatch batch = batchAt(partition, offset);
+      DecodedBatch batch = batchAt(partition, offset, ReadTarget.HEAP);
       for (StoredRecord record : batch == null ? List.<StoredRecord>of() : batch.records()) {
         ByteBuffer key = record.key();
         if (record.offset() == offset && key != null) {
@@ -178,7 +185,14 @@ public final class QueueReader {
      */
     private long readBatch(QueuePartition partition, DeliveryRange range, long firstOffset)
         throws IOException {
-      DecodedBatch batch = batchAt(partition, firstOffset);
+      DecodedBatch batch;
+      try {
+        batch = batchAt(partition, firstOffset, collector::allocate);
+      } catch (ReadTarget.TargetFullException e) {
+        collector.stopForBuffer(e.requiredBytes());
+        stopReason = RecordCollector.memoryExhaustedError();
+        return firstOffset;
+      }
       if (batch != null && !collector.tryHold(batch, 0)) {
         stopReason = RecordCollector.memoryExhaustedError();
         return firstOffset;

@@ -8,6 +8,8 @@ import io.ottla.cluster.api.PartitionWaiters;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.concurrent.IdleTracker;
+import io.ottla.platform.memory.MemoryPool;
+import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
@@ -24,6 +26,7 @@ import io.ottla.state.queue.RetryPolicy;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.DueTime;
 import io.ottla.storage.record.RecordBatchBuilder;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -89,6 +92,38 @@ class TakeEventsTest {
   }
 
   @Test
+  void takeOfASmallEventWaitsForTheMemoryToReadItsLargeBatch(@TempDir Path dataDir)
+      throws Exception {
+    try (var deployment = TestDeployment.open(dataDir);
+        var services = TestServices.start(deployment.deployment())) {
+      deployment.createCluster("c1", 1);
+      deployment.createTopic("t", 1);
+      ServedQueue queue = createQueue(services, false);
+      QueuePartition partition = queue.partitions().getFirst();
+      RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE);
+      batch.append(System.currentTimeMillis(), null, null, List.of());
+      batch.append(System.currentTimeMillis(), null, ByteBuffer.allocate(900_000), List.of());
+      var append =
+          new DataCommand.Append(
+              partition.topic().id(), 0, batch.build(), Optional.empty(), List.of());
+      partition.group().accumulator().submitAndAwait(List.of(append));
+      var pool = new MemoryPool(1_000_000);
+      var otherClient = new MemoryReservation(pool);
+      assertThat(otherClient.tryReserve(500_000)).isTrue();
+      var memory = new MemoryReservation(pool.share(100, otherClient::close));
+      var limits = new ReadLimits(1, 1 << 20, Duration.ZERO, memory);
+      var request =
+          new TakeRequest(7, TakeMode.NEW, Map.of(), limits, WaitingClient.ALWAYS_CONNECTED);
+
+      List<QueueEvent> events = services.takeEvents().take(queue, request).events();
+
+      assertThat(events).extracting(QueueEvent::offset).containsExactly(0L);
+      assertThat(otherClient.reservedBytes()).as("reclaimed while the take waited").isZero();
+      assertThat(memory.reservedBytes()).isLessThan(10_000);
+    }
+  }
+
+  @Test
   @Tag("soak")
   void waitingWorkerDoesNotPollAnIdleCluster(@TempDir Path dataDir) throws Exception {
     var idle = new IdleTracker(Duration.ZERO);
@@ -122,7 +157,7 @@ class TakeEventsTest {
     }
   }
 
-  private static ServedQueue createQueue(Services services, boolean ordered) {
+  static ServedQueue createQueue(Services services, boolean ordered) {
     var settings =
         new QueueSettings(QueueSettings.EARLIEST, 3_600_000, RetryPolicy.DEFAULT, ordered, false);
     return value(

@@ -10,6 +10,7 @@ import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.DecompressionBusyException;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
+import io.ottla.storage.segment.ReadTarget;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -67,11 +68,17 @@ public final class RecentBatches {
    *
    * @param isScattered whether the caller is likely to return to earlier batches, as the workers of
    *     a queue that is ordered by key do
+   * @param target provides the buffer, of 32 KiB or one batch, unless the batch is cached
    * @return null if retention has deleted the offset
    * @throws IOException if the read fails or the replica does not have the offset yet
    */
   public @Nullable DecodedBatch batchAt(
-      PartitionReader reader, UUID clusterId, PartitionId id, long offset, boolean isScattered)
+      PartitionReader reader,
+      UUID clusterId,
+      PartitionId id,
+      long offset,
+      boolean isScattered,
+      ReadTarget target)
       throws IOException {
     var key = new CacheKey(clusterId, id);
     for (Read read : cache.asMap().getOrDefault(key, List.of())) {
@@ -84,14 +91,15 @@ public final class RecentBatches {
       }
     }
     return DecompressionBusyException.retry(
-            () -> Optional.ofNullable(readAndCache(reader, key, offset, isScattered)))
+            () -> Optional.ofNullable(readAndCache(reader, key, offset, isScattered, target)))
         .orElse(null);
   }
 
   private @Nullable DecodedBatch readAndCache(
-      PartitionReader reader, CacheKey key, long offset, boolean isScattered) throws IOException {
+      PartitionReader reader, CacheKey key, long offset, boolean isScattered, ReadTarget target)
+      throws IOException {
     PartitionId id = key.partition();
-    PartitionRead result = reader.read(id.topicId(), id.partition(), offset, READ_BYTES);
+    PartitionRead result = reader.read(id.topicId(), id.partition(), offset, READ_BYTES, target);
     if (result instanceof PartitionRead.OutOfRange range
         && offset < range.offsets().logStartOffset()) {
       return null;

@@ -224,8 +224,7 @@ public final class RecordCollector {
         return reader.read(topicId, partition, offset, maxBytes, this::allocate);
       } catch (ReadTarget.TargetFullException e) {
         if (maxBytes <= MAX_UNRESERVED_BYTES) {
-          recordShortage(e.requiredBytes());
-          stop(memoryExhaustedError());
+          stopForBuffer(e.requiredBytes());
           return null;
         }
         maxBytes = MAX_UNRESERVED_BYTES;
@@ -233,7 +232,14 @@ public final class RecordCollector {
     }
   }
 
-  private ByteBuffer allocate(int bytes) throws ReadTarget.TargetFullException {
+  /** Ends the response for lack of a read buffer, for which {@link #awaitMemory} then waits. */
+  public void stopForBuffer(int bytes) {
+    recordShortage(bytes);
+    stop(memoryExhaustedError());
+  }
+
+  /** Allocates a read buffer, and reserves a large one as {@link #tryHold} does. Does not block. */
+  public ByteBuffer allocate(int bytes) throws ReadTarget.TargetFullException {
     if (needsReservation(bytes) && !tryEnsureUnusedMemory(bytes)) {
       throw new ReadTarget.TargetFullException(bytes);
     }

@@ -163,7 +163,9 @@ class BatchReaderTest {
         readCount = 0;
         for (int i = 0; i < partitions; i++) {
           if (isQueue) {
-            var _ = recentBatches.batchAt(reader(), ID, new PartitionId(ID, i), offset, false);
+            var _ =
+                recentBatches.batchAt(
+                    reader(), ID, new PartitionId(ID, i), offset, false, ReadTarget.HEAP);
           } else {
             var collector = new RecordCollector(new LaggingSchemas(), limits);
             var _ = batchReader.read(reader(), ID, ID, i, offset, collector);
@@ -186,7 +188,8 @@ class BatchReaderTest {
     while (offsets.size() < endOffset) {
       long offset = offsets.size();
       DecodedBatch batch =
-          recentBatches.batchAt(reader(), ID, new PartitionId(ID, 0), offset, false);
+          recentBatches.batchAt(
+              reader(), ID, new PartitionId(ID, 0), offset, false, ReadTarget.HEAP);
       assertThat(batch.records().get(batch.indexOf(offset)).offset()).isEqualTo(offset);
       offsets.addAll(offsetsOf(read(offset, new ReadLimits(7_001, 16 << 20, Duration.ZERO))));
     }
@@ -206,8 +209,10 @@ class BatchReaderTest {
     assertThat(offsetsOf(read(0, limits))).containsExactly(0L);
     assertThatThrownBy(() -> read(1, limits)).isInstanceOf(CorruptBatchException.class);
     assertThat(offsetsOf(read(2, limits))).containsExactly(2L);
-    assertThat(recentBatches.batchAt(reader(), ID, partition, 0, false).records()).hasSize(1);
-    assertThatThrownBy(() -> recentBatches.batchAt(reader(), ID, partition, 1, false))
+    assertThat(recentBatches.batchAt(reader(), ID, partition, 0, false, ReadTarget.HEAP).records())
+        .hasSize(1);
+    assertThatThrownBy(
+            () -> recentBatches.batchAt(reader(), ID, partition, 1, false, ReadTarget.HEAP))
         .isInstanceOf(CorruptBatchException.class);
   }
 

@@ -1,0 +1,96 @@
+package io.ottla.service.queue;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.cluster.runtime.TestDeployment;
+import io.ottla.platform.memory.Claimant;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.TestServices;
+import io.ottla.service.fetch.reader.HeldParts;
+import io.ottla.service.fetch.reader.ReadLimits;
+import io.ottla.service.webhook.ResendEvents;
+import io.ottla.state.queue.JobState;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.concurrent.FutureTask;
+import java.util.function.Supplier;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests that job listings and resends need one of their owner's permits of {@link HeldParts}. */
+class HeldPartsTest {
+  /** Each test has an owner of its own, because the permits belong to the process. */
+  private final Claimant ownerWithOnePermit = new Claimant(toString(), 1);
+
+  @Test
+  void listingsAndResendsWaitForTheirOwnersPermit(@TempDir Path dataDir) throws Exception {
+    try (var deployment = TestDeployment.open(dataDir);
+        var services = TestServices.start(deployment.deployment())) {
+      deployment.createCluster("c1", 1);
+      deployment.createTopic("t", 1);
+      ServedQueue queue = TakeEventsTest.createQueue(services, false);
+      var limits = new ReadLimits(10, 1 << 20, Duration.ZERO);
+      var start = new Jobs.Cursor(0, 0);
+
+      assertWaitsForPermit(() -> services.jobs().list(queue, JobState.READY, start, limits));
+      assertWaitsForPermit(() -> ResendEvents.range(queue, 0, Long.MAX_VALUE, Optional.empty()));
+    }
+  }
+
+  @Test
+  void requestThatGetsNoPermitIsOverloaded() throws Exception {
+    Supplier<ServiceResult<?>> read = () -> HeldParts.call(() -> ServiceResult.ok(true));
+    var task = new FutureTask<>(() -> ownerWithOnePermit.call(read::get));
+
+    whileHoldingPermit(
+        () -> {
+          Thread thread = startAndAwaitWaiting(task);
+          thread.interrupt();
+          Awaitility.await().until(task::isDone);
+        });
+
+    assertThat(task.get())
+        .isInstanceOfSatisfying(
+            ServiceResult.Rejected.class,
+            rejected -> assertThat(rejected.error().code()).isEqualTo(ErrorCode.OVERLOADED));
+  }
+
+  private void assertWaitsForPermit(Supplier<ServiceResult<?>> request) throws Exception {
+    var task = new FutureTask<>(() -> ownerWithOnePermit.call(request::get));
+
+    whileHoldingPermit(
+        () -> {
+          startAndAwaitWaiting(task);
+          assertThat(Claimant.UNRESTRICTED.call(request::get))
+              .as("another owner's request")
+              .isInstanceOf(ServiceResult.Ok.class);
+          assertThat(task.isDone()).isFalse();
+        });
+
+    assertThat(task.get()).isInstanceOf(ServiceResult.Ok.class);
+  }
+
+  private void whileHoldingPermit(Runnable action) {
+    Supplier<ServiceResult<Boolean>> read =
+        () -> {
+          action.run();
+          return ServiceResult.ok(true);
+        };
+    assertThat(ownerWithOnePermit.call(() -> HeldParts.call(read)))
+        .isInstanceOf(ServiceResult.Ok.class);
+  }
+
+  private static Thread startAndAwaitWaiting(Runnable task) {
+    Thread thread = Thread.startVirtualThread(task);
+    Awaitility.await()
+        .until(
+            () ->
+                Arrays.stream(thread.getStackTrace())
+                    .anyMatch(frame -> frame.getClassName().equals(HeldParts.class.getName())));
+    return thread;
+  }
+}
