@@ -21,14 +21,25 @@ import javax.net.ssl.TrustManagerFactory;
 /** Creates TLS socket factories that trust only a webhook's own CA certificates. Thread-safe. */
 final class PrivateAuthorities {
   private static final int MAX_PEM_CHARS = 8192;
-  private static final int MAX_CACHED_FACTORIES = 256;
+  private static final int MAX_CACHE_BYTES = 8 << 20;
+
+  /** Estimated heap size of a factory without its certificates. */
+  private static final int FACTORY_BYTES = 16 * 1024;
+
+  /** Estimated heap size of the parsed certificates, per character of their text. */
+  private static final int BYTES_PER_CHAR = 8;
+
+  /** The sessions that a factory can resume, which are softly referenced. The default is 20,480. */
+  private static final int MAX_SESSIONS = 16;
 
   /** Matches any other PEM block, so that a private key is not stored by mistake. */
   private static final Pattern OTHER_BLOCK = Pattern.compile("-----BEGIN (?!CERTIFICATE-----)");
 
   private static final Cache<String, SSLSocketFactory> FACTORIES =
       Caffeine.newBuilder()
-          .maximumSize(MAX_CACHED_FACTORIES)
+          .maximumWeight(MAX_CACHE_BYTES)
+          .weigher(
+              (String pem, SSLSocketFactory _) -> FACTORY_BYTES + BYTES_PER_CHAR * pem.length())
           .softValues()
           .executor(Runnable::run)
           .build();
@@ -61,6 +72,7 @@ final class PrivateAuthorities {
         trustManagers.init(trustStore(pem));
         SSLContext context = SSLContext.getInstance("TLS");
         context.init(null, trustManagers.getTrustManagers(), null);
+        context.getClientSessionContext().setSessionCacheSize(MAX_SESSIONS);
         factory = context.getSocketFactory();
       } catch (GeneralSecurityException e) {
         throw new IOException("the CA certificate cannot be used", e);

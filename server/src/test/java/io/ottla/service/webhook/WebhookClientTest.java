@@ -18,12 +18,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocketFactory;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -141,6 +143,24 @@ class WebhookClientTest {
               status == 0 ? "the endpoint did not send a valid HTTP response" : "status " + status);
       assertThat(attempt.retryAfterMs()).isEqualTo(retryAfterMs);
     }
+  }
+
+  @Test
+  void cacheOfAuthoritiesIsBoundedByTheirSize(@TempDir Path directory) throws Exception {
+    TestCertificates.copyTo(directory);
+    String authority = Files.readString(directory.resolve("ca.pem"));
+    Map<String, SSLSocketFactory> factories = new HashMap<>();
+    for (int i = 0; i < 150; i++) {
+      String pem = authority + " ".repeat(8_000 - authority.length() - i);
+      factories.put(pem, PrivateAuthorities.socketFactory(pem));
+    }
+
+    int cached = 0;
+    for (var entry : factories.entrySet()) {
+      cached += entry.getValue().equals(PrivateAuthorities.socketFactory(entry.getKey())) ? 1 : 0;
+    }
+
+    assertThat(cached).isLessThan(110);
   }
 
   @Test
