@@ -1,7 +1,10 @@
 package io.ottla.kafka.server;
 
 import io.ottla.security.audit.AuditedRequest;
+import java.util.Collection;
 import java.util.Set;
+import org.apache.kafka.common.message.AddPartitionsToTxnResponseData;
+import org.apache.kafka.common.message.AlterConfigsResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractResponse;
@@ -60,11 +63,27 @@ final class KafkaAudit {
    */
   static Errors primaryError(AbstractResponse response) {
     Errors selected = Errors.NONE;
-    for (Errors error : response.errorCounts().keySet()) {
+    for (Errors error : errorsOf(response)) {
       if (selected == Errors.NONE || ACCESS_ERRORS.contains(error)) {
         selected = error;
       }
     }
     return selected;
+  }
+
+  /**
+   * For two APIs, the library first builds a map by resource, which fails or takes quadratic time.
+   */
+  private static Collection<Errors> errorsOf(AbstractResponse response) {
+    return switch (response.data()) {
+      case AlterConfigsResponseData data ->
+          data.responses().stream().map(result -> Errors.forCode(result.errorCode())).toList();
+      case AddPartitionsToTxnResponseData data ->
+          data.resultsByTopicV3AndBelow().stream()
+              .flatMap(topic -> topic.resultsByPartition().stream())
+              .map(result -> Errors.forCode(result.partitionErrorCode()))
+              .toList();
+      default -> response.errorCounts().keySet();
+    };
   }
 }

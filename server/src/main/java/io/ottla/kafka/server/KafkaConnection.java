@@ -333,9 +333,8 @@ final class KafkaConnection implements EvictableClient {
     }
     ApiPermission permission = ApiPermission.of(api.key());
     if (!permission.isGrantedBy(authenticator.permissions())) {
-
       return ErrorResponses.forRequest(
-              api.key(), header.version(), request.frame.bytes(), permission.error())
+              api.key(), header.version(), request.frame, permission.error())
           .<Response>map(Response.Ready::new)
           .orElseGet(
               () ->

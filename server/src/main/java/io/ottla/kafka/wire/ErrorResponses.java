@@ -1,6 +1,5 @@
 package io.ottla.kafka.wire;
 
-import java.nio.ByteBuffer;
 import java.util.Optional;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
@@ -13,18 +12,25 @@ import org.apache.kafka.common.requests.AbstractResponse;
  * this delegates to the Kafka client library.
  */
 public final class ErrorResponses {
+  /** For some APIs, the library takes quadratic time. */
+  private static final int MAX_ELEMENTS = 2_000;
+
   private ErrorResponses() {}
 
   /**
    * Returns a response that fails every item of a well-formed request with the same error.
    *
-   * @param request the complete request; its position is not changed
-   * @return the response, or empty if the client expects none
+   * @param request a request that has been parsed once; its position is not changed
+   * @return the response, or empty if the client expects none, or the request has more than 2,000
+   *     elements
    */
   public static Optional<AbstractResponse> forRequest(
-      ApiKeys key, short version, ByteBuffer request, Errors error) {
-    ByteBufferAccessor in = new ByteBufferAccessor(request.duplicate().rewind());
-    FrameHeader.of(request).readClientId(key, in);
+      ApiKeys key, short version, RequestFrame request, Errors error) {
+    if (request.budget().requestElements() > MAX_ELEMENTS) {
+      return Optional.empty();
+    }
+    ByteBufferAccessor in = new ByteBufferAccessor(request.bytes().duplicate().rewind());
+    FrameHeader.of(request.bytes()).readClientId(key, in);
     AbstractResponse response =
         AbstractRequest.parseRequest(key, version, in).request.getErrorResponse(error.exception());
     return Optional.ofNullable(response);

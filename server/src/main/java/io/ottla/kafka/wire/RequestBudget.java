@@ -127,6 +127,11 @@ public final class RequestBudget implements AutoCloseable {
     }
   }
 
+  /** Returns the number of elements in all arrays of the request that have been parsed. */
+  long requestElements() {
+    return requestElements;
+  }
+
   /** Declares records of the response whose memory is reserved in another pool until it is sent. */
   public void addLeasedBytes(long bytes) {
     leasedBytes += bytes;

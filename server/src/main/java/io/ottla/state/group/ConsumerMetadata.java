@@ -1,9 +1,9 @@
 package io.ottla.state.group;
 
 import io.ottla.state.group.model.Member;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
@@ -67,7 +67,9 @@ public record ConsumerMetadata(
     List<String> subscribedTopics = member.subscription().topics();
     return metadata.pattern.isEmpty()
         ? subscribedTopics
-        : subscribedTopics.stream().filter(Set.copyOf(metadata.explicitTopics)::contains).toList();
+        : subscribedTopics.stream()
+            .filter(new HashSet<>(metadata.explicitTopics)::contains)
+            .toList();
   }
 
   ConsumerMetadata withPattern(String newPattern, List<String> topics) {

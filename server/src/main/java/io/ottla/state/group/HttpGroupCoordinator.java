@@ -153,7 +153,7 @@ public final class HttpGroupCoordinator {
     Memberships.ensureGroup(draft, nowMs);
     Set<TopicPartition> released = Polls.releasablePartitions(member, session);
     boolean addsTopics =
-        existing.isEmpty() || !member.subscription().topics().containsAll(request.topics());
+        existing.isEmpty() || !request.topics().stream().allMatch(member.subscription()::includes);
     if (request.autoCommit().orElse(member.subscription().autoCommit())) {
       // Always commit before a subscription change, which discards the positions in dropped topics.
       boolean commitAll =

@@ -18,11 +18,16 @@ import java.util.Map;
 import java.util.Optional;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.message.AlterConfigsRequestData;
+import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;
+import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData.AlterShareGroupOffsetsRequestPartition;
+import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData.AlterShareGroupOffsetsRequestTopic;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ConsumerProtocolAssignment;
 import org.apache.kafka.common.message.ConsumerProtocolSubscription;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
+import org.apache.kafka.common.message.DeleteTopicsRequestData;
 import org.apache.kafka.common.message.DescribeLogDirsRequestData;
 import org.apache.kafka.common.message.DescribeTopicPartitionsRequestData;
 import org.apache.kafka.common.message.ElectLeadersRequestData;
@@ -36,6 +41,8 @@ import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopic;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
+import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
+import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
@@ -160,6 +167,88 @@ class KafkaResourcesTest {
     OffsetFetchRequestData request = fetchRepeatedly(100_000).setGroupId("without-offsets");
 
     assertThat(isAnswered(5, request)).isFalse();
+  }
+
+  /** With Kafka's own collection, this takes hours. */
+  @Test
+  void requestWithEqualKeysIsAnswered() throws IOException {
+    listen(1 << 30, 100);
+    var request = new OffsetForLeaderEpochRequestData();
+    for (int i = 0; i < 50_000; i++) {
+      request
+          .topics()
+          .add(new OffsetForLeaderEpochRequestData.OffsetForLeaderTopic().setTopic(TOPIC));
+    }
+
+    var response = connect().logIn("hog").call(4, request).data();
+
+    assertThat(((OffsetForLeaderEpochResponseData) response).topics().size()).isEqualTo(50_000);
+  }
+
+  @Test
+  void largeRequestWithoutPermissionGetsNoErrorForEachElement() throws IOException {
+    listen(8 << 20, 100);
+    KafkaSocket socket = connect().logIn("hog");
+    var request = new DeleteTopicsRequestData();
+
+    assertThat(
+            socket.call(5, request.setTopicNames(Collections.nCopies(2_000, TOPIC))).errorCounts())
+        .containsOnlyKeys(Errors.TOPIC_AUTHORIZATION_FAILED);
+    assertThat(socket.tryCall(5, request.setTopicNames(Collections.nCopies(2_001, TOPIC))))
+        .isEmpty();
+  }
+
+  @Test
+  void alterConfigsWithARepeatedResourceIsAnswered() throws IOException {
+    listen(8 << 20, 100);
+    var request = new AlterConfigsRequestData().setValidateOnly(true);
+    for (int i = 0; i < 2; i++) {
+      request
+          .resources()
+          .add(
+              new AlterConfigsRequestData.AlterConfigsResource()
+                  .setResourceType((byte) 2)
+                  .setResourceName(TOPIC));
+    }
+
+    assertThat(KafkaAudit.primaryError(connect().logIn("operator").call(2, request)))
+        .isEqualTo(Errors.NONE);
+  }
+
+  @Test
+  void alterShareGroupOffsetsResetsARepeatedPartitionOnce() throws IOException {
+    listen(8 << 20, 100);
+    var partitions = Collections.nCopies(3, new AlterShareGroupOffsetsRequestPartition());
+    var request = new AlterShareGroupOffsetsRequestData().setGroupId("reset");
+    request
+        .topics()
+        .add(
+            new AlterShareGroupOffsetsRequestTopic().setTopicName(TOPIC).setPartitions(partitions));
+
+    var response = connect().logIn("operator").call(0, request);
+
+    assertThat(response.errorCounts())
+        .containsEntry(Errors.INVALID_REQUEST, 2)
+        .containsOnlyKeys(Errors.NONE, Errors.INVALID_REQUEST);
+  }
+
+  @Test
+  void memberMayHaveAHundredProtocols() throws IOException {
+    listen(8 << 20, 100);
+    KafkaSocket socket = connect().logIn("hog");
+    var join =
+        new JoinGroupRequestData()
+            .setGroupId("p")
+            .setProtocolType("connect")
+            .setSessionTimeoutMs(10_000);
+    for (int i = 0; i < 100; i++) {
+      join.protocols().add(new JoinGroupRequestProtocol().setName("p" + i));
+    }
+
+    assertThat(socket.call(9, join).errorCounts()).containsOnlyKeys(Errors.MEMBER_ID_REQUIRED);
+    join.protocols().add(new JoinGroupRequestProtocol().setName("p100"));
+    assertThat(socket.call(9, join).errorCounts())
+        .containsOnlyKeys(Errors.INCONSISTENT_GROUP_PROTOCOL);
   }
 
   @Test

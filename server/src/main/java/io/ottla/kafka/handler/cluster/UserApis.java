@@ -15,6 +15,7 @@ import org.apache.kafka.common.message.AlterUserScramCredentialsResponseData;
 import org.apache.kafka.common.message.AlterUserScramCredentialsResponseData.AlterUserScramCredentialsResult;
 import org.apache.kafka.common.message.DescribeClientQuotasResponseData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
+import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData.UserName;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData.DescribeUserScramCredentialsResult;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -71,12 +72,12 @@ public final class UserApis {
   private static Response describeUsers(Call<DescribeUserScramCredentialsRequestData> call) {
     var response = new DescribeUserScramCredentialsResponseData().setErrorMessage(null);
     if (call.body().users() != null) {
-      for (var user : new LinkedHashSet<>(call.body().users())) {
+      for (String user : call.body().users().stream().map(UserName::name).distinct().toList()) {
         response
             .results()
             .add(
                 new DescribeUserScramCredentialsResult()
-                    .setUser(user.name())
+                    .setUser(user)
                     .setErrorCode(Errors.RESOURCE_NOT_FOUND.code())
                     .setErrorMessage(NO_SCRAM));
       }

@@ -6,7 +6,9 @@ import io.ottla.kafka.request.Response;
 import io.ottla.service.fetch.FindOffsets.ActiveProducer;
 import io.ottla.service.fetch.FindOffsets.ProducersResult;
 import io.ottla.service.fetch.RequestedPartition;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Set;
 import org.apache.kafka.common.message.DescribeProducersRequestData;
@@ -26,12 +28,13 @@ final class ProducerStates implements Handler<DescribeProducersRequestData> {
   @Override
   public Response handle(Call<DescribeProducersRequestData> call) {
     var response = new DescribeProducersResponseData();
-    Set<RequestedPartition> seen = new HashSet<>();
+    Map<String, Set<Integer>> seenByTopic = new HashMap<>();
     for (var topic : call.body().topics()) {
       var topicResponse = new TopicResponse().setName(topic.name());
+      Set<Integer> seen = seenByTopic.computeIfAbsent(topic.name(), _ -> new HashSet<>());
       for (int partition : topic.partitionIndexes()) {
         var requested = RequestedPartition.of(topic.name(), partition, OptionalInt.empty());
-        if (seen.add(requested)) {
+        if (seen.add(partition)) {
           topicResponse.partitions().add(describePartition(call, requested));
         }
       }

@@ -18,6 +18,7 @@ import io.ottla.service.queue.Queues;
 import io.ottla.service.queue.ServedQueue;
 import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Topic;
+import io.ottla.state.queue.QueueTable.QueueKey;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -121,6 +122,7 @@ final class ShareOffsets {
             .then(ServedQueue::awaitReady);
     Optional<ServedQueue> queue =
         valueOrSetError(lookup, response::setErrorCode, response::setErrorMessage);
+    Set<QueueKey> seen = new HashSet<>();
     for (var topic : call.body().topics()) {
       var topicResult = new AlterShareGroupOffsetsResponseTopic().setTopicName(topic.topicName());
       for (var requested : topic.partitions()) {
@@ -132,9 +134,9 @@ final class ShareOffsets {
                         servedQueue.partition(topic.topicName(), requested.partitionIndex()))
                 .map(
                     partition ->
-                        partition.reset(requested.startOffset()) instanceof ServiceResult.Ok
-                            ? Errors.NONE
-                            : Errors.REQUEST_TIMED_OUT)
+                        seen.add(partition.key())
+                            ? reset(partition, requested.startOffset())
+                            : Errors.INVALID_REQUEST)
                 .orElse(Errors.UNKNOWN_TOPIC_OR_PARTITION);
         var result = new AlterShareGroupOffsetsResponsePartition().setErrorCode(error.code());
         topicResult.partitions().add(result.setPartitionIndex(requested.partitionIndex()));
@@ -142,6 +144,12 @@ final class ShareOffsets {
       queue.ifPresent(_ -> response.responses().add(topicResult));
     }
     return new Response.Ready(new AlterShareGroupOffsetsResponse(response));
+  }
+
+  private static Errors reset(QueuePartition partition, long offset) {
+    return partition.reset(offset) instanceof ServiceResult.Ok
+        ? Errors.NONE
+        : Errors.REQUEST_TIMED_OUT;
   }
 
   private static ServiceResult<ServedQueue> addTopicsIfNoMembers(

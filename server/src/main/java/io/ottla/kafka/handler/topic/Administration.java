@@ -11,14 +11,17 @@ import io.ottla.security.audit.AuditedRequest;
 import io.ottla.security.authorization.Action;
 import io.ottla.service.admin.ClusterDescription;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Gatherers;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.protocol.Message;
 
 /** Authorization, timeouts and error mapping shared by the admin API handlers. Stateless. */
 public final class Administration {
@@ -44,6 +47,15 @@ public final class Administration {
         .gather(
             Gatherers.mapConcurrent(MAX_CONCURRENT_CHANGES, AuditedRequest.inCurrentScope(change)))
         .toList();
+  }
+
+  /**
+   * Returns the first of each group of equal elements. They are compared as text, because a hash
+   * set takes quadratic time for colliding keys that are not {@link Comparable}.
+   */
+  static <T extends Message> List<T> distinct(List<T> elements) {
+    Set<String> seen = new HashSet<>();
+    return elements.stream().filter(element -> seen.add(element.toString())).toList();
   }
 
   /** Like {@link #authorize}, but also rejects the request if the controller is on another node. */

@@ -7,7 +7,6 @@ import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.Topic;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import org.apache.kafka.common.Uuid;
@@ -38,7 +37,7 @@ final class DeleteTopics implements Handler<DeleteTopicsRequestData> {
         .responses()
         .addAll(
             Administration.applyConcurrently(
-                new LinkedHashSet<>(topics), topic -> delete(call, topic, deadlineNanos)));
+                Administration.distinct(topics), topic -> delete(call, topic, deadlineNanos)));
     return new Response.Ready(new DeleteTopicsResponse(response));
   }
 

@@ -11,7 +11,6 @@ import io.ottla.state.metadata.SettingType;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.metadata.TopicSetting;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
 import java.util.List;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
@@ -48,7 +47,7 @@ final class DescribeConfigs implements Handler<DescribeConfigsRequestData> {
   public Response handle(Call<DescribeConfigsRequestData> call) {
     var response = new DescribeConfigsResponseData();
     // Deduplicate resources, so that a small request cannot produce a huge response.
-    for (DescribeConfigsResource resource : new LinkedHashSet<>(call.body().resources())) {
+    for (DescribeConfigsResource resource : Administration.distinct(call.body().resources())) {
       call.budget().step();
       var result =
           new DescribeConfigsResult()

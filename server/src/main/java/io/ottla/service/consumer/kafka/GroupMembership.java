@@ -237,7 +237,9 @@ public final class GroupMembership {
             .collect(Collectors.toSet());
     boolean namesDeniedMember =
         requesters.stream()
-            .flatMap(requester -> group.member(requester.memberId()).stream())
+            .map(RequestingMember::memberId)
+            .distinct()
+            .flatMap(id -> group.member(id).stream())
             .anyMatch(isDenied);
     boolean namesDeniedInstance =
         !instanceIds.isEmpty()

@@ -37,7 +37,6 @@ import io.ottla.state.transaction.TransactionCommand.StageOffsets;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -382,10 +381,7 @@ public final class GroupOffsets {
 
   private SortedMap<NamedTopicPartition, CommittedOffset> visibleOffsets(
       ServingCluster cluster, Group group) {
-    SortedMap<NamedTopicPartition, CommittedOffset> offsets =
-        new TreeMap<>(
-            Comparator.comparing(NamedTopicPartition::topic)
-                .thenComparingInt(NamedTopicPartition::partition));
+    SortedMap<NamedTopicPartition, CommittedOffset> offsets = new TreeMap<>();
     LogBounds bounds = LeaderOffsets.now(cluster);
     for (var entry : group.offsets().entrySet()) {
       Optional<NamedTopicPartition> partition = withTopicName(cluster, entry.getKey());

@@ -23,10 +23,13 @@ import io.ottla.state.group.model.GroupSize;
 import io.ottla.state.group.model.TopicPartition;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.LongUnaryOperator;
@@ -231,11 +234,12 @@ public final class ClassicCoordinator {
     if (!group.members().isEmpty() && !group.protocolType().equals("consumer")) {
       return rejected(KafkaGroupError.GROUP_ACTIVE);
     }
+    Set<String> subscribed = subscribedTopics(draft.group(), group);
     List<TopicPartition> retained = new ArrayList<>();
     SortedMap<TopicPartition, CommittedOffset> deleted = new TreeMap<>();
     partitions.forEach(
         (partition, topic) -> {
-          if (isSubscribed(draft.group(), group, topic)) {
+          if (subscribed.contains(topic)) {
             retained.add(partition);
           } else if (draft.group().offsets().containsKey(partition)) {
             deleted.put(partition, draft.group().offsets().get(partition));
@@ -250,12 +254,15 @@ public final class ClassicCoordinator {
         draft.records(), sequence, new Decision.Granted<>(new Ready<>(List.copyOf(retained))));
   }
 
-  private static boolean isSubscribed(Group stored, ClassicGroup group, String topic) {
-    return stored.members().values().stream()
-            .anyMatch(member -> member.active() && member.subscription().topics().contains(topic))
-        || group.members().stream()
-            .flatMap(member -> member.protocols().stream())
-            .anyMatch(protocol -> protocol.topics().contains(topic));
+  private static Set<String> subscribedTopics(Group stored, ClassicGroup group) {
+    Set<String> topics = new HashSet<>();
+    stored.members().values().stream()
+        .filter(member -> member.active())
+        .forEach(member -> topics.addAll(member.subscription().topics()));
+    group.members().stream()
+        .flatMap(member -> member.protocols().stream())
+        .forEach(protocol -> topics.addAll(protocol.topics()));
+    return topics;
   }
 
   /** Returns whether the group has classic members, including members not yet persisted. */
@@ -319,7 +326,7 @@ public final class ClassicCoordinator {
     List<GroupRecord> records = new ArrayList<>();
     long sequence = 0;
     boolean sweepDue = nowMs - lastSweepMs > SWEEP_INTERVAL_MS || lastSweepMs == Long.MIN_VALUE;
-    List<String> names = new ArrayList<>(loadedGroups.keySet());
+    Set<String> names = new LinkedHashSet<>(loadedGroups.keySet());
     if (sweepDue) {
       lastSweepMs = nowMs;
       names.clear();
@@ -327,10 +334,7 @@ public final class ClassicCoordinator {
           .filter(ClassicRecords::isClassic)
           .map(Group::name)
           .forEach(names::add);
-      loadedGroups.keySet().stream()
-          .filter(name -> !names.contains(name))
-          .toList()
-          .forEach(names::add);
+      names.addAll(loadedGroups.keySet());
     }
     for (String name : names) {
       GroupDraft draft = groups.draft(name);

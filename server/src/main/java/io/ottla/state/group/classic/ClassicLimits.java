@@ -20,6 +20,9 @@ final class ClassicLimits {
   /** The maximum number of members in a group, including pending member ids. */
   static final int MAX_MEMBERS = 1_000;
 
+  /** The most protocols of a member. Selecting the group's protocol takes quadratic time. */
+  static final int MAX_PROTOCOLS = 100;
+
   /** The maximum total size of the protocol metadata of a group's members. */
   static final long MAX_METADATA_BYTES = 768 * 1024;
 

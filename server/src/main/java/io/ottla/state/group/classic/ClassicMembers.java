@@ -96,8 +96,8 @@ final class ClassicMembers {
   }
 
   /**
-   * Returns whether the request has the group's protocol type and a protocol that all other members
-   * support.
+   * Returns whether the request has the group's protocol type, not too many protocols, and one that
+   * all other members support.
    *
    * @param protocolType the protocol type of the current members
    */
@@ -111,6 +111,7 @@ final class ClassicMembers {
                         || !member.instanceId().equals(request.member().instanceId()))
             .toList();
     return !request.protocolType().isEmpty()
+        && request.protocols().size() <= ClassicLimits.MAX_PROTOCOLS
         && (others.isEmpty() || request.protocolType().equals(protocolType))
         && request.protocols().stream()
             .anyMatch(

@@ -139,7 +139,7 @@ final class ClassicRecords {
   private static GroupTopic toGroupTopic(Group stored, TopicLayout layout) {
     boolean alreadySubscribed =
         stored.members().values().stream()
-            .anyMatch(member -> member.subscription().topics().contains(layout.name()));
+            .anyMatch(member -> member.subscription().includes(layout.name()));
     return new GroupTopic(
         layout.id(),
         layout.name(),

@@ -3,6 +3,8 @@ package io.ottla.state.group.classic;
 import io.ottla.state.group.model.CommittedOffset;
 import io.ottla.state.group.model.TopicPartition;
 import java.nio.ByteBuffer;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -50,8 +52,18 @@ public sealed interface ClassicRequest {
     }
   }
 
-  /** A partition identified by topic name rather than topic id. */
-  record NamedTopicPartition(String topic, int partition) {}
+  /**
+   * A partition identified by topic name rather than topic id. Comparable, so that a hash map stays
+   * fast if a client chooses names that collide.
+   */
+  record NamedTopicPartition(String topic, int partition)
+      implements Comparable<NamedTopicPartition> {
+    @Override
+    public int compareTo(NamedTopicPartition other) {
+      int order = topic.compareTo(other.topic);
+      return order != 0 ? order : Integer.compare(partition, other.partition);
+    }
+  }
 
   /**
    * The assignment that the group leader computed for a member.
@@ -106,7 +118,8 @@ public sealed interface ClassicRequest {
       Map<String, Assignment> assignments)
       implements ClassicRequest {
     public Sync {
-      assignments = Map.copyOf(assignments);
+      // Map.copyOf takes quadratic time for member ids that collide.
+      assignments = Collections.unmodifiableMap(new HashMap<>(assignments));
     }
   }
 

@@ -105,8 +105,8 @@ public record Group(
   public boolean hasLeft(String topic) {
     return !members.isEmpty()
         && members.values().stream()
-            .map(member -> member.subscription().topics())
-            .noneMatch(topics -> topics.isEmpty() || topics.contains(topic));
+            .map(Member::subscription)
+            .noneMatch(subscribed -> subscribed.topics().isEmpty() || subscribed.includes(topic));
   }
 
   /**

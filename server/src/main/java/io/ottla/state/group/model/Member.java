@@ -1,5 +1,6 @@
 package io.ottla.state.group.model;
 
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -125,6 +126,11 @@ public record Member(
     public Subscription(
         List<String> topics, StartFrom from, long sessionTimeoutMs, boolean autoCommit) {
       this(topics, from, sessionTimeoutMs, autoCommit, Optional.empty());
+    }
+
+    /** Returns whether a topic is subscribed, in logarithmic time. */
+    public boolean includes(String topic) {
+      return Collections.binarySearch(topics, topic) >= 0;
     }
 
     /** Returns a copy with different topics and the same settings. */
