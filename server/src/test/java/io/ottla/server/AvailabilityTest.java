@@ -142,6 +142,7 @@ class AvailabilityTest {
             System.getProperty("java.class.path"),
             List.of(
                 "-Xmx512m",
+                "-XX:TieredStopAtLevel=1",
                 "-XX:+ExitOnOutOfMemoryError",
                 "--sun-misc-unsafe-memory-access=allow",
                 "--enable-native-access=ALL-UNNAMED"),

@@ -1,42 +1,42 @@
 package io.ottla.kafka.server;
 
 import static io.ottla.server.Attack.TOPIC;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.server.SampleRequests.ApiCase;
 import io.ottla.server.Attack;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.DeleteRecordsRequestData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.InitProducerIdResponseData;
+import org.apache.kafka.common.message.JoinGroupRequestData;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.SaslAuthenticateRequestData;
+import org.apache.kafka.common.message.SaslHandshakeRequestData;
+import org.apache.kafka.common.message.ShareFetchRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.protocol.MessageUtil;
-import org.apache.kafka.common.protocol.types.BoundField;
-import org.apache.kafka.common.protocol.types.Schema;
-import org.apache.kafka.common.protocol.types.Struct;
-import org.apache.kafka.common.protocol.types.TaggedFields;
-import org.apache.kafka.common.protocol.types.Type;
 
 /** The attacks on Kafka's APIs. Each is derived from a sample request and the API's schema. */
 public final class KafkaAttacks {
   private static final String GROUP = TOPIC + "-group";
-
-  /** Few enough elements to reach the handler with the default heap, whoever sends them. */
-  private static final int ACCEPTED_ELEMENTS = 10_000;
+  private static final String SHARE_GROUP = TOPIC + "-queue";
+  private static final String ADMINS_SHARE_GROUP = TOPIC + "-admins-queue";
 
   private static final int UNAUTHENTICATED_BYTES = 64 * 1024;
   private static final int PIPELINED_REQUESTS = 100;
@@ -55,19 +55,69 @@ public final class KafkaAttacks {
           ApiKeys.DELETE_ACLS,
           ApiKeys.LIST_PARTITION_REASSIGNMENTS);
 
+  /** Their handlers close the connection, because the results would exceed the owner's memory. */
+  private static final List<ApiKeys> APIS_WITH_LARGE_RESULTS =
+      List.of(ApiKeys.OFFSET_FETCH, ApiKeys.CREATE_TOPICS);
+
   private KafkaAttacks() {}
 
-  /** Returns one attack for each API. */
+  /** Returns one attack for each API, and one on the SCRAM exchange. */
   public static List<Attack> all() {
-    return cases().stream().<Attack>map(ApiAttack::new).toList();
+    return Stream.<Attack>concat(
+            cases().stream().map(sample -> new ApiAttack(sample.key())),
+            Stream.of(new ScramAttack()))
+        .toList();
   }
 
   static List<ApiCase> cases() {
-    var samples = new SampleRequests(TOPIC, GROUP, "m", TOPIC + "-id", -1);
+    return cases(samples(ApiKeys.PRODUCE, GROUP, -1));
+  }
+
+  private static List<ApiCase> cases(SampleRequests samples) {
     List<ApiCase> cases = new ArrayList<>(samples.allCases());
     Stream.concat(UNAUTHENTICATED_APIS.stream(), APIS_WITHOUT_PERMISSION.stream())
         .forEach(key -> cases.add(samples.ofCluster(key, apiOf(key).maxVersion())));
     return cases;
+  }
+
+  /** Each API has a transactional id of its own, which is thus in its first epoch. */
+  private static SampleRequests samples(ApiKeys key, String group, long producerId) {
+    return new SampleRequests(TOPIC, group, "m", TOPIC + "-" + key.name, producerId);
+  }
+
+  private static ApiCase sample(ApiKeys key, long producerId) {
+    SampleRequests samples = samples(key, groupOf(key), producerId);
+    ApiCase sample =
+        cases(samples).stream().filter(each -> each.key() == key).findAny().orElseThrow();
+    switch (sample.body()) {
+      case JoinGroupRequestData join -> join.setMemberId("").setGroupInstanceId("instance");
+      case ConsumerGroupHeartbeatRequestData join ->
+          join.setMemberEpoch(0)
+              .setRebalanceTimeoutMs(10_000)
+              .setSubscribedTopicNames(List.of(TOPIC))
+              .setTopicPartitions(List.of());
+      case ShareFetchRequestData fetch -> fetch.setMaxRecords(500);
+      // Each element is a journal entry, so the handler works until this timeout or its minimum.
+      case DeleteRecordsRequestData delete -> delete.setTimeoutMs(0);
+      default -> {}
+    }
+    return switch (key) {
+      case PRODUCE -> samples.ofTopic(key, 9, KafkaResourcesTest.publish(TOPIC, 1));
+      // It would otherwise create share groups for a minute, up to the limit of replicated state.
+      case INCREMENTAL_ALTER_CONFIGS ->
+          samples.ofGroup(key, 1, samples.alterShareGroup().setValidateOnly(true));
+      default -> sample;
+    };
+  }
+
+  /** Returns a group of a type that the API's weakest principal may use. */
+  private static String groupOf(ApiKeys key) {
+    return switch (key) {
+      case JOIN_GROUP, CONSUMER_GROUP_HEARTBEAT -> GROUP + "-" + key.name;
+      case SHARE_GROUP_DESCRIBE, DESCRIBE_SHARE_GROUP_OFFSETS -> ADMINS_SHARE_GROUP;
+      case DELETE_GROUPS, INCREMENTAL_ALTER_CONFIGS -> SHARE_GROUP;
+      default -> key.name.contains("Share") ? SHARE_GROUP : GROUP;
+    };
   }
 
   private static Api<?> apiOf(ApiKeys key) {
@@ -77,11 +127,12 @@ public final class KafkaAttacks {
         .orElseThrow();
   }
 
-  /** Stores a large record and a large offset, which make responses large. */
+  /** Stores a large record, a large offset and a share group, which make responses large. */
   public static void prepare(int port, String token) throws IOException {
     try (var socket = new KafkaSocket(port).logIn(token)) {
       socket.call(9, KafkaResourcesTest.publish(TOPIC, 300_000));
       socket.call(8, KafkaResourcesTest.largeCommit(GROUP, TOPIC));
+      socket.call(1, new SampleRequests(TOPIC, ADMINS_SHARE_GROUP, "m", "", -1).joinShareGroup());
     }
   }
 
@@ -104,19 +155,64 @@ public final class KafkaAttacks {
     }
   }
 
-  private record ApiAttack(ApiCase sample) implements Attack {
+  /**
+   * Starts SCRAM exchanges without finishing them, with the largest message that fits each limit.
+   */
+  private record ScramAttack() implements Attack {
+    private static final int EXCHANGES = 1_300;
+
     @Override
     public String name() {
-      return "Kafka " + sample.key().name;
+      return "Kafka unfinished SCRAM exchanges";
     }
 
     @Override
     public Optional<String> permissions() {
-      if (UNAUTHENTICATED_APIS.contains(sample.key())) {
+      return Optional.empty();
+    }
+
+    @Override
+    public void run(Target target, Callable<?> victim) throws Exception {
+      for (int nonceBytes : List.of(1_000, 65_000)) {
+        byte[] first = ("n,,n=me,r=" + "r".repeat(nonceBytes)).getBytes(UTF_8);
+        byte[] frame = KafkaSocket.frame(2, new SaslAuthenticateRequestData().setAuthBytes(first));
+        List<KafkaSocket> sockets = new ArrayList<>();
+        try {
+          for (int i = 0; i < EXCHANGES; i++) {
+            KafkaSocket socket = ApiAttack.connect(target, sockets);
+            socket.call(1, new SaslHandshakeRequestData().setMechanism("SCRAM-SHA-256"));
+            socket.sendInBackground(frame, frame.length, 1);
+          }
+          victim.call();
+        } finally {
+          for (KafkaSocket socket : sockets) {
+            socket.close();
+          }
+        }
+      }
+    }
+  }
+
+  private record ApiAttack(ApiKeys key) implements Attack {
+    @Override
+    public String name() {
+      return "Kafka " + key.name;
+    }
+
+    @Override
+    public Optional<String> permissions() {
+      if (UNAUTHENTICATED_APIS.contains(key)) {
         return Optional.empty();
       }
+      // The handler of DescribeTransactions shows an id only to its producers.
+      if (key == ApiKeys.DESCRIBE_TRANSACTIONS) {
+        return Optional.of("produce:%1$s@%1$s-*".formatted(TOPIC));
+      }
+      if (key == ApiKeys.TXN_OFFSET_COMMIT) {
+        return Optional.of("produce:%1$s@%1$s-* consume:%1$s@%1$s-*".formatted(TOPIC));
+      }
       return Optional.of(
-          switch (ApiPermission.of(sample.key()).action().orElse(null)) {
+          switch (ApiPermission.of(key).action().orElse(null)) {
             case OPERATE -> "operator";
             case PRODUCE -> "produce:%s@%s-*".formatted(TOPIC, TOPIC);
             case CONSUME, MANAGE_QUEUE -> "consume:%s@%s-*".formatted(TOPIC, TOPIC);
@@ -127,34 +223,71 @@ public final class KafkaAttacks {
 
     @Override
     public void run(Target target, Callable<?> victim) throws Exception {
-      int maxBytes =
-          target.token().isEmpty() ? UNAUTHENTICATED_BYTES : apiOf(sample.key()).maxFrameBytes();
-      var requests = new Requests(sample, maxBytes);
       List<KafkaSocket> sockets = new ArrayList<>();
       try (var executor = Executors.newVirtualThreadPerTaskExecutor()) {
-        // In a crowd, every request may be refused before it reaches its handler.
-        for (byte[] frame : requests.accepted) {
-          var _ = connect(target, sockets).exchange(frame);
-        }
-        List<Future<?>> exchanges = new ArrayList<>();
-        for (int i = 0; i < target.clients(); i++) {
-          for (byte[] frame : requests.all()) {
-            KafkaSocket socket = connect(target, sockets);
-            exchanges.add(executor.submit(() -> socket.exchange(frame)));
+        try {
+          HostileRequests requests = requests(target, sockets);
+          // In a crowd, every request may be refused before it reaches its handler.
+          assertHandled(requests, target, sockets);
+          List<Future<?>> exchanges = new ArrayList<>();
+          for (int i = 0; i < target.clients(); i++) {
+            for (byte[] frame : requests.all()) {
+              KafkaSocket socket = connect(target, sockets);
+              exchanges.add(executor.submit(() -> socket.exchange(frame)));
+            }
+            byte[] largest = requests.largest().getFirst();
+            connect(target, sockets).sendInBackground(largest, largest.length - 1, 1);
+            byte[] unread = requests.accepted().get(i % requests.accepted().size());
+            connect(target, sockets).sendInBackground(unread, unread.length, PIPELINED_REQUESTS);
           }
-          byte[] largest = requests.largest.getFirst();
-          connect(target, sockets).sendInBackground(largest, largest.length - 1, 1);
-          byte[] unread = requests.accepted.get(i % requests.accepted.size());
-          connect(target, sockets).sendInBackground(unread, unread.length, PIPELINED_REQUESTS);
+          victim.call();
+          for (Future<?> exchange : exchanges) {
+            exchange.get();
+          }
+          victim.call();
+        } finally {
+          for (KafkaSocket socket : sockets) {
+            socket.close();
+          }
         }
-        victim.call();
-        for (Future<?> exchange : exchanges) {
-          exchange.get();
-        }
-        victim.call();
-      } finally {
-        for (KafkaSocket socket : sockets) {
-          socket.close();
+      }
+    }
+
+    /**
+     * Creates the producer and the share group if the attacker may, so that its requests take
+     * effect.
+     */
+    private HostileRequests requests(Target target, List<KafkaSocket> sockets) throws IOException {
+      if (target.token().isEmpty()) {
+        return new HostileRequests(sample(key, -1), Uuid.ZERO_UUID, UNAUTHENTICATED_BYTES);
+      }
+      KafkaSocket socket = connect(target, sockets);
+      var topic = new MetadataRequestData.MetadataRequestTopic().setName(TOPIC);
+      var metadata = socket.call(12, new MetadataRequestData().setTopics(List.of(topic))).data();
+      Uuid topicId = ((MetadataResponseData) metadata).topics().find(TOPIC).topicId();
+      var producer = socket.call(4, samples(key, GROUP, -1).initTransactions()).data();
+      var _ = socket.call(1, samples(key, SHARE_GROUP, -1).joinShareGroup());
+      var _ = socket.call(1, samples(key, SHARE_GROUP, -1).joinShareGroup().setMemberEpoch(-1));
+      ApiCase sample = sample(key, ((InitProducerIdResponseData) producer).producerId());
+      var requests = new HostileRequests(sample, topicId, apiOf(key).maxFrameBytes());
+      if (key == ApiKeys.PRODUCE) {
+        var records = KafkaResourcesTest.publish(TOPIC, 900_000);
+        var partitions = records.topicData().iterator().next();
+        partitions.setPartitionData(Collections.nCopies(18, partitions.partitionData().getFirst()));
+        requests.largest().add(KafkaSocket.frame(sample.version(), records));
+      }
+      return requests;
+    }
+
+    private void assertHandled(HostileRequests requests, Target target, List<KafkaSocket> sockets)
+        throws IOException {
+      for (byte[] frame : requests.accepted()) {
+        var response = connect(target, sockets).tryCall(frame);
+        if (requests.accepted().indexOf(frame) == 0) {
+          assertThat(KafkaAudit.primaryError(response.orElseThrow()))
+              .isNotIn(KafkaAudit.ACCESS_ERRORS);
+        } else if (!APIS_WITH_LARGE_RESULTS.contains(key)) {
+          assertThat(response).as("response to a request of %d bytes", frame.length).isPresent();
         }
       }
     }
@@ -164,92 +297,6 @@ public final class KafkaAttacks {
       var socket = new KafkaSocket(target.kafkaPort());
       sockets.add(socket);
       return target.token().isEmpty() ? socket : socket.logIn(target.token().get());
-    }
-  }
-
-  /** The variants of a sample request. In each, one of its arrays repeats an element. */
-  private static final class Requests {
-    final List<byte[]> accepted = new ArrayList<>();
-    final List<byte[]> largest = new ArrayList<>();
-    private final ApiCase sample;
-    private final int maxBytes;
-    private final Struct body;
-
-    Requests(ApiCase sample, int maxBytes) {
-      this.sample = sample;
-      this.maxBytes = maxBytes;
-      this.body =
-          sample
-              .key()
-              .messageType
-              .requestSchemas()[sample.version()]
-              .read(
-                  MessageUtil.toByteBufferAccessor(sample.body(), (short) sample.version())
-                      .buffer());
-      // The server ignores trailing bytes, so even an API without arrays has a largest request.
-      byte[] padded = Arrays.copyOf(frame(), Integer.BYTES + maxBytes);
-      largest.add(ByteBuffer.wrap(padded).putInt(maxBytes).array());
-      repeatArraysOf(body);
-      accepted.add(frame());
-    }
-
-    List<byte[]> all() {
-      return Stream.concat(accepted.stream(), largest.stream()).toList();
-    }
-
-    private byte[] frame() {
-      ByteBuffer bytes = ByteBuffer.allocate(body.sizeOf());
-      body.writeTo(bytes);
-      return KafkaSocket.frame(sample.key(), sample.version(), bytes.flip());
-    }
-
-    private void repeatArraysOf(Struct struct) {
-      for (BoundField field : struct.schema().fields()) {
-        if (!field.def.type.isArray()) {
-          continue;
-        }
-        Type type = field.def.type.arrayElementType().orElseThrow();
-        Object[] original = (Object[]) struct.get(field);
-        Object element = original == null || original.length == 0 ? filler(type) : original[0];
-        struct.set(field, new Object[] {element});
-        if (element instanceof Struct nested) {
-          repeatArraysOf(nested);
-        }
-        int maxCount = (maxBytes - frame().length) / type.sizeOf(element);
-        int count = Math.min(maxCount, ACCEPTED_ELEMENTS);
-        struct.set(field, Collections.nCopies(count, element).toArray());
-        accepted.add(frame());
-        struct.set(field, Collections.nCopies(maxCount, element).toArray());
-        largest.add(frame());
-        struct.set(field, original);
-      }
-    }
-
-    /** Returns a value for a place where the sample has none. */
-    private static Object filler(Type type) {
-      if (type instanceof Schema schema) {
-        var struct = new Struct(schema);
-        for (BoundField field : schema.fields()) {
-          struct.set(field, filler(field.def.type));
-        }
-        return struct;
-      }
-      if (type instanceof TaggedFields) {
-        return new TreeMap<Integer, Object>();
-      }
-      if (type.isArray()) {
-        return new Object[0];
-      }
-      return switch (type.toString()) {
-        case "BOOLEAN" -> false;
-        case "INT8" -> (byte) 0;
-        case "INT16" -> (short) 0;
-        case "INT32" -> 0;
-        case "INT64" -> 0L;
-        case "FLOAT64" -> 0.0;
-        case "UUID" -> Uuid.ZERO_UUID;
-        default -> type.toString().contains("STRING") ? TOPIC : ByteBuffer.allocate(0);
-      };
     }
   }
 }

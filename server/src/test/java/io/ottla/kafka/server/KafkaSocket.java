@@ -61,11 +61,16 @@ final class KafkaSocket implements AutoCloseable {
 
   /** Returns the response to a request, or empty if the server closes the connection instead. */
   Optional<AbstractResponse> tryCall(int version, ApiMessage body) throws IOException {
-    ApiKeys key = ApiKeys.forId(body.apiKey());
-    int headerBytes = Integer.BYTES + key.responseHeaderVersion((short) version);
-    return exchange(frame(version, body))
+    return tryCall(frame(version, body));
+  }
+
+  Optional<AbstractResponse> tryCall(byte[] frame) throws IOException {
+    ApiKeys key = ApiKeys.forId(ByteBuffer.wrap(frame).getShort(4));
+    short version = ByteBuffer.wrap(frame).getShort(6);
+    int headerBytes = Integer.BYTES + key.responseHeaderVersion(version);
+    return exchange(frame)
         .map(bytes -> new ByteBufferAccessor(bytes.position(headerBytes)))
-        .map(input -> AbstractResponse.parseResponse(key, input, (short) version));
+        .map(input -> AbstractResponse.parseResponse(key, input, version));
   }
 
   /** Returns the response without its size prefix, or empty if the connection is closed. */
