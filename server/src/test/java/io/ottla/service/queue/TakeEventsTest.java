@@ -8,6 +8,8 @@ import io.ottla.cluster.api.PartitionWaiters;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.concurrent.IdleTracker;
+import io.ottla.platform.memory.Claimant;
+import io.ottla.platform.memory.EvictableClient;
 import io.ottla.platform.memory.MemoryPool;
 import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.security.authorization.Action;
@@ -31,9 +33,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -108,9 +112,14 @@ class TakeEventsTest {
               partition.topic().id(), 0, batch.build(), Optional.empty(), List.of());
       partition.group().accumulator().submitAndAwait(List.of(append));
       var pool = new MemoryPool(1_000_000);
-      var otherClient = new MemoryReservation(pool);
+      var other = new AtomicReference<MemoryReservation>();
+      var stalled =
+          EvictableClient.of(
+              () -> Duration.ofHours(1), () -> Objects.requireNonNull(other.get()).close());
+      var otherClient = new MemoryReservation(pool.shareOf(Claimant.UNRESTRICTED, stalled));
+      other.set(otherClient);
       assertThat(otherClient.tryReserve(500_000)).isTrue();
-      var memory = new MemoryReservation(pool.share(100, otherClient::close));
+      var memory = new MemoryReservation(pool.shareOf(Claimant.UNRESTRICTED));
       var limits = new ReadLimits(1, 1 << 20, Duration.ZERO, memory);
       var request =
           new TakeRequest(7, TakeMode.NEW, Map.of(), limits, WaitingClient.ALWAYS_CONNECTED);
@@ -118,7 +127,7 @@ class TakeEventsTest {
       List<QueueEvent> events = services.takeEvents().take(queue, request).events();
 
       assertThat(events).extracting(QueueEvent::offset).containsExactly(0L);
-      assertThat(otherClient.reservedBytes()).as("reclaimed while the take waited").isZero();
+      assertThat(otherClient.reservedBytes()).as("evicted while the take waited").isZero();
       assertThat(memory.reservedBytes()).isLessThan(10_000);
     }
   }
