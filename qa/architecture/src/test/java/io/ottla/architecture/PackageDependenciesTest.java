@@ -211,7 +211,7 @@ class PackageDependenciesTest {
   void topLevelServerPackagesMatchLayers() {
     var topLevel =
         sourcesByDirectory.keySet().stream()
-            .filter(directory -> directory.startsWith("server"))
+            .filter(directory -> directory.startsWith("server/src/main/java/io"))
             .map(directory -> layer(packageName(directory).replace(OTTLA_PREFIX, "")));
 
     assertThat(topLevel).hasSameElementsAs(LAYERS);
