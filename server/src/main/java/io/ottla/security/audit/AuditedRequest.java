@@ -5,6 +5,7 @@ import io.ottla.security.authentication.Principal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -12,9 +13,13 @@ import java.util.function.Supplier;
  * A request of either protocol, to whose caller the {@link AuditedOperation}s in its scope are
  * attributed. Thread-safe.
  *
- * <p>Invariant: an error is logged once. If an operation has logged it, the request adds nothing.
+ * <p>Invariant: an error is logged once. If an operation has logged it, the request adds nothing. A
+ * request logs at most {@link #MAX_DENIALS} denials, and then one entry that says so.
  */
 public final class AuditedRequest {
+  /** A small request can name thousands of resources, which would flood the log. */
+  static final int MAX_DENIALS = 100;
+
   private static final ScopedValue<AuditedRequest> CURRENT = ScopedValue.newInstance();
 
   private final AuditLog log;
@@ -23,6 +28,7 @@ public final class AuditedRequest {
   /** The operations that have begun and not ended. Guarded by {@code this}. */
   private final List<AuditedOperation> running = new ArrayList<>();
 
+  private final AtomicInteger denials = new AtomicInteger();
   private volatile boolean hasLoggedFailure;
   private volatile boolean hasLoggedDenial;
 
@@ -108,6 +114,12 @@ public final class AuditedRequest {
     if (!error.isEmpty()) {
       hasLoggedFailure = true;
     }
-    log.write(outcome, operation.details(error), origin.get());
+    // A failed operation that was permitted may still have taken effect, but no denied one has.
+    int count = outcome == AuditOutcome.DENIED ? denials.incrementAndGet() : 0;
+    if (count <= MAX_DENIALS) {
+      log.write(outcome, operation.details(error), origin.get());
+    } else if (count == MAX_DENIALS + 1) {
+      log.write(outcome, AuditLog.Details.ofRequest("further_denials_omitted"), origin.get());
+    }
   }
 }

@@ -8,6 +8,7 @@ import io.ottla.platform.metrics.TopicTraffic;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.fetch.reader.DecodedBatch;
+import io.ottla.service.fetch.reader.HeldParts;
 import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.service.fetch.reader.RecentBatches;
 import io.ottla.service.fetch.reader.RecordCollector;
@@ -104,8 +105,15 @@ public final class QueueReader {
         target);
   }
 
-  /** Returns the key of an event, or empty if it has none or cannot be read. */
+  /** Returns the key of an event, or empty if it has none or cannot be read now. May block. */
   public Optional<byte[]> readKey(QueuePartition partition, long offset) {
+    return HeldParts.call(() -> ServiceResult.ok(copyKey(partition, offset)))
+            instanceof ServiceResult.Ok<Optional<byte[]>>(Optional<byte[]> key)
+        ? key
+        : Optional.empty();
+  }
+
+  private Optional<byte[]> copyKey(QueuePartition partition, long offset) {
     try {
       DecodedBatch batch = batchAt(partition, offset, ReadTarget.HEAP);
       for (StoredRecord record : batch == null ? List.<StoredRecord>of() : batch.records()) {

@@ -48,6 +48,21 @@ class AuditLogTest {
   }
 
   @Test
+  void oneRequestCannotFloodTheLogWithDenials() {
+    var request = new AuditedRequest(log, () -> origin("/topic"));
+    for (int i = 0; i < 2 * AuditedRequest.MAX_DENIALS; i++) {
+      request.call(() -> AuditedOperation.begin(OperationType.TOPIC_CREATE, "t"));
+    }
+
+    request.deny("forbidden");
+
+    assertThat(log.newest(ALL_KINDS, 1_000))
+        .hasSize(AuditedRequest.MAX_DENIALS + 1)
+        .first()
+        .returns("further_denials_omitted", AuditEntry::error);
+  }
+
+  @Test
   void operationThatAnExceptionLeavesRunningGetsTheErrorOfTheRequest() {
     var request = new AuditedRequest(log, () -> origin("/topic"));
     request.call(
