@@ -16,10 +16,13 @@ import io.ottla.platform.result.Appended;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -41,13 +44,16 @@ public final class RequestForwarder implements AutoCloseable {
   /** The name of the inter-node service that accepts forwarded connections. */
   public static final String SERVICE = "http";
 
+  /** The most heap that a connection to another node occupies, with TLS and large headers. */
+  public static final int UPSTREAM_BYTES = 200 * 1024;
+
+  /** The unused upstream connections of all clients together, which reserve no memory. */
+  public static final int MAX_IDLE_UPSTREAMS = 64;
+
   private static final Logger LOG = LoggerFactory.getLogger(RequestForwarder.class);
 
   /** The maximum time to wait for a target node. Long enough to cover an election. */
   private static final long LEADER_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
-
-  /** The upstream connections that a client connection keeps, apart from those in use. */
-  private static final int MAX_UPSTREAMS = 3;
 
   private static final long RETRY_BACKOFF_MS = 20;
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
@@ -62,6 +68,10 @@ public final class RequestForwarder implements AutoCloseable {
   private final Nodes nodes;
   private final ForwardedRequestCounter counts;
   private final Map<ClientConnection, Set<Upstream>> upstreams = new ConcurrentHashMap<>();
+
+  /** The unused connections and their clients, least recently used first. Guarded by itself. */
+  private final SequencedMap<Upstream, ClientConnection> idle = new LinkedHashMap<>();
+
   private final RecurringTask monitor =
       RecurringTask.onDemand("forwarder-monitor", CHECK_INTERVAL, this::closeStaleUpstreams);
 
@@ -301,7 +311,7 @@ public final class RequestForwarder implements AutoCloseable {
   /** Returns an unused connection to a node, or opens one. HTTP/2 requests run concurrently. */
   private Upstream acquire(ClientConnection connection, int node) throws IOException {
     for (Upstream upstream : upstreams.getOrDefault(connection, Set.of())) {
-      if (upstream.node() == node && upstream.tryAcquire()) {
+      if (upstream.node() == node && tryTakeIdle(upstream)) {
         return upstream;
       }
     }
@@ -333,24 +343,42 @@ public final class RequestForwarder implements AutoCloseable {
 
   /** Ends a request's use of an upstream connection, and closes it unless it is worth keeping. */
   private void release(ClientConnection connection, Upstream upstream, boolean isReusable) {
-    Set<Upstream> open = upstreams.get(connection);
-    if (isReusable
-        && open != null
-        && open.stream().filter(Upstream::isIdle).count() < MAX_UPSTREAMS) {
-      upstream.release();
+    if (isReusable) {
+      upstream.markUsed();
+      Map.Entry<Upstream, ClientConnection> oldest;
+      synchronized (idle) {
+        idle.put(upstream, connection);
+        oldest = idle.size() > MAX_IDLE_UPSTREAMS ? idle.pollFirstEntry() : null;
+      }
+      if (oldest != null) {
+        discard(oldest.getValue(), oldest.getKey());
+      }
     } else {
-      Optional.ofNullable(open).ifPresent(set -> set.remove(upstream));
-      upstream.close();
+      discard(connection, upstream);
     }
     if (!connection.isOpen()) {
       onConnectionClosed(connection); // it may have closed before the upstream was opened
     }
   }
 
+  private boolean tryTakeIdle(Upstream upstream) {
+    synchronized (idle) {
+      return idle.remove(upstream) != null;
+    }
+  }
+
+  private void discard(ClientConnection connection, Upstream upstream) {
+    Optional.ofNullable(upstreams.get(connection)).ifPresent(open -> open.remove(upstream));
+    upstream.close();
+  }
+
   /** Closes the upstream connections of a client connection that has ended. */
   public void onConnectionClosed(ClientConnection connection) {
-    Optional.ofNullable(upstreams.remove(connection))
-        .ifPresent(open -> open.forEach(Upstream::close));
+    for (Upstream upstream :
+        Objects.requireNonNullElse(upstreams.remove(connection), Set.<Upstream>of())) {
+      var _ = tryTakeIdle(upstream);
+      upstream.close();
+    }
   }
 
   @Override

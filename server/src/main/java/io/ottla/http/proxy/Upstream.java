@@ -16,7 +16,6 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.hc.core5.http.ClassicHttpRequest;
 import org.apache.hc.core5.http.HttpEntity;
 import org.apache.hc.core5.http.io.entity.ByteArrayEntity;
@@ -51,7 +50,6 @@ final class Upstream implements AutoCloseable {
   private final int node;
   private final PeerConnection connection;
   private final OutboundConnection http;
-  private final AtomicBoolean inUse = new AtomicBoolean(true);
   private long lastUsedNanos = System.nanoTime();
   private volatile boolean closed;
   private volatile boolean isSending;
@@ -194,19 +192,9 @@ final class Upstream implements AutoCloseable {
     return !isSending;
   }
 
-  /** Takes the connection for one request. Returns false if another request is using it. */
-  boolean tryAcquire() {
-    return inUse.compareAndSet(false, true);
-  }
-
-  boolean isIdle() {
-    return !inUse.get();
-  }
-
-  /** Makes the connection available to the next request. */
-  void release() {
+  /** Records that a request has ended and left the connection usable. */
+  void markUsed() {
     lastUsedNanos = System.nanoTime();
-    inUse.set(false);
   }
 
   @Override

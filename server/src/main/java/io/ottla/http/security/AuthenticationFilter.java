@@ -119,6 +119,21 @@ public final class AuthenticationFilter implements AutoCloseable {
     return principal;
   }
 
+  /**
+   * Returns the principal of a request that another node will authenticate, if this node knows it.
+   * This only decides who is charged for the request. It grants nothing, and uses no quota.
+   */
+  public Optional<Principal> identify(RequestHeaders headers, MonitoredClient client) {
+    if (isDisabled()) {
+      return Optional.of(Principal.ANONYMOUS);
+    }
+    Optional<String> credentials = Credentials.of(headers);
+    List<X509Certificate> chain = client.connection().certificates();
+    return credentials.isPresent() || chain.isEmpty()
+        ? credentials.flatMap(authenticators::authenticate)
+        : authenticators.authenticate(chain);
+  }
+
   private Session authenticateToken(
       String credentials, Route route, RequestHeaders headers, MonitoredClient client)
       throws ProblemException, InterruptedException {

@@ -220,6 +220,7 @@ final class Dispatcher {
     try {
       exchange.reserveHead();
       if (destination == Destination.REMOTE_CONTROLLER) {
+        exchange.reserveForwarding(authFilter.identify(request.headers(), client));
         if (!RequestForwarder.buffersBody(exchange.body)) {
           exchange.markReceived(); // the controller enforces the request timeout, if one applies
         }
@@ -396,6 +397,18 @@ final class Dispatcher {
     private void reserveHead() throws ProblemException {
       if (headBytes > HeadMemory.UNTRACKED_BYTES
           && !memory.request().reserve(headBytes, HeadMemory.TIMEOUT)) {
+        throw ProblemException.overloaded();
+      }
+    }
+
+    /**
+     * Reserves the memory of a connection to the controller, which anyone can make this node open.
+     */
+    private void reserveForwarding(Optional<Principal> sender) throws ProblemException {
+      if (sender.isPresent()) {
+        setOwner(sender.get());
+      }
+      if (!memory.request().reserve(RequestForwarder.UPSTREAM_BYTES, HeadMemory.TIMEOUT)) {
         throw ProblemException.overloaded();
       }
     }

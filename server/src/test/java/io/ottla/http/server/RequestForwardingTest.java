@@ -104,7 +104,8 @@ class RequestForwardingTest {
       }
     }
     for (Nodes node : nodes) {
-      HttpServer server = HttpServer.start(config(), routes(node));
+      HttpServer server =
+          HttpServer.start(config(test.getDisplayName().contains("Limit")), routes(node));
       server.enableForwarding(node);
       servers.add(server);
     }
@@ -112,7 +113,7 @@ class RequestForwardingTest {
         .until(() -> nodes.stream().allMatch(node -> node.quorum().controllerId().isPresent()));
   }
 
-  private HttpServer.Config config() {
+  private HttpServer.Config config(boolean limitsAddresses) {
     HttpServer.Config defaults = new HttpServer.Config("127.0.0.1", 0);
     HttpServer.ClientLimits limits = defaults.limits();
     return new HttpServer.Config(
@@ -123,7 +124,9 @@ class RequestForwardingTest {
         defaults.onListenerFailure(),
         new HttpServer.ClientLimits(
             limits.maxStreams(),
-            AddressLimit.of(CONNECTIONS_PER_ADDRESS, List.of()),
+            limitsAddresses
+                ? AddressLimit.of(CONNECTIONS_PER_ADDRESS, List.of())
+                : AddressLimit.NONE,
             limits.streamsPerAddress(),
             limits.maxBodyBytes(),
             limits.requestTimeout(),
@@ -245,6 +248,31 @@ class RequestForwardingTest {
                   Api.Reply reply = api.get("/who");
                   return reply.status() == 200 && reply.body().asInt() == controller;
                 });
+      }
+    }
+  }
+
+  @Test
+  void idleClientsKeepFewConnectionsToTheController() throws IOException {
+    List<RawHttp> clients = new ArrayList<>();
+    HttpServer follower = servers.get(followerId() - 1);
+    try {
+      for (int i = 0; i < RequestForwarder.MAX_IDLE_UPSTREAMS + 10; i++) {
+        clients.add(
+            new RawHttp(follower.port()).send("GET /who HTTP/1.1\r\nHost: localhost\r\n\r\n"));
+      }
+      Awaitility.await().until(() -> handledBy.size() == clients.size());
+
+      Awaitility.await()
+          .until(
+              () ->
+                  follower.requestsInFlight() == 0
+                      && servers.get(controllerId() - 1).connections()
+                          == RequestForwarder.MAX_IDLE_UPSTREAMS);
+      Awaitility.await().until(() -> follower.reservedRequestBytes() == 0);
+    } finally {
+      for (RawHttp client : clients) {
+        client.close();
       }
     }
   }
