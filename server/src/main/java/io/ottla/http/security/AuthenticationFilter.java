@@ -120,14 +120,16 @@ public final class AuthenticationFilter implements AutoCloseable {
   }
 
   /**
-   * Returns the principal of a request that another node will authenticate, if this node knows it.
-   * This only decides who is charged for the request. It grants nothing, and uses no quota.
+   * Returns the principal of a request that has yet to be authenticated, here or on another node,
+   * if this node knows it. This only decides who is charged for the request. It grants nothing, and
+   * uses no quota.
    */
-  public Optional<Principal> identify(RequestHeaders headers, MonitoredClient client) {
+  public Optional<Principal> identify(
+      RequestHeaders headers, Optional<String> urlToken, MonitoredClient client) {
     if (isDisabled()) {
       return Optional.of(Principal.ANONYMOUS);
     }
-    Optional<String> credentials = Credentials.of(headers);
+    Optional<String> credentials = urlToken.or(() -> Credentials.of(headers));
     List<X509Certificate> chain = client.connection().certificates();
     return credentials.isPresent() || chain.isEmpty()
         ? credentials.flatMap(authenticators::authenticate)

@@ -2,6 +2,7 @@ package io.ottla.http.server;
 
 import io.ottla.platform.concurrent.RecurringTask;
 import io.ottla.platform.memory.Claimant;
+import io.ottla.platform.memory.EvictableClient;
 import io.ottla.platform.memory.FairShare;
 import io.ottla.platform.memory.MemoryPool;
 import java.time.Duration;
@@ -66,7 +67,7 @@ final class ConnectionSlots implements AutoCloseable {
   /** One client's slot. Compared by identity. */
   final class Slot {
     private final Runnable evict;
-    private long startNanos = nanoTime.getAsLong();
+    private volatile long startNanos = nanoTime.getAsLong();
     private volatile @Nullable FairShare share;
     private boolean released;
 
@@ -74,27 +75,46 @@ final class ConnectionSlots implements AutoCloseable {
       this.evict = evict;
     }
 
-    /** Returns false and changes nothing if the owner has too many slots. */
+    /**
+     * Charges the slot to an owner. Called by one thread at a time, and may wait for an eviction.
+     *
+     * @param owner may also be the unauthenticated clients, which limits the slot at once
+     * @return false, without a change, if the owner has too many slots
+     */
     boolean tryAssignTo(Claimant owner) {
       FairShare current = share;
-      if (current != null && current.claimant().equals(owner)) {
+      if (current == null) {
+        return tryAssignFirstTo(owner);
+      }
+      if (current.claimant().equals(owner)) {
         return true;
       }
       synchronized (ConnectionSlots.this) {
-        if (released) {
-          return true;
-        }
-        if (current != null) {
-          return current.tryAssignTo(owner);
-        }
-        FairShare first = owned.shareOf(owner);
-        if (!first.tryReserve(1)) {
-          return false;
-        }
-        share = first;
-        unauthenticated.remove(this);
-        return true;
+        return released || current.tryAssignTo(owner);
       }
+    }
+
+    private boolean tryAssignFirstTo(Claimant owner) {
+      FairShare first = owned.shareOf(owner, EvictableClient.of(this::unauthenticatedTime, evict));
+      if (!first.reserveByEvicting(1, GRACE_PERIOD)) {
+        return false;
+      }
+      synchronized (ConnectionSlots.this) {
+        if (released) {
+          first.release(1);
+        } else {
+          share = first;
+          unauthenticated.remove(this);
+        }
+      }
+      return true;
+    }
+
+    private Duration unauthenticatedTime() {
+      FairShare current = share;
+      return current != null && current.claimant().equals(Claimant.UNAUTHENTICATED)
+          ? Duration.ofNanos(nanoTime.getAsLong() - startNanos)
+          : Duration.ZERO;
     }
 
     /**

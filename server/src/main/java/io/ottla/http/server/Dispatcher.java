@@ -213,6 +213,13 @@ final class Dispatcher {
     }
   }
 
+  /** Returns a request's likely principal; see {@link AuthenticationFilter#identify}. */
+  Optional<Principal> identify(RequestHead request, MonitoredClient client)
+      throws ProblemException {
+    String urlToken = PercentEncoding.parseQuery(request.target().query()).get("access_token");
+    return authFilter.identify(request.headers(), Optional.ofNullable(urlToken), client);
+  }
+
   private void respond(RequestHead request, MonitoredClient client, Exchange exchange)
       throws InterruptedException {
     Destination destination = router.destinationOf(request, routes);
@@ -220,7 +227,7 @@ final class Dispatcher {
     try {
       exchange.reserveHead();
       if (destination == Destination.REMOTE_CONTROLLER) {
-        exchange.reserveForwarding(authFilter.identify(request.headers(), client));
+        exchange.reserveForwarding(identify(request, client));
         if (!RequestForwarder.buffersBody(exchange.body)) {
           exchange.markReceived(); // the controller enforces the request timeout, if one applies
         }

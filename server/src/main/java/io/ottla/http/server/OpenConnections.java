@@ -10,6 +10,7 @@ import io.ottla.platform.memory.Claimant;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -104,9 +105,10 @@ final class OpenConnections implements AutoCloseable {
   /**
    * Counts a request, also a malformed one.
    *
+   * @param sender identifies the owner of a further request on an HTTP/2 connection
    * @throws CloseConnectionException if it exceeds a limit, and so do too many others
    */
-  Permit beginRequest(ClientConnection connection) {
+  Permit beginRequest(ClientConnection connection, Supplier<Claimant> sender) {
     if (connection.isOverQuota()) {
       return new Permit(addressQuotas.quotaExceeded(), null, () -> {});
     }
@@ -135,7 +137,7 @@ final class OpenConnections implements AutoCloseable {
           addressQuotas.release(connection.address());
         };
     // A client can open requests faster than they could be evicted, so they are limited at once.
-    if (!slot.tryAssignTo(connection.owner())) {
+    if (!slot.tryAssignTo(sender.get())) {
       release.run();
       return reject(OWNER_LIMIT);
     }

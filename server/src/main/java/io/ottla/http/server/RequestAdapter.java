@@ -10,6 +10,7 @@ import io.ottla.http.wire.connection.MonitoredClient;
 import io.ottla.http.wire.head.PercentEncoding;
 import io.ottla.http.wire.head.RequestHead;
 import io.ottla.http.wire.response.ReplyWriter;
+import io.ottla.platform.memory.Claimant;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
@@ -99,7 +100,8 @@ final class RequestAdapter extends Handler.Abstract {
     @Nullable RequestHead head = null;
     try (client;
         memory;
-        OpenConnections.Permit permit = connections.beginRequest(client.connection())) {
+        OpenConnections.Permit permit =
+            connections.beginRequest(client.connection(), () -> senderOf(request, client))) {
       if (rejection != null) {
         dispatcher.reject(rejection, client, writer);
       } else {
@@ -140,6 +142,24 @@ final class RequestAdapter extends Handler.Abstract {
     }
   }
 
+  /** Returns who is charged for a request that has not been routed or authenticated yet. */
+  private Claimant senderOf(Request request, MonitoredClient client) {
+    try {
+      return isOnIngestPort(request)
+          ? Claimant.UNAUTHENTICATED
+          : dispatcher
+              .identify(RequestHead.of(request), client)
+              .map(principal -> principal.permissions().claimant())
+              .orElse(Claimant.UNAUTHENTICATED);
+    } catch (ProblemException e) {
+      return Claimant.UNAUTHENTICATED; // the request will be rejected
+    }
+  }
+
+  private static boolean isOnIngestPort(Request request) {
+    return INGEST_CONNECTOR.equals(request.getConnectionMetaData().getConnector().getName());
+  }
+
   private static long headSizeBytes(Request request) {
     int headers = request.getHeaders().size();
     if (request.getConnectionMetaData().getConnection() instanceof Http1Connection http1) {
@@ -175,8 +195,7 @@ final class RequestAdapter extends Handler.Abstract {
    * Throws if the request's port does not serve its path. The route table gets the same raw path.
    */
   private static void checkPort(Request request, RequestHead head) throws ProblemException {
-    if (INGEST_CONNECTOR.equals(request.getConnectionMetaData().getConnector().getName())
-        && !head.target().path().startsWith("/ingest/")) {
+    if (isOnIngestPort(request) && !head.target().path().startsWith("/ingest/")) {
       throw new ProblemException(ONLY_INGEST);
     }
   }

@@ -26,6 +26,7 @@ import io.ottla.http.wire.response.StreamOutput;
 import io.ottla.platform.memory.MemoryBudget;
 import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.AuthenticatorChain;
+import io.ottla.security.authorization.Action;
 import io.ottla.security.tls.CertificateAuthority;
 import io.ottla.security.tls.TestCertificates;
 import io.ottla.security.tls.TlsFiles;
@@ -110,18 +111,23 @@ class Http2Test {
   }
 
   private void start(AddressLimit connections) {
+    start(connections, 1_000, AuthenticatorChain.OPEN);
+  }
+
+  private void start(
+      AddressLimit connections, int maxConnections, AuthenticatorChain authenticators) {
     server =
         HttpServer.start(
             new HttpServer.Config(
                 "127.0.0.1",
                 0,
-                1_000,
+                maxConnections,
                 MEMORY,
                 () -> {},
                 new HttpServer.ClientLimits(
                     1_000, connections, AddressLimit.NONE, 1 << 20, HOUR, HOUR, HOUR),
                 new HttpServer.Security(
-                    AuthenticatorChain.OPEN,
+                    authenticators,
                     Optional.empty(),
                     Optional.of(identity),
                     new AllowedOrigins("127.0.0.1", true, Set.of(), Set.of()),
@@ -148,6 +154,10 @@ class Http2Test {
                 "/events",
                 request -> Reply.json(200, new JsonBuffer(16).number(request.bodyLengthBytes()))),
             Route.of("POST", "/paused", Map.of(MediaType.JSON, neverReads)),
+            Route.of("GET", "/public", _ -> Reply.lineStream(new IdleStream(1), Map.of()))
+                .allowAnonymous(),
+            Route.of("GET", "/owned", _ -> Reply.lineStream(new IdleStream(1), Map.of()))
+                .requires(Action.PRODUCE),
             Route.of("GET", "/stream", _ -> Reply.lineStream(new IdleStream(1), Map.of())),
             Route.of("GET", "/large", _ -> Reply.lineStream(new IdleStream(200_000), Map.of()))));
   }
@@ -253,6 +263,34 @@ class Http2Test {
       http.send(get(5, "/one"));
 
       assertThat(http.read(DATA, 5).text()).contains("too_many_connections");
+    }
+  }
+
+  @Test
+  void anonymousRequestsNeitherBlockThoseOfAnOwnerNorKeepTheirPlaces() throws IOException {
+    var authenticators =
+        AuthenticatorChain.of(List.of(new OwnerSharingTest.AnyToken()), Optional.empty());
+    start(AddressLimit.NONE, 40, authenticators);
+    try (RawHttp2 hostile = new RawHttp2(context, server.port());
+        RawHttp2 other = new RawHttp2(context, server.port())) {
+      for (int stream = 1; stream < 23; stream += 2) {
+        hostile.send(get(stream, "/public"));
+        assertThat(hostile.read(DATA, stream).text()).hasSize(1);
+      }
+      hostile.send(get(23, "/public"));
+      assertThat(hostile.read(DATA, 23).text()).contains("too_many_connections");
+      other.send(get(1, "/public"));
+      other.read(DATA, 1);
+
+      byte[] headers =
+          RawHttp2.headerBlock(
+              ":method", "GET", ":scheme", "https", ":path", "/owned", "authorization", "Bearer a");
+      other.send(frame(RawHttp2.HEADERS, END_HEADERS | RawHttp2.END_STREAM, 3, headers));
+      assertThat(other.read(DATA, 3).text()).hasSize(1);
+
+      nanoTime.addAndGet(Duration.ofSeconds(2).toNanos());
+      other.send(get(5, "/public"));
+      assertThat(other.read(DATA, 5).text()).hasSize(1);
     }
   }
 

@@ -48,7 +48,7 @@ class OwnerSharingTest {
   private final HttpServer server = start();
 
   /** Each token is the name of an end user, or of an owner that may publish. */
-  private static final class AnyToken implements Authenticator {
+  static final class AnyToken implements Authenticator {
     @Override
     public Optional<Principal> authenticate(String token) {
       Permissions permissions =
