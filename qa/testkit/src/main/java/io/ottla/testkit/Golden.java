@@ -8,6 +8,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 
 /**
  * Collects test output and compares it with a golden file in {@code qa/testkit/golden}. Golden
@@ -19,6 +22,8 @@ import java.util.HexFormat;
 public final class Golden {
   private static final Path DIRECTORY = Path.of("qa", "testkit", "golden");
   private static final int ROW_BYTES = 32;
+  private static final Pattern HEX_ROW =
+      Pattern.compile("(?m)^(\\p{XDigit}{6})  (\\p{XDigit}+) +\\|");
 
   private final Path expectedFile;
   private final Path actualFile;
@@ -65,6 +70,34 @@ public final class Golden {
     String decoded = new String(bytes, UTF_8);
     boolean isText = decoded.chars().allMatch(c -> c == '\n' || isPrintable(c));
     add(title + ", " + bytes.length + " bytes", isText ? decoded : hexDump(bytes));
+  }
+
+  /**
+   * Returns the content of the golden file's binary sections whose title matches a regular
+   * expression.
+   */
+  public List<byte[]> read(String titlePattern) throws IOException {
+    return Pattern.compile(
+            "(?ms)^== (?:" + titlePattern + "), (?<size>\\d+) bytes\n(.*?)(?=^== |\\z)")
+        .matcher(Files.readString(expectedFile))
+        .results()
+        .map(
+            section ->
+                parse(section.group(section.groupCount()), Integer.parseInt(section.group("size"))))
+        .toList();
+  }
+
+  private static byte[] parse(String section, int sizeBytes) {
+    List<MatchResult> rows = HEX_ROW.matcher(section).results().toList();
+    if (rows.isEmpty()) {
+      return Arrays.copyOf(
+          section.stripTrailing().isEmpty() ? new byte[0] : section.getBytes(UTF_8), sizeBytes);
+    }
+    ByteBuffer bytes = ByteBuffer.allocate(sizeBytes);
+    rows.forEach(
+        row ->
+            bytes.put(Integer.parseInt(row.group(1), 16), HexFormat.of().parseHex(row.group(2))));
+    return bytes.array();
   }
 
   /** Formats rows of position, hex bytes and ASCII. Full rows of zeros are omitted. */
