@@ -19,14 +19,20 @@ public final class ErrorResponses {
    * Returns a response that fails every item of a well-formed request with the same error.
    *
    * @param request the complete request; its position is not changed
-   * @return the response, or empty if the client expects none
+   * @return the response, or empty if the client expects none, or the library cannot build one
    */
   public static Optional<AbstractResponse> forRequest(
       ApiKeys key, short version, ByteBuffer request, Errors error) {
     ByteBufferAccessor in = new ByteBufferAccessor(request.duplicate().rewind());
     FrameHeader.of(request).readClientId(key, in);
-    AbstractResponse response =
-        AbstractRequest.parseRequest(key, version, in).request.getErrorResponse(error.exception());
-    return Optional.ofNullable(response);
+    try {
+      return Optional.ofNullable(
+          AbstractRequest.parseRequest(key, version, in)
+              .request
+              .getErrorResponse(error.exception()));
+    } catch (RuntimeException e) {
+      // The library has no response for some requests that it can parse, such as null records.
+      return Optional.empty();
+    }
   }
 }
