@@ -68,6 +68,8 @@
     <standardwebhooks.version>1.3.0</standardwebhooks.version>
     <cloudevents.version>4.0.1</cloudevents.version>
     <awaitility.version>4.4.1</awaitility.version>
+    <!-- Only qa/checks/fuzz uses Jazzer. -->
+    <jazzer.version>0.30.0</jazzer.version>
     <playwright.version>1.64.0</playwright.version>
     <axe-core.version>4.11.3</axe-core.version>
     <closure-compiler.version>v20261118</closure-compiler.version>

@@ -3,7 +3,7 @@
 
 # for_each_step FUNCTION: calls FUNCTION NAME COMMAND... for each step.
 for_each_step() {
-  local step=$1 fault seeded=-Dottla.seed=${seed:?}
+  local step=$1 fault fuzzer seeded=-Dottla.seed=${seed:?}
   local tests=(qa/checks/long-tests "${scale:?}" "$seeded") torture=(./ottla torture --seed "$seed" --faults)
 
   "$step" lint qa/checks/build -Plint -Dtest='io/ottla/architecture/*Test,ConsoleTypesTest' -Dsurefire.failIfNoSpecifiedTests=false
@@ -25,6 +25,10 @@ for_each_step() {
   "$step" feature-matrix "${tests[@]}" -Dit.test=FeatureMatrixIT
   "$step" bank "${tests[@]}" -Dit.test=BankIT
   "$step" seeded-bugs "${tests[@]}" -Dit.test=SeededBugsIT -Dottla.bugs=all
+
+  for fuzzer in batches kafka json credentials filters schemas webhooks backups; do
+    "$step" "fuzz-$fuzzer" qa/checks/fuzz "$fuzzer" $((240 + scale * 60)) -seed=$((seed & 0x7fffffff))
+  done
 
   "$step" network qa/checks/network
   "$step" console qa/checks/console

@@ -59,7 +59,7 @@ final class InMemoryRequests {
     return responses;
   }
 
-  private static byte[] serialize(ApiKeys key, int version, ApiMessage body) {
+  static byte[] serialize(ApiKeys key, int version, ApiMessage body) {
     ByteBuffer bytes = ByteBuffer.allocate(1_000);
     bytes.putInt(0).putShort(key.id).putShort((short) version).putInt(1).putShort((short) -1);
     if (key.requestHeaderVersion((short) version) > 1) {

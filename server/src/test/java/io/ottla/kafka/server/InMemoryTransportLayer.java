@@ -18,7 +18,14 @@ final class InMemoryTransportLayer implements TransportLayer {
   private final Queue<ByteBuffer> input = new ArrayDeque<>();
   private final ByteArrayOutputStream output = new ByteArrayOutputStream();
 
+  private final InetAddress address;
+
   InMemoryTransportLayer(byte[]... chunks) {
+    this(InetAddress.getLoopbackAddress(), chunks);
+  }
+
+  InMemoryTransportLayer(InetAddress address, byte[]... chunks) {
+    this.address = address;
     for (byte[] chunk : chunks) {
       input.add(ByteBuffer.wrap(chunk));
     }
@@ -64,7 +71,7 @@ final class InMemoryTransportLayer implements TransportLayer {
 
   @Override
   public InetSocketAddress remoteAddress() {
-    return new InetSocketAddress(InetAddress.getLoopbackAddress(), 1);
+    return new InetSocketAddress(address, 1);
   }
 
   @Override

@@ -114,7 +114,10 @@ final class KafkaServerFixture implements AutoCloseable {
    * bytes.
    */
   byte[] exchange(byte[]... chunks) {
-    InMemoryTransportLayer transport = new InMemoryTransportLayer(chunks);
+    return exchange(new InMemoryTransportLayer(chunks));
+  }
+
+  byte[] exchange(InMemoryTransportLayer transport) {
     new KafkaConnection(transport, stubBroker(), server.context()).run();
     return transport.writtenBytes();
   }
