@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -35,6 +36,19 @@ class GoldenTest {
       changed[i] ^= 1;
       assertThatThrownBy(goldenWith(changed)::verify, "byte %d", i)
           .isInstanceOf(AssertionError.class);
+    }
+  }
+
+  @Test
+  void readReturnsTheBytesThatWereAdded() throws IOException {
+    byte[] binary = new byte[100];
+    binary[40] = -1;
+    for (byte[] bytes : List.of(binary, new byte[40], new byte[] {'a', '\n', 'b'})) {
+      Files.deleteIfExists(directory.resolve("expected"));
+      createGoldenFile(bytes);
+
+      assertThat(goldenWith(bytes).read("sam(ple)?")).containsExactly(bytes);
+      assertThat(goldenWith(bytes).read("sam")).isEmpty();
     }
   }
 
