@@ -1,10 +1,12 @@
 package io.ottla.kafka.server;
 
 import io.ottla.security.audit.AuditedRequest;
+import java.util.Collection;
 import java.util.Set;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.AlterConfigsResponse;
 
 /**
  * Reports the errors of Kafka requests to the audit log. Services report what they do. Stateless.
@@ -60,11 +62,20 @@ final class KafkaAudit {
    */
   static Errors primaryError(AbstractResponse response) {
     Errors selected = Errors.NONE;
-    for (Errors error : response.errorCounts().keySet()) {
+    for (Errors error : errorsOf(response)) {
       if (selected == Errors.NONE || ACCESS_ERRORS.contains(error)) {
         selected = error;
       }
     }
     return selected;
+  }
+
+  /** The library fails to count the errors of an AlterConfigs response that repeats a resource. */
+  private static Collection<Errors> errorsOf(AbstractResponse response) {
+    return response instanceof AlterConfigsResponse altered
+        ? altered.data().responses().stream()
+            .map(resource -> Errors.forCode(resource.errorCode()))
+            .toList()
+        : response.errorCounts().keySet();
   }
 }

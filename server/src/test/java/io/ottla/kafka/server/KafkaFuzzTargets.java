@@ -92,9 +92,9 @@ public final class KafkaFuzzTargets {
 
   /** Returns requests of the oldest and the newest version of each API, without their size. */
   private static List<byte[]> requests() {
-    var messages = new RandomMessages(new Random(Seeds.current()));
     List<byte[]> requests = new ArrayList<>();
     for (Api<?> api : TestKafkaServers.allApis()) {
+      var messages = new RandomMessages(new Random(Seeds.current() + api.key().id));
       for (short version : new short[] {api.minVersion(), api.maxVersion()}) {
         byte[] frame = messages.request(api.key(), version, 1);
         requests.add(Arrays.copyOfRange(frame, Integer.BYTES, frame.length));
