@@ -40,6 +40,7 @@ import io.ottla.storage.segment.RemoteLogStore;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.StreamCorruptedException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Comparator;
@@ -142,7 +143,10 @@ final class Replay implements AutoCloseable {
       } else {
         applyToDataGroup(group, entry);
       }
-    } catch (IllegalArgumentException e) {
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
+    } catch (RuntimeException e) {
+      // A state machine trusts its leader, so a forged entry can break any of its invariants.
       throw invalidState(group, e);
     }
   }
@@ -156,7 +160,7 @@ final class Replay implements AutoCloseable {
     }
   }
 
-  private static IOException invalidState(int group, IllegalArgumentException cause) {
+  private static IOException invalidState(int group, RuntimeException cause) {
     var rejected =
         new RestoreRejectedException(
             ErrorCode.DAMAGED_BACKUP,

@@ -145,6 +145,25 @@ record DataGroupCheckpoint(
     return components.getOrDefault(tag, new byte[0]);
   }
 
+  /**
+   * Loads each component from its section. Components check their invariants with unchecked
+   * exceptions, which here mean that the checkpoint is corrupt.
+   *
+   * @throws IOException if a section is corrupt or has a newer format
+   */
+  void restore(List<StateComponent> targets) throws IOException {
+    for (StateComponent component : targets) {
+      try {
+        component.restore(componentSection(component.tag()));
+      } catch (HeapLimit.ExceededException e) {
+        throw e;
+      } catch (RuntimeException e) {
+        throw new CorruptEntryException(
+            "invalid checkpoint section: section=" + component.tag() + " reason=" + e, e);
+      }
+    }
+  }
+
   /** Writes a section body. Must produce the same bytes on every call. */
   private interface BodyWriter {
     void writeTo(DataOutputStream out) throws IOException;

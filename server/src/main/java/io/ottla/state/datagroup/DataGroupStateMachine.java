@@ -416,9 +416,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     }
     producers.restore(saved.expired());
     splitCheckpoints = saved.splitCheckpoints();
-    for (StateComponent component : components) {
-      component.restore(saved.componentSection(component.tag()));
-    }
+    saved.restore(components);
     changes().afterEntry();
   }
 

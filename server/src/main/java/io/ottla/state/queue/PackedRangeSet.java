@@ -359,10 +359,19 @@ final class PackedRangeSet {
       if (sizeBytes < 0 || sizeBytes > MAX_ENCODED_PAGE_BYTES) {
         throw new StreamCorruptedException("invalid page of ranges: sizeBytes=" + sizeBytes);
       }
-      byte[] bytes = new byte[sizeBytes];
-      in.readFully(bytes);
-      link(new Page(decode(bytes)));
+      link(new Page(decode(readPage(in, sizeBytes))));
     }
+  }
+
+  /** Allocates in steps, because a forged size can be much larger than the input. */
+  private static byte[] readPage(DataInput in, int sizeBytes) throws IOException {
+    byte[] bytes = {};
+    while (bytes.length < sizeBytes) {
+      int from = bytes.length;
+      bytes = Arrays.copyOf(bytes, Math.min(sizeBytes, Math.max(2 * from, 4096)));
+      in.readFully(bytes, from, bytes.length - from);
+    }
+    return bytes;
   }
 
   private static byte[] encode(List<DeliveryRange> ranges, int reasonChars) {

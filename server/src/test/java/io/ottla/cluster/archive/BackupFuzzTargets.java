@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 
@@ -155,15 +156,21 @@ public final class BackupFuzzTargets {
     return WalObject.encode(group, new Entry(1, 1, 1, ByteBuffer.wrap(payload)));
   }
 
-  /** Applies the entries of the metadata group, and decodes the others. */
+  /** Applies the entries of the metadata group with consecutive indexes, and decodes the others. */
   private static boolean readWal(byte[] bytes) throws IOException {
     var metadata = new MetadataStateMachine(_ -> {});
     metadata.restore(Optional.empty());
+    var index = new AtomicLong();
     new WalObject(OBJECT, List.of())
         .decode(
             bytes,
             (group, entry) -> {
-              var _ = group == 0 ? metadata.apply(entry) : DataEntryCodec.decode(entry.payload());
+              var _ =
+                  group == 0
+                      ? metadata.apply(
+                          new Entry(
+                              index.incrementAndGet(), 1, entry.appendTimeMs(), entry.payload()))
+                      : DataEntryCodec.decode(entry.payload());
             });
     return true;
   }

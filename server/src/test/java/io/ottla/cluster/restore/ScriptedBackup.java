@@ -139,6 +139,13 @@ final class ScriptedBackup {
     wal.write(WalObject.encode(0, new Entry(++indexes[0], 1, 1, MetadataCodec.encode(command))));
   }
 
+  /** Like {@link #forge(MetadataCommand)}, but adds the entry twice with the same index. */
+  void forgeTwice(MetadataCommand command) throws IOException {
+    forge(command);
+    indexes[0]--;
+    forge(command);
+  }
+
   /** Replaces a group's snapshot in later manifests, and returns the key of its checkpoint. */
   String forgeCheckpoint(int group, byte[] bytes) throws IOException {
     ObjectRef stored = archive.upload(ObjectKeys.newCheckpoint(group, 0, 0), Content.of(bytes));

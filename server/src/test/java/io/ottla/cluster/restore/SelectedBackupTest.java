@@ -194,6 +194,19 @@ class SelectedBackupTest {
   }
 
   @Test
+  void entryThatBreaksAnInvariantOfAStateMachineIsDamage() throws IOException {
+    backup.forgeTwice(
+        new MetadataCommand.CreateTopic(
+            UUID.randomUUID(), "twice", 1, TopicConfig.defaults(-1), 1));
+    backup.cut();
+
+    ServiceError error = error(verify(backup.store, NEWEST));
+
+    assertThat(error.code()).isEqualTo(ErrorCode.DAMAGED_BACKUP);
+    assertThat(error.detail()).contains("entry out of order");
+  }
+
+  @Test
   void oversizedWalObjectIsDamage() throws IOException {
     BackupManifest first = manifests.getFirst();
     var wal =

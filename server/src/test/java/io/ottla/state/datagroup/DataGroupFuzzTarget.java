@@ -59,9 +59,7 @@ public final class DataGroupFuzzTarget {
             PartitionDirectories.open(disk, Path.of("/broker")),
             new OpenFileCache(1),
             PartitionListener.NONE)) {
-      for (StateComponent component : stateMachine.components()) {
-        component.restore(checkpoint.componentSection(component.tag()));
-      }
+      checkpoint.restore(stateMachine.components());
     }
     return true;
   }
