@@ -41,3 +41,4 @@ jobs:
           path: |
             qa/checks/soak-results.tsv
             target/soak
+            target/fuzz/*/*.*

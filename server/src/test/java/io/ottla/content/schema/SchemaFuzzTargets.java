@@ -67,7 +67,7 @@ public final class SchemaFuzzTargets {
               + "'v':{'a':[1,null]},'took':'1.5s','u':'7','mask':'a.b'}");
 
   private static final String PROTO2 =
-      "message M { required int32 a = 1 [default = 5]; optional group G = 2 { repeated bool b = 3"
+      "message M { required int32 a = 1 [default = 5]; message G { repeated bool b = 3"
           + " [packed = true]; } extensions 10 to max; } extend M { optional string x = 10; }";
 
   private SchemaFuzzTargets() {}
