@@ -90,8 +90,7 @@ public final class Golden {
   private static byte[] parse(String section, int sizeBytes) {
     List<MatchResult> rows = HEX_ROW.matcher(section).results().toList();
     if (rows.isEmpty()) {
-      return Arrays.copyOf(
-          section.stripTrailing().isEmpty() ? new byte[0] : section.getBytes(UTF_8), sizeBytes);
+      return Arrays.copyOf(section.isBlank() ? new byte[0] : section.getBytes(UTF_8), sizeBytes);
     }
     ByteBuffer bytes = ByteBuffer.allocate(sizeBytes);
     rows.forEach(

@@ -166,14 +166,11 @@ public final class KafkaFuzzTargets {
           && thread.equals(Thread.currentThread())
           && format != null
           && first == null) {
-        boolean endsWithCause =
-            arguments != null
-                && arguments.length > 0
-                && arguments[arguments.length - 1] instanceof Throwable;
+        Object last =
+            arguments == null || arguments.length == 0 ? null : arguments[arguments.length - 1];
         first =
             new AssertionError(
-                "logged an error: " + format,
-                endsWithCause ? (Throwable) arguments[arguments.length - 1] : error);
+                "logged an error: " + format, last instanceof Throwable cause ? cause : error);
       }
       return FilterReply.NEUTRAL;
     }

@@ -52,9 +52,9 @@ public final class SegmentFuzzTargets {
     var bytes = new ByteArrayOutputStream();
     for (int offset = 0; offset < BATCHES; offset++) {
       bytes.writeBytes(
-          RawBatches.of(Compression.NONE, 1, valueBytes, 1)
-              .putLong(BatchFormat.BASE_OFFSET, offset)
-              .array());
+          FuzzInputs.bytesOf(
+              RawBatches.of(Compression.NONE, 1, valueBytes, 1)
+                  .putLong(BatchFormat.BASE_OFFSET, offset)));
     }
     return bytes.toByteArray();
   }
