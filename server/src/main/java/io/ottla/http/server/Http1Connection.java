@@ -5,7 +5,12 @@ import io.ottla.http.problem.ProblemException;
 import io.ottla.http.wire.connection.ClientConnection;
 import io.ottla.http.wire.connection.HeadMemory;
 import io.ottla.http.wire.response.SlowClientMonitor;
+import io.ottla.platform.memory.Claimant;
+import io.ottla.platform.memory.EvictableClient;
+import io.ottla.platform.memory.MemoryReservation;
 import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.concurrent.TimeoutException;
 import org.eclipse.jetty.http.HttpCompliance;
 import org.eclipse.jetty.http.HttpException;
 import org.eclipse.jetty.http.HttpField;
@@ -96,6 +101,12 @@ final class Http1Connection extends HttpConnection {
     return parser;
   }
 
+  /** An unfinished head is left to the request timeout, which responds with an error. */
+  @Override
+  public boolean onIdleExpired(TimeoutException timeout) {
+    return unfinished == null && super.onIdleExpired(timeout);
+  }
+
   @Override
   public void onClose(@Nullable Throwable cause) {
     endHead();
@@ -159,14 +170,22 @@ final class Http1Connection extends HttpConnection {
 
   /** The deadline and the memory of a head that has partly arrived. Thread-safe. */
   private final class UnfinishedHead implements SlowClientMonitor.Receiver {
-    private final HeadMemory memory =
-        new HeadMemory(dispatcher.unauthenticatedMemory(), client::close);
+    private final long startNanos = System.nanoTime();
+    private final MemoryReservation memory =
+        new MemoryReservation(
+            dispatcher
+                .requestPool()
+                .shareOf(
+                    Claimant.UNAUTHENTICATED,
+                    EvictableClient.of(
+                        () -> Duration.ofNanos(System.nanoTime() - startNanos), client::close)));
     private volatile @Nullable Problem expiry;
 
     /** Returns the error that ends the request, if any. May wait for memory. */
     @Nullable Problem check(long sizeBytes) {
       boolean hasMemory =
-          sizeBytes <= HeadMemory.UNTRACKED_BYTES || memory.ensureReserved(sizeBytes);
+          sizeBytes <= HeadMemory.UNTRACKED_BYTES
+              || memory.ensureReserved(sizeBytes, HeadMemory.TIMEOUT);
       return hasMemory ? expiry : ProblemException.overloaded().problem();
     }
 
