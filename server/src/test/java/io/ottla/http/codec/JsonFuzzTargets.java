@@ -14,6 +14,7 @@ import io.ottla.http.problem.ProblemException;
 import io.ottla.http.wire.body.BodyDecoderFuzzTargets;
 import io.ottla.http.wire.head.PercentEncoding;
 import io.ottla.http.wire.head.RequestHeaders;
+import io.ottla.platform.memory.MemoryReservation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -153,7 +154,9 @@ public final class JsonFuzzTargets {
 
   private static boolean parseTransaction(byte[] body) throws InvalidJsonException {
     return !TransactionParser.parseEvents(
-            Fields.read(Map.of(), body, body.length, FIELDS), body, body.length)
+            Fields.read(Map.of(), body, body.length, FIELDS, MemoryReservation.unbounded()),
+            body,
+            body.length)
         .isEmpty();
   }
 
@@ -181,7 +184,8 @@ public final class JsonFuzzTargets {
             PercentEncoding.parseQuery(new String(parts.get(0), UTF_8)),
             parts.get(1),
             parts.get(1).length,
-            FIELDS);
+            FIELDS,
+            MemoryReservation.unbounded());
     List<FieldReader> readers =
         List.of(
             Fields::eventId,
