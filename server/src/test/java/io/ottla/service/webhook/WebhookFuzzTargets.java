@@ -1,8 +1,8 @@
 package io.ottla.service.webhook;
 
 import static io.ottla.fuzz.FuzzInputs.require;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.ottla.fuzz.FuzzInputs;
 import io.ottla.fuzz.FuzzTarget;
 import io.ottla.fuzz.FuzzTarget.Bound;
 import io.ottla.platform.http.OutboundConnection;
@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Fuzzes the responses of a webhook's endpoint. */
 public final class WebhookFuzzTargets {
@@ -44,28 +45,17 @@ public final class WebhookFuzzTargets {
             WebhookFuzzTargets::receive));
   }
 
+  /** A vertical bar stands for the end of a line. */
   private static List<byte[]> responses() {
-    return FuzzInputs.texts(
-        "HTTP/1.1 204 No Content\r\nConnection: keep-alive\r\n\r\n",
-        "HTTP/1.1 100 Continue\r\n\r\n"
-            + "HTTP/1.1 200 OK\r\n"
-            + "Content-Length: 2\r\n"
-            + "Content-Type: text/plain\r\n\r\n"
-            + "ok",
-        "HTTP/1.1 429 Too Many Requests\r\n"
-            + "Retry-After: 120\r\n"
-            + "Transfer-Encoding: chunked\r\n\r\n"
-            + "4;a=b\r\n"
-            + "slow\r\n"
-            + "0\r\n"
-            + "X: y\r\n\r\n",
-        "HTTP/1.0 503 Unavailable\r\n"
-            + "Retry-After: Fri, 31 Dec 2100 23:59:59 GMT\r\n"
-            + "X: a\r\n"
-            + " b\r\n\r\n"
-            + "later",
-        "HTTP/1.1 408 Timeout\r\nContent-Encoding: gzip\r\nContent-Length: 0\r\n\r\n",
-        "HTTP/1.1 410 Gone\r\nContent-Length: 1500\r\n\r\n" + "x".repeat(1500));
+    return Stream.of(
+            "HTTP/1.1 204 No Content|Connection: keep-alive||",
+            "HTTP/1.1 100 Continue||HTTP/1.1 200 OK|Content-Length: 2|Content-Type: text/plain||ok",
+            "HTTP/1.1 429 Slow|Retry-After: 120|Transfer-Encoding: chunked||4;a=b|slow|0|X: y||",
+            "HTTP/1.0 503 Unavailable|Retry-After: Fri, 31 Dec 2100 23:59:59 GMT|X: a| b||later",
+            "HTTP/1.1 408 Timeout|Content-Encoding: gzip|Content-Length: 0||",
+            "HTTP/1.1 410 Gone|Content-Length: 1500||" + "x".repeat(1500))
+        .map(response -> response.replace("|", "\r\n").getBytes(UTF_8))
+        .toList();
   }
 
   private static boolean receive(byte[] response) throws IOException {

@@ -11,6 +11,7 @@ import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.apache.kafka.common.utils.internals.ByteBufferOutputStream;
 
 /** Fuzzes the validation and decoding of record batches, and each codec. */
@@ -107,7 +108,11 @@ public final class BatchFuzzTargets {
   private static ByteBuffer repair(byte[] input) {
     int codecId =
         ByteBuffer.wrap(input).getShort(BatchFormat.ATTRIBUTES) & BatchFormat.COMPRESSION_MASK;
-    Compression compression = Compression.values()[codecId % Compression.values().length];
+    Compression compression =
+        Stream.of(Compression.values())
+            .filter(known -> known.id() == codecId)
+            .findFirst()
+            .orElse(Compression.NONE);
     ByteBuffer payload = compress(compression, input, BatchFormat.HEADER_BYTES);
     ByteBuffer batch = ByteBuffer.allocate(BatchFormat.HEADER_BYTES + payload.remaining());
     batch.put(input, 0, BatchFormat.HEADER_BYTES).put(payload).flip();
