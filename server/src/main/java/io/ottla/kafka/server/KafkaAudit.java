@@ -3,10 +3,11 @@ package io.ottla.kafka.server;
 import io.ottla.security.audit.AuditedRequest;
 import java.util.Collection;
 import java.util.Set;
+import org.apache.kafka.common.message.AddPartitionsToTxnResponseData;
+import org.apache.kafka.common.message.AlterConfigsResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractResponse;
-import org.apache.kafka.common.requests.AlterConfigsResponse;
 
 /**
  * Reports the errors of Kafka requests to the audit log. Services report what they do. Stateless.
@@ -70,12 +71,19 @@ final class KafkaAudit {
     return selected;
   }
 
-  /** The library fails to count the errors of an AlterConfigs response that repeats a resource. */
+  /**
+   * For two APIs, the library first builds a map by resource, which fails or takes quadratic time.
+   */
   private static Collection<Errors> errorsOf(AbstractResponse response) {
-    return response instanceof AlterConfigsResponse altered
-        ? altered.data().responses().stream()
-            .map(resource -> Errors.forCode(resource.errorCode()))
-            .toList()
-        : response.errorCounts().keySet();
+    return switch (response.data()) {
+      case AlterConfigsResponseData data ->
+          data.responses().stream().map(result -> Errors.forCode(result.errorCode())).toList();
+      case AddPartitionsToTxnResponseData data ->
+          data.resultsByTopicV3AndBelow().stream()
+              .flatMap(topic -> topic.resultsByPartition().stream())
+              .map(result -> Errors.forCode(result.partitionErrorCode()))
+              .toList();
+      default -> response.errorCounts().keySet();
+    };
   }
 }

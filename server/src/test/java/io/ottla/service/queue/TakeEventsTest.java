@@ -8,6 +8,10 @@ import io.ottla.cluster.api.PartitionWaiters;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.concurrent.IdleTracker;
+import io.ottla.platform.memory.Claimant;
+import io.ottla.platform.memory.EvictableClient;
+import io.ottla.platform.memory.MemoryPool;
+import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
@@ -24,13 +28,16 @@ import io.ottla.state.queue.RetryPolicy;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.DueTime;
 import io.ottla.storage.record.RecordBatchBuilder;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -89,6 +96,43 @@ class TakeEventsTest {
   }
 
   @Test
+  void takeOfASmallEventWaitsForTheMemoryToReadItsLargeBatch(@TempDir Path dataDir)
+      throws Exception {
+    try (var deployment = TestDeployment.open(dataDir);
+        var services = TestServices.start(deployment.deployment())) {
+      deployment.createCluster("c1", 1);
+      deployment.createTopic("t", 1);
+      ServedQueue queue = createQueue(services, false);
+      QueuePartition partition = queue.partitions().getFirst();
+      RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE);
+      batch.append(System.currentTimeMillis(), null, null, List.of());
+      batch.append(System.currentTimeMillis(), null, ByteBuffer.allocate(900_000), List.of());
+      var append =
+          new DataCommand.Append(
+              partition.topic().id(), 0, batch.build(), Optional.empty(), List.of());
+      partition.group().accumulator().submitAndAwait(List.of(append));
+      var pool = new MemoryPool(1_000_000);
+      var other = new AtomicReference<MemoryReservation>();
+      var stalled =
+          EvictableClient.of(
+              () -> Duration.ofHours(1), () -> Objects.requireNonNull(other.get()).close());
+      var otherClient = new MemoryReservation(pool.shareOf(Claimant.UNRESTRICTED, stalled));
+      other.set(otherClient);
+      assertThat(otherClient.tryReserve(500_000)).isTrue();
+      var memory = new MemoryReservation(pool.shareOf(Claimant.UNRESTRICTED));
+      var limits = new ReadLimits(1, 1 << 20, Duration.ZERO, memory);
+      var request =
+          new TakeRequest(7, TakeMode.NEW, Map.of(), limits, WaitingClient.ALWAYS_CONNECTED);
+
+      List<QueueEvent> events = services.takeEvents().take(queue, request).events();
+
+      assertThat(events).extracting(QueueEvent::offset).containsExactly(0L);
+      assertThat(otherClient.reservedBytes()).as("evicted while the take waited").isZero();
+      assertThat(memory.reservedBytes()).isLessThan(10_000);
+    }
+  }
+
+  @Test
   @Tag("soak")
   void waitingWorkerDoesNotPollAnIdleCluster(@TempDir Path dataDir) throws Exception {
     var idle = new IdleTracker(Duration.ZERO);
@@ -122,7 +166,7 @@ class TakeEventsTest {
     }
   }
 
-  private static ServedQueue createQueue(Services services, boolean ordered) {
+  static ServedQueue createQueue(Services services, boolean ordered) {
     var settings =
         new QueueSettings(QueueSettings.EARLIEST, 3_600_000, RetryPolicy.DEFAULT, ordered, false);
     return value(
