@@ -13,6 +13,9 @@ enum ZstdCodec implements Codec {
 
   private static final int LEVEL = 3;
 
+  /** A block has at least 4 bytes, and yields at most 128 KiB (RFC 8878, section 3.1.1.2). */
+  private static final long MAX_EXPANSION = 32 * 1024;
+
   /**
    * The code of {@code ZSTD_error_dstSize_tooSmall}, which means that the output buffer is too
    * small.
@@ -51,11 +54,13 @@ enum ZstdCodec implements Codec {
         target.setLength(target.length() + (int) size);
         return;
       }
-      if (Zstd.getErrorCode(size) != TARGET_TOO_SMALL) {
+      // The library also reports a lack of capacity for a block that exceeds its frame's window.
+      long maxBytes = MAX_EXPANSION * compressed.length;
+      if (Zstd.getErrorCode(size) != TARGET_TOO_SMALL || capacity >= maxBytes) {
         throw new CorruptBatchException("invalid zstd data: " + Zstd.getErrorName(size));
       }
       target.checkLimit(capacity + 1);
-      estimatedBytes = (int) Math.min(target.remainingBytes(), capacity * 4L);
+      estimatedBytes = (int) Math.min(target.remainingBytes(), Math.min(maxBytes, capacity * 4L));
     }
   }
 }
