@@ -37,14 +37,16 @@ public final class FilterFuzzTargets {
           "value.n < -1 || (value.a == 1 && value.e != null) || value == true",
           "key == auth.sub && value.a in auth.teams || auth.org.id <= 2.5e0");
 
+  /** With Jazzer's instrumentation, an ordinary filter allocates 3 MB. */
+  private static final Bound BOUND = new Bound(8 * 1024, 32 * 1024);
+
   private FilterFuzzTargets() {}
 
   public static List<FuzzTarget> all() {
     List<byte[]> seeds =
         FuzzInputs.texts(FILTERS.stream().map(filter -> filter + EVENT).toArray(String[]::new));
     return List.of(
-        new FuzzTarget(
-            "filter", new Bound(1024, 8192), () -> seeds, FilterFuzzTargets::compileAndEvaluate));
+        new FuzzTarget("filter", BOUND, () -> seeds, FilterFuzzTargets::compileAndEvaluate));
   }
 
   /** The input has four parts: a filter, and an event's key, header and value. */
