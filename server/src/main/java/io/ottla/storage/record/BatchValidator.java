@@ -57,7 +57,8 @@ public final class BatchValidator {
   /**
    * Validates the remaining bytes of a buffer, without changing its position or limit. If the only
    * defect is a wrong {@code maxTimestamp} in the header, corrects it and the checksum in place.
-   * The buffer must therefore be writable and not yet shared.
+   * Also sets the base offset of a valid batch to 0. The buffer must therefore be writable and not
+   * yet shared.
    *
    * @param batch the bytes sent by the client, or null if it sent none
    */
@@ -176,6 +177,10 @@ public final class BatchValidator {
     RecordValidator validator =
         new RecordValidator(uncompressed, bytes.getLong(BatchFormat.BASE_TIMESTAMP), rules);
     BatchValidationResult result = validator.validate(bytes.getInt(BatchFormat.RECORD_COUNT));
+    if (result instanceof Valid && bytes.getLong(BatchFormat.BASE_OFFSET) != 0) {
+      // Records are also read before the log assigns their offsets, which must not overflow.
+      bytes.putLong(BatchFormat.BASE_OFFSET, 0);
+    }
     if (result instanceof Valid && validator.maxTimestampMs() != maxTimestampMs()) {
       bytes.putLong(BatchFormat.MAX_TIMESTAMP, validator.maxTimestampMs());
       bytes.putInt(BatchFormat.CRC, RecordBatch.checksum(bytes, 0, bytes.limit()));
