@@ -21,8 +21,8 @@ public final class ErrorResponses {
    * Returns a response that fails every item of a well-formed request with the same error.
    *
    * @param request a request that has been parsed once; its position is not changed
-   * @return the response, or empty if the client expects none, or the request has more than 2,000
-   *     elements
+   * @return the response, or empty if the client expects none, the library cannot build one, or the
+   *     request has more than 2,000 elements
    */
   public static Optional<AbstractResponse> forRequest(
       ApiKeys key, short version, RequestFrame request, Errors error) {
@@ -31,8 +31,14 @@ public final class ErrorResponses {
     }
     ByteBufferAccessor in = new ByteBufferAccessor(request.bytes().duplicate().rewind());
     FrameHeader.of(request.bytes()).readClientId(key, in);
-    AbstractResponse response =
-        AbstractRequest.parseRequest(key, version, in).request.getErrorResponse(error.exception());
-    return Optional.ofNullable(response);
+    try {
+      return Optional.ofNullable(
+          AbstractRequest.parseRequest(key, version, in)
+              .request
+              .getErrorResponse(error.exception()));
+    } catch (RuntimeException e) {
+      // The library has no response for some requests that it can parse, such as null records.
+      return Optional.empty();
+    }
   }
 }
