@@ -162,14 +162,9 @@ final class HttpListener implements AutoCloseable {
     server.addConnector(added);
   }
 
-  private static Server newServer() {
-    QueuedThreadPool threads = new QueuedThreadPool(8, 2);
-    threads.setName("http");
-    threads.setReservedThreads(0);
-    ThreadFactory virtualThreads = Thread.ofVirtual().name("http-request").factory();
-    threads.setVirtualThreadsExecutor(task -> virtualThreads.newThread(task).start());
+  private Server newServer() {
     return new Server(
-        threads,
+        new Threads(),
         new ScheduledExecutorScheduler("http-timeouts", true),
         new ArrayByteBufferPool(
             0, -1, ForwardedResponse.MAX_HEADER_BYTES, -1, MAX_POOLED_BYTES, MAX_POOLED_BYTES));
@@ -256,6 +251,35 @@ final class HttpListener implements AutoCloseable {
       LOG.warn("failed to stop the HTTP listener", e);
     }
     connections.close();
+  }
+
+  /**
+   * Has platform threads only for the acceptors and selectors, which Jetty starts with the server.
+   * Jetty would also use them for some requests, such as one that arrives with the end of its TLS
+   * handshake, and a few handlers that wait would then block all others.
+   */
+  private final class Threads extends QueuedThreadPool {
+    private final ThreadFactory virtualThreads = Thread.ofVirtual().name("http-request").factory();
+
+    Threads() {
+      super(8, 2);
+      setName("http");
+      setReservedThreads(0);
+      setVirtualThreadsExecutor(this::startVirtualThread);
+    }
+
+    @Override
+    public void execute(Runnable task) {
+      if (server.isStarted()) {
+        startVirtualThread(task);
+      } else {
+        super.execute(task);
+      }
+    }
+
+    private void startVirtualThread(Runnable task) {
+      virtualThreads.newThread(task).start();
+    }
   }
 
   private final class Http1Connections extends AbstractConnectionFactory {

@@ -10,6 +10,7 @@ import static io.ottla.http.server.RawHttp2.cancel;
 import static io.ottla.http.server.RawHttp2.frame;
 import static io.ottla.http.server.RawHttp2.get;
 import static io.ottla.http.server.RawHttp2.request;
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -31,8 +32,10 @@ import io.ottla.security.tls.CertificateAuthority;
 import io.ottla.security.tls.TestCertificates;
 import io.ottla.security.tls.TlsFiles;
 import io.ottla.security.tls.TlsIdentity;
+import io.ottla.testkit.HangTimeout;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -41,6 +44,7 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -158,6 +162,13 @@ class Http2Test {
                 .allowAnonymous(),
             Route.of("GET", "/owned", _ -> Reply.lineStream(new IdleStream(1), Map.of()))
                 .requires(Action.PRODUCE),
+            Route.of(
+                "GET",
+                "/virtual",
+                _ ->
+                    Thread.currentThread().isVirtual()
+                        ? Reply.noContent()
+                        : Reply.text("platform")),
             Route.of("GET", "/stream", _ -> Reply.lineStream(new IdleStream(1), Map.of())),
             Route.of("GET", "/large", _ -> Reply.lineStream(new IdleStream(200_000), Map.of()))));
   }
@@ -221,6 +232,28 @@ class Http2Test {
     try (RawHttp http = new RawHttp(socket)) {
       assertThat(http.send("GET /one HTTP/1.0\r\n\r\n").readUntilClosed().only().body())
           .isEqualTo("one");
+    }
+  }
+
+  @Test
+  void requestsThatFollowTheirHandshakeDoNotOccupyJettysFewThreads() throws IOException {
+    start(AddressLimit.NONE);
+    List<Socket> sockets = new ArrayList<>();
+    try {
+      for (int i = 1; i <= 30; i++) {
+        sockets.add(context.getSocketFactory().createSocket("localhost", server.port()));
+        sockets.getLast().setTcpNoDelay(true);
+        sockets.getLast().setSoTimeout(HangTimeout.MILLIS);
+        var _ =
+            new RawHttp(sockets.getLast()).send("GET /virtual HTTP/1.1\r\nHost: localhost\r\n\r\n");
+        assertThat(sockets.getLast().getInputStream().readNBytes(12))
+            .asString(US_ASCII)
+            .isEqualTo("HTTP/1.1 204");
+      }
+    } finally {
+      for (Socket socket : sockets) {
+        socket.close();
+      }
     }
   }
 
