@@ -71,6 +71,11 @@ public final class JsonFuzzTargets {
             JsonFuzzTargets::parseValueLine,
             "/a/1/b~1" + SEPARATOR + "{'x':{'y':[]},'\\u0061':[1.5,{'b/':'k\\n'}]}",
             SEPARATOR + "12"));
+    addOtherBodies(targets);
+    return targets;
+  }
+
+  private static void addOtherBodies(List<FuzzTarget> targets) {
     targets.add(
         target(
             "transaction",
@@ -112,7 +117,6 @@ public final class JsonFuzzTargets {
             SEPARATOR + "{'a':{'b':'c','d':null,'e':true}}",
             SEPARATOR + "{'a':'2026-01-01T00:00:00Z'}",
             SEPARATOR + "{'a':[1,2]}"));
-    return targets;
   }
 
   private static FuzzTarget target(String name, FuzzTarget.Parser parser, String... seeds) {
