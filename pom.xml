@@ -33,7 +33,8 @@
     <jackson.version>3.3.1</jackson.version>
     <re2j.version>1.9</re2j.version>
     <aws-sdk.version>2.61.7</aws-sdk.version>
-    <httpcore.version>5.5.1</httpcore.version>
+    <!-- The line that the AWS SDK uses. 5.5 replaces the bytes 0x80 to 0x9F in forwarded headers. -->
+    <httpcore.version>5.4.4</httpcore.version>
     <cel.version>0.15.0</cel.version>
     <avro.version>1.12.2</avro.version>
     <jackson2.version>2.23.1</jackson2.version>

@@ -80,7 +80,7 @@ class CompletionTest {
                 "torture --faults ''"))
         .map(line -> String.join(" ", Stream.of(line.split(" ", -1)).sorted().toList()))
         .containsExactly(
-            "--data-dir --dev --disk-reserve",
+            "--data-dir --dev --disable-authentication --disk-reserve",
             "--adopt --all-groups",
             "--help --keep --nodes --url --version",
             "backup filter idle nodes producers read restart tail transact upload webhooks",
