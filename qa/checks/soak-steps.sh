@@ -3,7 +3,7 @@
 
 # for_each_step FUNCTION: calls FUNCTION NAME COMMAND... for each step.
 for_each_step() {
-  local step=$1 fault seeded=-Dottla.seed=${seed:?}
+  local step=$1 fault fuzzer seeded=-Dottla.seed=${seed:?}
   local tests=(qa/checks/long-tests "${scale:?}" "$seeded") torture=(./ottla torture --seed "$seed" --faults)
 
   "$step" lint qa/checks/build -Plint -Dtest='io/ottla/architecture/*Test,ConsoleTypesTest' -Dsurefire.failIfNoSpecifiedTests=false
@@ -25,6 +25,10 @@ for_each_step() {
   "$step" feature-matrix "${tests[@]}" -Dit.test=FeatureMatrixIT
   "$step" bank "${tests[@]}" -Dit.test=BankIT
   "$step" seeded-bugs "${tests[@]}" -Dit.test=SeededBugsIT -Dottla.bugs=all
+
+  for fuzzer in batches kafka json credentials filters schemas webhooks backups; do
+    "$step" "fuzz-$fuzzer" qa/checks/fuzz "$fuzzer" $((240 + scale * 60)) -seed=$((seed & 0x7fffffff))
+  done
 
   "$step" network qa/checks/network
   "$step" console qa/checks/console
@@ -59,6 +63,7 @@ for_each_step() {
   "$step" torture-restore "${torture[@]}" restore --nodes 1 --restores $((scale * 5 / 3 + 2))
   "$step" torture-restore-nodes "${torture[@]}" restore --nodes 3 --restores $((scale * 5 / 3 + 2))
   "$step" torture-clients "${torture[@]}" clients --minutes "$scale"
+  "$step" torture-clients-tls "${torture[@]}" clients --tls --minutes "$scale"
   # These scenarios run until they reach their counts. --minutes is only a limit for slow machines.
   "$step" torture-kill "${torture[@]}" kill --kills $((scale * 4)) --events $((scale * 17000)) --minutes $((scale * 3 + 10))
   "$step" torture-damage "${torture[@]}" damage --damages $((scale * 34)) --minutes $((scale * 3 + 10))

@@ -211,7 +211,7 @@ class PackageDependenciesTest {
   void topLevelServerPackagesMatchLayers() {
     var topLevel =
         sourcesByDirectory.keySet().stream()
-            .filter(directory -> directory.startsWith("server"))
+            .filter(directory -> directory.startsWith("server/src/main/java/io"))
             .map(directory -> layer(packageName(directory).replace(OTTLA_PREFIX, "")));
 
     assertThat(topLevel).hasSameElementsAs(LAYERS);
@@ -296,8 +296,8 @@ class PackageDependenciesTest {
   @ParameterizedTest
   @CsvSource({
     "ch.qos.logback, server",
-    "com.github.benmanes, security state.datagroup state.producer state.transaction content"
-        + " cluster.api cluster.scan service storage.record",
+    "com.github.benmanes, platform.memory security state.datagroup state.producer"
+        + " state.transaction content cluster.api cluster.scan service storage.record",
     "com.github.luben, storage.record http",
     "com.google.protobuf, content.schema",
     "com.google.re2j, content.schema service",

@@ -41,6 +41,7 @@ import io.ottla.storage.segment.RemoteLogStore;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.StreamCorruptedException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Comparator;
@@ -144,7 +145,10 @@ final class Replay implements AutoCloseable {
       } else {
         applyToDataGroup(group, entry);
       }
-    } catch (IllegalArgumentException e) {
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
+    } catch (RuntimeException e) {
+      // A state machine trusts its leader, so a forged entry can break any of its invariants.
       throw invalidState(group, e);
     }
   }
@@ -158,7 +162,7 @@ final class Replay implements AutoCloseable {
     }
   }
 
-  private static IOException invalidState(int group, IllegalArgumentException cause) {
+  private static IOException invalidState(int group, RuntimeException cause) {
     var rejected =
         new RestoreRejectedException(
             ErrorCode.DAMAGED_BACKUP,

@@ -3,13 +3,14 @@ package io.ottla.http.server;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.wire.body.RequestContent;
+import io.ottla.http.wire.connection.ClientMemory;
 import io.ottla.http.wire.connection.CloseConnectionException;
 import io.ottla.http.wire.connection.HeadMemory;
 import io.ottla.http.wire.connection.MonitoredClient;
 import io.ottla.http.wire.head.PercentEncoding;
 import io.ottla.http.wire.head.RequestHead;
 import io.ottla.http.wire.response.ReplyWriter;
-import io.ottla.platform.memory.MemoryReservation;
+import io.ottla.platform.memory.Claimant;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
@@ -37,6 +38,12 @@ import org.slf4j.LoggerFactory;
 final class RequestAdapter extends Handler.Abstract {
   /** The maximum size of a request's line and headers together. */
   static final int MAX_HEAD_BYTES = 32 * 1024;
+
+  /** A request retains its headers, each of which occupies far more memory than a short line. */
+  private static final int MAX_HEADERS = 200;
+
+  private static final Problem TOO_MANY_HEADERS =
+      Problem.of(431, "headers_too_large", "A request may have " + MAX_HEADERS + " headers.");
 
   /** The name of the connector that serves only incoming webhooks. */
   static final String INGEST_CONNECTOR = "ingest";
@@ -87,27 +94,30 @@ final class RequestAdapter extends Handler.Abstract {
   private void respond(
       Request request, Response response, Callback callback, @Nullable Problem rejection) {
     MonitoredClient client = new MonitoredClient(request, mayProduce(request));
-    MemoryReservation memory = new MemoryReservation(dispatcher.slowClients().responsePool());
+    var memory =
+        new ClientMemory(client, dispatcher.requestPool(), dispatcher.slowClients().responsePool());
     ReplyWriter writer = new ReplyWriter(response, dispatcher.slowClients(), client, memory);
     @Nullable RequestHead head = null;
     try (client;
         memory;
-        OpenConnections.Permit permit = connections.beginRequest(client.connection())) {
+        OpenConnections.Permit permit =
+            connections.beginRequest(client.connection(), () -> senderOf(request, client))) {
       if (rejection != null) {
         dispatcher.reject(rejection, client, writer);
       } else {
         client.listenForFailures();
-        try (RequestContent content = new RequestContent(request)) {
+        try (RequestContent content = new RequestContent(request, client.receiveTimer())) {
           try {
             head = RequestHead.of(request);
             checkConnection(request, permit, writer);
             checkPort(request, head);
             dispatcher.handle(
                 head,
-                new Dispatcher.Transport(client, content, writer, memory, headSizeBytes(request)));
+                new Dispatcher.Transport(
+                    client, content, writer, memory, permit, headSizeBytes(request)));
           } catch (ProblemException e) {
             dispatcher.reject(e.problem(), client, writer);
-            dispatcher.drain(content);
+            dispatcher.drain(content, memory);
           }
           if (writer.isComplete() && !content.isComplete()) {
             declineRestOfBody(request);
@@ -132,6 +142,24 @@ final class RequestAdapter extends Handler.Abstract {
     }
   }
 
+  /** Returns who is charged for a request that has not been routed or authenticated yet. */
+  private Claimant senderOf(Request request, MonitoredClient client) {
+    try {
+      return isOnIngestPort(request)
+          ? Claimant.UNAUTHENTICATED
+          : dispatcher
+              .identify(RequestHead.of(request), client)
+              .map(principal -> principal.permissions().claimant())
+              .orElse(Claimant.UNAUTHENTICATED);
+    } catch (ProblemException e) {
+      return Claimant.UNAUTHENTICATED; // the request will be rejected
+    }
+  }
+
+  private static boolean isOnIngestPort(Request request) {
+    return INGEST_CONNECTOR.equals(request.getConnectionMetaData().getConnector().getName());
+  }
+
   private static long headSizeBytes(Request request) {
     int headers = request.getHeaders().size();
     if (request.getConnectionMetaData().getConnection() instanceof Http1Connection http1) {
@@ -144,11 +172,14 @@ final class RequestAdapter extends Handler.Abstract {
     return HeadMemory.sizeBytes(lengthBytes, headers);
   }
 
-  /** Throws if the request's connection exceeds a limit or lacks TLS. */
+  /** Throws if the request or its connection exceeds a limit, or lacks TLS. */
   private void checkConnection(Request request, OpenConnections.Permit permit, ReplyWriter writer)
       throws ProblemException {
     if (permit.rejection() != null) {
       throw new ProblemException(permit.rejection());
+    }
+    if (request.getHeaders().size() > MAX_HEADERS) {
+      throw new ProblemException(TOO_MANY_HEADERS);
     }
     if (request.getConnectionMetaData().getConnection() instanceof Http1Connection http1) {
       if (requiresTls && !http1.isSecure() && !http1.client().isForwarded()) {
@@ -164,8 +195,7 @@ final class RequestAdapter extends Handler.Abstract {
    * Throws if the request's port does not serve its path. The route table gets the same raw path.
    */
   private static void checkPort(Request request, RequestHead head) throws ProblemException {
-    if (INGEST_CONNECTOR.equals(request.getConnectionMetaData().getConnector().getName())
-        && !head.target().path().startsWith("/ingest/")) {
+    if (isOnIngestPort(request) && !head.target().path().startsWith("/ingest/")) {
       throw new ProblemException(ONLY_INGEST);
     }
   }

@@ -10,6 +10,7 @@ import io.ottla.state.queue.JobPage;
 import io.ottla.state.queue.JobPage.JobRange;
 import io.ottla.state.queue.JobState;
 import io.ottla.storage.record.StoredRecord;
+import io.ottla.storage.segment.ReadTarget;
 import java.io.IOException;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -69,7 +70,7 @@ final class JobReader {
   @Nullable StoredRecord recordAt(long offset) throws IOException {
     if (batch == null || offset < batch.baseOffset() || offset >= batch.nextOffset()) {
       batch = null; // The read may wait for memory.
-      batch = partition.batchAt(batchCache, offset, false);
+      batch = partition.batchAt(batchCache, offset, false, ReadTarget.HEAP);
     }
     if (batch == null) {
       return null;

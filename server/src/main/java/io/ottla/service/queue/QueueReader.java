@@ -8,6 +8,7 @@ import io.ottla.platform.metrics.TopicTraffic;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.fetch.reader.DecodedBatch;
+import io.ottla.service.fetch.reader.HeldParts;
 import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.service.fetch.reader.RecentBatches;
 import io.ottla.service.fetch.reader.RecordCollector;
@@ -22,6 +23,7 @@ import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.DecompressionBusyException;
 import io.ottla.storage.record.DueTime;
 import io.ottla.storage.record.StoredRecord;
+import io.ottla.storage.segment.ReadTarget;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -99,15 +101,23 @@ public final class QueueReader {
     return reader.toResult();
   }
 
-  private @Nullable DecodedBatch batchAt(QueuePartition partition, long offset) throws IOException {
+  private @Nullable DecodedBatch batchAt(QueuePartition partition, long offset, ReadTarget target)
+      throws IOException {
     boolean isScattered = partition.queue().settings().orderedByKey();
-    return partition.batchAt(batchCache, offset, isScattered);
+    return partition.batchAt(batchCache, offset, isScattered, target);
   }
 
-  /** Returns the key of an event, or empty if it has none or cannot be read. */
+  /** Returns the key of an event, or empty if it has none or cannot be read now. May block. */
   public Optional<byte[]> readKey(QueuePartition partition, long offset) {
+    return HeldParts.call(() -> ServiceResult.ok(copyKey(partition, offset)))
+            instanceof ServiceResult.Ok<Optional<byte[]>>(Optional<byte[]> key)
+        ? key
+        : Optional.empty();
+  }
+
+  private Optional<byte[]> copyKey(QueuePartition partition, long offset) {
     try {
-      DecodedBatch batch = batchAt(partition, offset);
+      DecodedBatch batch = batchAt(partition, offset, ReadTarget.HEAP);
       for (StoredRecord record : batch == null ? List.<StoredRecord>of() : batch.records()) {
         ByteBuffer key = record.key();
         if (record.offset() == offset && key != null) {
@@ -207,7 +217,14 @@ public final class QueueReader {
      */
     private long readBatch(QueuePartition partition, DeliveryRange range, long firstOffset)
         throws IOException {
-      DecodedBatch batch = batchAt(partition, firstOffset);
+      DecodedBatch batch;
+      try {
+        batch = batchAt(partition, firstOffset, collector::allocate);
+      } catch (ReadTarget.TargetFullException e) {
+        collector.stopForBuffer(e.requiredBytes());
+        stopReason = RecordCollector.memoryExhaustedError();
+        return firstOffset;
+      }
       if (batch != null && !collector.tryHold(batch, 0)) {
         stopReason = RecordCollector.memoryExhaustedError();
         return firstOffset;

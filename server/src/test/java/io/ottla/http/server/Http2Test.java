@@ -10,6 +10,7 @@ import static io.ottla.http.server.RawHttp2.cancel;
 import static io.ottla.http.server.RawHttp2.frame;
 import static io.ottla.http.server.RawHttp2.get;
 import static io.ottla.http.server.RawHttp2.request;
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -26,12 +27,15 @@ import io.ottla.http.wire.response.StreamOutput;
 import io.ottla.platform.memory.MemoryBudget;
 import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.AuthenticatorChain;
+import io.ottla.security.authorization.Action;
 import io.ottla.security.tls.CertificateAuthority;
 import io.ottla.security.tls.TestCertificates;
 import io.ottla.security.tls.TlsFiles;
 import io.ottla.security.tls.TlsIdentity;
+import io.ottla.testkit.HangTimeout;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -40,6 +44,7 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -110,18 +115,23 @@ class Http2Test {
   }
 
   private void start(AddressLimit connections) {
+    start(connections, 1_000, AuthenticatorChain.OPEN);
+  }
+
+  private void start(
+      AddressLimit connections, int maxConnections, AuthenticatorChain authenticators) {
     server =
         HttpServer.start(
             new HttpServer.Config(
                 "127.0.0.1",
                 0,
-                1_000,
+                maxConnections,
                 MEMORY,
                 () -> {},
                 new HttpServer.ClientLimits(
                     1_000, connections, AddressLimit.NONE, 1 << 20, HOUR, HOUR, HOUR),
                 new HttpServer.Security(
-                    AuthenticatorChain.OPEN,
+                    authenticators,
                     Optional.empty(),
                     Optional.of(identity),
                     new AllowedOrigins("127.0.0.1", true, Set.of(), Set.of()),
@@ -148,6 +158,17 @@ class Http2Test {
                 "/events",
                 request -> Reply.json(200, new JsonBuffer(16).number(request.bodyLengthBytes()))),
             Route.of("POST", "/paused", Map.of(MediaType.JSON, neverReads)),
+            Route.of("GET", "/public", _ -> Reply.lineStream(new IdleStream(1), Map.of()))
+                .allowAnonymous(),
+            Route.of("GET", "/owned", _ -> Reply.lineStream(new IdleStream(1), Map.of()))
+                .requires(Action.PRODUCE),
+            Route.of(
+                "GET",
+                "/virtual",
+                _ ->
+                    Thread.currentThread().isVirtual()
+                        ? Reply.noContent()
+                        : Reply.text("platform")),
             Route.of("GET", "/stream", _ -> Reply.lineStream(new IdleStream(1), Map.of())),
             Route.of("GET", "/large", _ -> Reply.lineStream(new IdleStream(200_000), Map.of()))));
   }
@@ -215,6 +236,28 @@ class Http2Test {
   }
 
   @Test
+  void requestsThatFollowTheirHandshakeDoNotOccupyJettysFewThreads() throws IOException {
+    start(AddressLimit.NONE);
+    List<Socket> sockets = new ArrayList<>();
+    try {
+      for (int i = 1; i <= 30; i++) {
+        sockets.add(context.getSocketFactory().createSocket("localhost", server.port()));
+        sockets.getLast().setTcpNoDelay(true);
+        sockets.getLast().setSoTimeout(HangTimeout.MILLIS);
+        var _ =
+            new RawHttp(sockets.getLast()).send("GET /virtual HTTP/1.1\r\nHost: localhost\r\n\r\n");
+        assertThat(sockets.getLast().getInputStream().readNBytes(12))
+            .asString(US_ASCII)
+            .isEqualTo("HTTP/1.1 204");
+      }
+    } finally {
+      for (Socket socket : sockets) {
+        socket.close();
+      }
+    }
+  }
+
+  @Test
   void resetEndsOnlyItsStreamAndCloseEndsAll() throws IOException {
     try (RawHttp2 http = connect()) {
       http.send(get(1, "/stream"));
@@ -253,6 +296,34 @@ class Http2Test {
       http.send(get(5, "/one"));
 
       assertThat(http.read(DATA, 5).text()).contains("too_many_connections");
+    }
+  }
+
+  @Test
+  void anonymousRequestsNeitherBlockThoseOfAnOwnerNorKeepTheirPlaces() throws IOException {
+    var authenticators =
+        AuthenticatorChain.of(List.of(new OwnerSharingTest.AnyToken()), Optional.empty());
+    start(AddressLimit.NONE, 40, authenticators);
+    try (RawHttp2 hostile = new RawHttp2(context, server.port());
+        RawHttp2 other = new RawHttp2(context, server.port())) {
+      for (int stream = 1; stream < 23; stream += 2) {
+        hostile.send(get(stream, "/public"));
+        assertThat(hostile.read(DATA, stream).text()).hasSize(1);
+      }
+      hostile.send(get(23, "/public"));
+      assertThat(hostile.read(DATA, 23).text()).contains("too_many_connections");
+      other.send(get(1, "/public"));
+      other.read(DATA, 1);
+
+      byte[] headers =
+          RawHttp2.headerBlock(
+              ":method", "GET", ":scheme", "https", ":path", "/owned", "authorization", "Bearer a");
+      other.send(frame(RawHttp2.HEADERS, END_HEADERS | RawHttp2.END_STREAM, 3, headers));
+      assertThat(other.read(DATA, 3).text()).hasSize(1);
+
+      nanoTime.addAndGet(Duration.ofSeconds(2).toNanos());
+      other.send(get(5, "/public"));
+      assertThat(other.read(DATA, 5).text()).hasSize(1);
     }
   }
 
@@ -298,6 +369,38 @@ class Http2Test {
       assertThat(http.read(RST_STREAM, 1).errorCode()).isEqualTo(ENHANCE_YOUR_CALM);
     }
     await().until(() -> server.reservedRequestBytes() == 0);
+  }
+
+  @Test
+  void disconnectsClientThatSendsFramesButDoesNotRead() throws IOException {
+    try (RawHttp2 http = connect()) {
+      http.send(RawHttp2.windowUpdate(0, 1 << 30));
+      for (int stream = 1; stream < 20; stream += 2) {
+        http.send(get(stream, "/large"));
+        http.send(RawHttp2.windowUpdate(stream, 1 << 30));
+      }
+
+      // Each of these stays in the heap until the server can write again.
+      await().until(() -> !http.send(windowUpdates(1_000)));
+    }
+  }
+
+  @Test
+  void clientThatReadsMaySendAnyNumberOfWindowUpdates() throws IOException {
+    try (RawHttp2 http = connect()) {
+      http.send(windowUpdates(5_000));
+      http.send(get(1, "/one"));
+
+      assertThat(http.read(DATA, 1).text()).isEqualTo("one");
+    }
+  }
+
+  private static byte[] windowUpdates(int count) {
+    ByteArrayOutputStream frames = new ByteArrayOutputStream();
+    for (int i = 0; i < count; i++) {
+      frames.writeBytes(RawHttp2.windowUpdate(0, 1));
+    }
+    return frames.toByteArray();
   }
 
   @Test

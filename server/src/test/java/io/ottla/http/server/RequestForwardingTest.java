@@ -104,7 +104,8 @@ class RequestForwardingTest {
       }
     }
     for (Nodes node : nodes) {
-      HttpServer server = HttpServer.start(config(), routes(node));
+      HttpServer server =
+          HttpServer.start(config(test.getDisplayName().contains("Limit")), routes(node));
       server.enableForwarding(node);
       servers.add(server);
     }
@@ -112,7 +113,7 @@ class RequestForwardingTest {
         .until(() -> nodes.stream().allMatch(node -> node.quorum().controllerId().isPresent()));
   }
 
-  private HttpServer.Config config() {
+  private HttpServer.Config config(boolean limitsAddresses) {
     HttpServer.Config defaults = new HttpServer.Config("127.0.0.1", 0);
     HttpServer.ClientLimits limits = defaults.limits();
     return new HttpServer.Config(
@@ -123,7 +124,9 @@ class RequestForwardingTest {
         defaults.onListenerFailure(),
         new HttpServer.ClientLimits(
             limits.maxStreams(),
-            AddressLimit.of(CONNECTIONS_PER_ADDRESS, List.of()),
+            limitsAddresses
+                ? AddressLimit.of(CONNECTIONS_PER_ADDRESS, List.of())
+                : AddressLimit.NONE,
             limits.streamsPerAddress(),
             limits.maxBodyBytes(),
             limits.requestTimeout(),
@@ -250,6 +253,31 @@ class RequestForwardingTest {
   }
 
   @Test
+  void idleClientsKeepFewConnectionsToTheController() throws IOException {
+    List<RawHttp> clients = new ArrayList<>();
+    HttpServer follower = servers.get(followerId() - 1);
+    try {
+      for (int i = 0; i < RequestForwarder.MAX_IDLE_UPSTREAMS + 10; i++) {
+        clients.add(
+            new RawHttp(follower.port()).send("GET /who HTTP/1.1\r\nHost: localhost\r\n\r\n"));
+      }
+      Awaitility.await().until(() -> handledBy.size() == clients.size());
+
+      Awaitility.await()
+          .until(
+              () ->
+                  follower.requestsInFlight() == 0
+                      && servers.get(controllerId() - 1).connections()
+                          == RequestForwarder.MAX_IDLE_UPSTREAMS);
+      Awaitility.await().until(() -> follower.reservedRequestBytes() == 0);
+    } finally {
+      for (RawHttp client : clients) {
+        client.close();
+      }
+    }
+  }
+
+  @Test
   void requestsOfOneHttp2ConnectionAreForwardedConcurrently() throws IOException {
     try (RawHttp2 http = new RawHttp2(clientContext, servers.get(followerId() - 1).port())) {
       for (int stream : new int[] {1, 3}) {
@@ -291,12 +319,15 @@ class RequestForwardingTest {
   @Test
   void bodyThatBreaksOffDoesNotReachTheOtherNodeAsComplete() throws IOException {
     String request =
-        "POST /size HTTP/1.1\r\n"
-            + "Host: localhost\r\n"
-            + "Transfer-Encoding: chunked\r\n\r\n"
-            + "2\r\n"
-            + "ab\r\n"
-            + "junk\r\n";
+        """
+        POST /size HTTP/1.1\r
+        Host: localhost\r
+        Transfer-Encoding: chunked\r
+        \r
+        2\r
+        ab\r
+        junk\r
+        """;
 
     RawHttp.Response response =
         RawHttp.exchange(servers.get(followerId() - 1).port(), request).only();
