@@ -106,7 +106,10 @@ record HostedLeaderJournal(
                     entry.getIndex(),
                     entry.getTerm(),
                     envelope.appendTimeMs(),
-                    envelope.payload().asReadOnlyByteBuffer()));
+                    hosted
+                        .replica()
+                        .state()
+                        .withoutPadding(envelope.payload().asReadOnlyByteBuffer())));
           }
         });
   }

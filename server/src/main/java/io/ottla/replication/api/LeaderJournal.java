@@ -40,6 +40,7 @@ public interface LeaderJournal {
 
   /**
    * Reads the committed entries in {@code (afterIndex, lastIndex]}, except those internal to Raft.
+   * Their payloads are {@linkplain ReplicatedState#withoutPadding without padding}.
    *
    * @throws MissingEntryException if one of them has been purged or is corrupt
    */

@@ -48,6 +48,14 @@ public interface ReplicatedState extends AutoCloseable {
     return false;
   }
 
+  /**
+   * Returns a payload that has the same effect as that of a committed entry, but no bytes that only
+   * take up space. Thread-safe.
+   */
+  default ByteBuffer withoutPadding(ByteBuffer payload) {
+    return payload;
+  }
+
   /** Returns whether further checkpoints would let the state machine delete files. Thread-safe. */
   default boolean hasObsoleteFiles() {
     return false;

@@ -632,6 +632,14 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     return DataEntryCodec.isPadding(payload);
   }
 
+  /** Keeps an empty command, because the time of each entry expires event ids and leases. */
+  @Override
+  public ByteBuffer withoutPadding(ByteBuffer payload) {
+    return isPadding(payload)
+        ? DataEntryCodec.encode(List.of(new DataCommand.Padding(0)))
+        : payload;
+  }
+
   @Override
   public boolean hasObsoleteFiles() {
     return partitions().stream().anyMatch(partition -> partition.obsoleteBytes() > 0);

@@ -21,6 +21,8 @@ import io.ottla.replication.api.Checkpoint;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.produce.ProduceEvents;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
+import io.ottla.state.datagroup.CommandResult;
+import io.ottla.state.datagroup.DataCommand;
 import io.ottla.state.datagroup.DataGroupStateMachine;
 import io.ottla.state.datagroup.PartitionDirectories;
 import io.ottla.state.metadata.BackupWriters;
@@ -244,6 +246,26 @@ class ContinuousBackupTest {
 
     assertRestorable(
         objects, cluster, ClusterArchive.of(objects, cluster.identity()).newest().orElseThrow());
+  }
+
+  @Test
+  void paddingIsNotUploaded() throws IOException {
+    try (TestDeployment server = open("data")) {
+      Cluster cluster = createCluster(server);
+      value(cluster.backup().backUpNow(false));
+      var padding = new DataCommand.Padding(8_000);
+      assertThat(cluster.dataGroup(1).accumulator().submitAndAwait(List.of(padding)))
+          .isEqualTo(CommandResult.DONE);
+      events.publish(server, 1);
+
+      BackupManifest manifest = value(cluster.backup().backUpNow(false));
+
+      assertThat(objects.list(""))
+          .filteredOn(object -> object.key().contains("/wal/"))
+          .isNotEmpty()
+          .allMatch(object -> object.sizeBytes() < padding.sizeBytes());
+      assertRestorable(objects, cluster, manifest);
+    }
   }
 
   private static void corruptLastBytes(Path path) throws IOException {
