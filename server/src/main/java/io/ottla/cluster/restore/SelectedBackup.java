@@ -77,7 +77,7 @@ public record SelectedBackup(RestorePoint point, BackupManifest newest, List<Obj
     }
   }
 
-  /** Among clusters that have had the same name, prefers the one that has not been deleted. */
+  /** Never chooses among clusters that have had the same name: any of them may be the right one. */
   private static ClusterArchive findArchive(ObjectStore store, Optional<String> cluster)
       throws IOException {
     List<ClusterArchive> matches = new ArrayList<>();
@@ -98,18 +98,11 @@ public record SelectedBackup(RestorePoint point, BackupManifest newest, List<Obj
     if (matches.size() == 1) {
       return matches.getFirst();
     }
-    List<ClusterArchive> undeleted = new ArrayList<>();
     List<String> descriptions = new ArrayList<>();
     for (ClusterArchive archive : matches) {
       BackupManifest newest = newestOf(archive);
-      descriptions.add("%s (until %s)".formatted(archive.directory(), timeOf(newest)));
-      if (newest.kind() != BackupManifest.Kind.DELETED) {
-        undeleted.add(archive);
-      }
-    }
-    if (undeleted.size() == 1
-        && matches.stream().map(ClusterArchive::name).distinct().count() == 1) {
-      return undeleted.getFirst();
+      String end = newest.kind() == BackupManifest.Kind.DELETED ? "deleted at" : "until";
+      descriptions.add("%s (%s %s)".formatted(archive.directory(), end, timeOf(newest)));
     }
     throw new RestoreRejectedException(
         ServiceError.of(

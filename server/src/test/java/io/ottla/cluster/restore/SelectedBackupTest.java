@@ -120,6 +120,17 @@ class SelectedBackupTest {
         .isEqualTo(other.archive.id());
   }
 
+  @Test
+  void nameOfADeletedAndALostClusterIsAmbiguous() throws IOException {
+    ScriptedBackup lost = new ScriptedBackup();
+    lost.cut();
+    value(copy(lost.store, backup.store, NEWEST));
+    assertThat(backup.archive.commitFirst(manifests.getLast().deleted(4_000))).isTrue();
+
+    assertThat(error(verify(backup.store, NEWEST)).detail())
+        .contains(backup.archive.directory() + " (deleted at", lost.archive.directory());
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void lostOrCorruptObjectIsRefusedWithTheLastCompleteRestorePoint(boolean isLost)
