@@ -132,8 +132,12 @@ final class ManifestWriter {
       return Optional.of(
           "its newest manifest, " + ObjectKeys.manifest(newestNumber) + ", is corrupt");
     }
+    if (newest.filter(manifest -> manifest.kind() == BackupManifest.Kind.STANDALONE).isPresent()) {
+      return Optional.of(
+          "it has one-off backups or copies, which would then expire. To keep them, set bucket to"
+              + " another location");
+    }
     return newest
-        .filter(manifest -> manifest.kind() != BackupManifest.Kind.STANDALONE)
         .filter(manifest -> !known.ids().contains(manifest.writer()))
         .map(
             _ ->

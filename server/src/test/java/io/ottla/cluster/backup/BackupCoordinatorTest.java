@@ -492,6 +492,25 @@ class BackupCoordinatorTest {
   }
 
   @Test
+  void oneOffBackupsAreContinuedOnlyOnRequest() throws IOException {
+    MemoryStore oneOff = new MemoryStore();
+    var later = new SimulatedCluster(cluster.nowMs, oneOff);
+    BackupManifest last = archive.manifest(2);
+    ClusterArchive target = ClusterArchive.of(oneOff, later.identity());
+    assertThat(
+            target.commit(
+                RestorePoint.load(archive, last)
+                    .standaloneManifest(Optional.empty(), last.counters())))
+        .isTrue();
+    List<ObjectInfo> before = oneOff.list("");
+
+    assertThatThrownBy(later::round).hasMessageContaining("one-off backups");
+
+    assertThat(oneOff.list("")).isEqualTo(before);
+    assertThat(later.coordinator().runRound(true, true)).isPresent();
+  }
+
+  @Test
   void nothingIsWrittenToTheWrongBucket() throws IOException {
     MemoryStore wrong = new MemoryStore();
 
