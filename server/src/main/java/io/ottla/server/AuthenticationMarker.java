@@ -16,9 +16,6 @@ import org.slf4j.LoggerFactory;
 record AuthenticationMarker(Disk disk, Configuration configuration) {
   private static final Logger LOG = LoggerFactory.getLogger(AuthenticationMarker.class);
 
-  /** No log directory starts with a dot. */
-  private static final String NAME = ".authentication-required";
-
   /**
    * Durably creates the markers if authentication is configured, and deletes them if it is
    * explicitly disabled.
@@ -27,18 +24,15 @@ record AuthenticationMarker(Disk disk, Configuration configuration) {
    */
   void enforce() throws IOException {
     if (configuration.hasAuthentication()) {
-      create();
+      file().create();
       return;
     }
-    for (Path directory : configuration.get(Settings.DATA_DIR)) {
-      if (disk.exists(directory.resolve(NAME))) {
-        if (!configuration.get(Settings.DISABLE_AUTHENTICATION)) {
-          throw refusal(directory + " has been used with authentication");
-        }
-        disk.delete(directory.resolve(NAME));
-        disk.forceDirectory(directory);
-        LOG.warn("authentication is no longer required: dataDir={}", directory);
+    for (Path directory : file().markedDirectories()) {
+      if (!configuration.get(Settings.DISABLE_AUTHENTICATION)) {
+        throw refusal(directory + " has been used with authentication");
       }
+      file().deleteFrom(directory);
+      LOG.warn("authentication is no longer required: dataDir={}", directory);
     }
   }
 
@@ -50,17 +44,13 @@ record AuthenticationMarker(Disk disk, Configuration configuration) {
    */
   void enforceForPeers() throws IOException {
     if (!configuration.hasAuthentication() && !configuration.get(Settings.DISABLE_AUTHENTICATION)) {
-      create();
+      file().create();
       throw refusal("other nodes of this deployment require authentication");
     }
   }
 
-  private void create() throws IOException {
-    for (Path directory : configuration.get(Settings.DATA_DIR)) {
-      if (!disk.exists(directory.resolve(NAME))) {
-        disk.writeDurably(directory.resolve(NAME), new byte[0]);
-      }
-    }
+  private MarkerFile file() {
+    return new MarkerFile(disk, configuration.get(Settings.DATA_DIR), ".authentication-required");
   }
 
   private static IOException refusal(String reason) {
