@@ -152,7 +152,7 @@ final class Wiring {
             .withErasureDeadline(configuration.get(Settings.ERASURE_DEADLINE))
             .withMaxTopicPartitions(configuration.get(Settings.LIMIT_TOPIC_PARTITIONS));
     return configuration
-        .find(Settings.BUCKET)
+        .bucket()
         .map(
             url ->
                 new BucketSettings(
@@ -277,6 +277,7 @@ final class Wiring {
                 configuration.get(Settings.DEV)),
             () -> {
               new AuthenticationMarker(new SystemDisk(), configuration).enforce();
+              new BucketMarker(new SystemDisk(), configuration).enforce();
               return NodeJoin.join(
                   configuration, http, securitySetup.security().tokens(), isStopping);
             });

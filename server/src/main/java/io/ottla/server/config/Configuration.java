@@ -1,6 +1,7 @@
 package io.ottla.server.config;
 
 import io.ottla.cluster.listener.KafkaPorts;
+import io.ottla.storage.bucket.BucketUrl;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.file.Path;
@@ -133,6 +134,11 @@ public final class Configuration {
     return find(Settings.TOKENS).isPresent()
         || find(Settings.OIDC_ISSUER).isPresent()
         || find(Settings.TLS_CLIENT_CA).isPresent();
+  }
+
+  /** Returns the location of the bucket, or empty if the setting is absent or {@code off}. */
+  public Optional<BucketUrl> bucket() {
+    return find(Settings.BUCKET).flatMap(url -> url);
   }
 
   /**

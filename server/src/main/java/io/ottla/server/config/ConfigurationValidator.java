@@ -268,12 +268,11 @@ final class ConfigurationValidator {
             Settings.BACKUP_RETENTION,
             Settings.TIERING_LOCAL_RETENTION,
             Settings.TIERING_CACHE)) {
-      if (!hasDefaultValue(configuration, setting)) {
-        checkRequires(configuration, setting, Settings.BUCKET, errors);
+      if (!hasDefaultValue(configuration, setting) && configuration.bucket().isEmpty()) {
+        errors.add(configuration.errorMessage(setting, "requires bucket to be set to a location"));
       }
     }
-    if (configuration.find(Settings.BUCKET).orElse(null)
-        instanceof BucketUrl.Directory(Path bucket)) {
+    if (configuration.bucket().orElse(null) instanceof BucketUrl.Directory(Path bucket)) {
       if (Files.isRegularFile(bucket)) {
         errors.add(
             configuration.errorMessage(Settings.BUCKET, bucket + " is a file, not a directory"));

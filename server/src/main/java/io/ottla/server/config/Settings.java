@@ -284,12 +284,13 @@ public final class Settings {
           "1d",
           "The time within which deleted events leave all files, including the journals.");
 
-  public static final Setting<BucketUrl> BUCKET =
+  public static final Setting<Optional<BucketUrl>> BUCKET =
       defineOptional(
           "bucket",
-          ValueType.bucket(),
+          ValueType.orOff(ValueType.bucket()),
           "The location for continuous backup and tiered storage: s3://NAME/PREFIX, or a directory"
-              + " on another disk. Must be the same on all nodes.");
+              + " on another disk. Must be the same on all nodes. A server that has had a bucket"
+              + " needs off to start without one.");
 
   public static final Setting<Duration> BACKUP_INTERVAL =
       define(

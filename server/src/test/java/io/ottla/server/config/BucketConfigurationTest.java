@@ -37,7 +37,7 @@ class BucketConfigurationTest {
 
     Configuration read = TestConfigurations.of("--config", file.toString());
 
-    assertThat(read.get(Settings.BUCKET)).hasToString(url);
+    assertThat(read.bucket().orElseThrow()).hasToString(url);
     assertThat(read.get(Settings.TIERING_LOCAL_RETENTION)).isEmpty();
   }
 
