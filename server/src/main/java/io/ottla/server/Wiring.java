@@ -156,7 +156,7 @@ final class Wiring {
         .map(
             url ->
                 new BucketSettings(
-                    Bucket.open(url),
+                    Bucket.openConfigured(url),
                     configuration.get(Settings.BACKUP_INTERVAL),
                     configuration.get(Settings.BACKUP_RETENTION),
                     configuration.get(Settings.TIERING_LOCAL_RETENTION),

@@ -3,6 +3,7 @@ package io.ottla.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.testkit.BucketDirectories;
 import io.ottla.testkit.FreePorts;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -143,6 +144,7 @@ class NewServerTest {
   @Tag("soak")
   void serverThatLostItsDiskCreatesNoDefaultCluster(@TempDir Path bucket, @TempDir Path newDisk)
       throws Exception {
+    BucketDirectories.initialize(bucket);
     try (var server = InProcessServer.start(directory, "--bucket=" + bucket)) {
       server.post("/cluster", "{'name':'shop','num_brokers':1}").expect(201);
       server.post("/topic", "{'name':'t'}").expect(201);

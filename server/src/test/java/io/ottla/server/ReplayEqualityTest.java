@@ -13,6 +13,7 @@ import io.ottla.storage.bucket.DirectoryStore;
 import io.ottla.storage.bucket.ObjectInfo;
 import io.ottla.storage.bucket.ObjectStore;
 import io.ottla.testkit.Api;
+import io.ottla.testkit.BucketDirectories;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -47,6 +48,7 @@ class ReplayEqualityTest {
 
   @BeforeEach
   void start() throws Exception {
+    BucketDirectories.initialize(directory.resolve("bucket"));
     server =
         InProcessServer.start(
             directory.resolve("data"),

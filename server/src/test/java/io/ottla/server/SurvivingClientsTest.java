@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
 import io.ottla.testkit.Api;
+import io.ottla.testkit.BucketDirectories;
 import io.ottla.testkit.FreePorts;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -38,6 +39,7 @@ class SurvivingClientsTest {
 
   @BeforeAll
   static void start(@TempDir Path directory) throws Exception {
+    BucketDirectories.initialize(directory.resolve("bucket"));
     server =
         InProcessServer.start(
             directory.resolve("data"),

@@ -30,6 +30,7 @@ import picocli.CommandLine.Parameters;
     description = "Manages backups.",
     mixinStandardHelpOptions = true,
     subcommands = {
+      BackupCommands.Init.class,
       BackupCommands.Status.class,
       BackupCommands.Now.class,
       OfflineBackupCommand.Verify.class,
@@ -45,6 +46,17 @@ public final class BackupCommands {
       return new Step(progress.phase(), progress.doneBytes(), progress.totalBytes());
     } catch (OttlaException e) {
       return new Step("waiting for the server");
+    }
+  }
+
+  @Command(
+      name = "init",
+      description = "Makes the server's configured directory a bucket. Mount its volume first.")
+  static final class Init extends AdminCommand {
+    @Override
+    protected void run(OttlaAdmin admin) {
+      admin.backups().initialize();
+      report("the bucket is ready");
     }
   }
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.testkit.Api;
+import io.ottla.testkit.BucketDirectories;
 import io.ottla.testkit.FreePorts;
 import io.ottla.testkit.PackagedServer;
 import io.ottla.testkit.ServerProcess;
@@ -94,6 +95,7 @@ class SmallDiskIT {
   }
 
   private static ServerProcess start(Path directory, TmpfsDisk disk, int port) throws Exception {
+    BucketDirectories.initialize(directory.resolve("bucket"));
     PackagedServer packaged = PackagedServer.find(Path.of("../.."));
     List<String> arguments =
         List.of(

@@ -8,6 +8,7 @@ import io.ottla.benchmarks.load.PositiveCount;
 import io.ottla.benchmarks.load.RequestRing;
 import io.ottla.benchmarks.load.Scenario;
 import io.ottla.testkit.Api;
+import io.ottla.testkit.BucketDirectories;
 import io.ottla.testkit.DirectoryTrees;
 import io.ottla.testkit.LoadPause;
 import io.ottla.testkit.LocalNodes;
@@ -119,6 +120,7 @@ final class BackupBench implements Callable<Integer> {
         Files.createTempDirectory(Files.createDirectories(Path.of("ottla-data")), "bench-bucket-")
             .toAbsolutePath();
     Path bucket = directory.resolve("bucket");
+    BucketDirectories.initialize(bucket);
     String bucketOption = "--bucket=" + Objects.requireNonNullElse(bucketUrl, bucket.toString());
     try {
       String endOffsets;

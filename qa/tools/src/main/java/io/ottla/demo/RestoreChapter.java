@@ -1,6 +1,7 @@
 package io.ottla.demo;
 
 import io.ottla.testkit.Api;
+import io.ottla.testkit.BucketDirectories;
 import io.ottla.testkit.DirectoryTrees;
 import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
@@ -44,6 +45,7 @@ final class RestoreChapter {
     report.chapter("Another server loses its disk, and is restored from its bucket");
     var command = ServerProcess.Command.inNewDirectory("demo-restore-");
     Path directory = command.workingDirectory();
+    BucketDirectories.initialize(directory.resolve("bucket"));
     command = command.withArguments("--bucket", directory.resolve("bucket").toString());
     report.line("bucket     " + directory.resolve("bucket"));
     try (ServerProcess server = ServerProcess.start(command, Wait.TIMEOUT);

@@ -8,6 +8,7 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.storage.bucket.Bucket;
 import io.ottla.storage.bucket.BucketException;
 import io.ottla.storage.bucket.ObjectStore;
+import io.ottla.storage.bucket.UninitializedBucketException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -34,10 +35,18 @@ public final class BackupNames {
 
   private BackupNames() {}
 
-  /** Returns an error if the bucket is known to have a live backup of a cluster with this name. */
+  /**
+   * Returns an error if the bucket is known to have a live backup of a cluster with this name, or
+   * if it is a directory that may not be mounted.
+   */
   public static Optional<ServiceError> checkUnused(ObjectStore bucket, String name) {
-    if (!isTrueInTime(() -> hasBackup(bucket, name::equals, BackupManifest::isLive))) {
-      return Optional.empty();
+    try {
+      if (!start(() -> hasBackup(bucket, name::equals, BackupManifest::isLive), TIMEOUT).join()) {
+        return Optional.empty();
+      }
+    } catch (CompletionException e) {
+      LOG.debug("the bucket is unavailable", e);
+      return checkInitialized(e);
     }
     String detail =
         "bucket %s has a backup of cluster %s: ".formatted(bucket.location(), name)
@@ -61,6 +70,10 @@ public final class BackupNames {
       obstacle = "bucket %s has a backup: run 'ottla restore'".formatted(bucket.location());
     } catch (CompletionException e) {
       LOG.debug("the bucket is unavailable", e);
+      Optional<ServiceError> uninitialized = checkInitialized(e);
+      if (uninitialized.isPresent()) {
+        return uninitialized;
+      }
       obstacle =
           e.getCause() instanceof UnsupportedArchiveException unsupported
               ? String.valueOf(unsupported.getMessage())
@@ -73,6 +86,15 @@ public final class BackupNames {
     return Optional.of(ServiceError.of(ErrorCode.NOT_READY, detail));
   }
 
+  private static Optional<ServiceError> checkInitialized(CompletionException failure) {
+    return failure.getCause() instanceof UninitializedBucketException uninitialized
+        ? Optional.of(
+            ServiceError.of(
+                ErrorCode.NOT_READY,
+                "no cluster can be created, because " + uninitialized.getMessage()))
+        : Optional.empty();
+  }
+
   private static boolean hasClusterToRestore(Bucket bucket)
       throws IOException, InterruptedException {
     if (!bucket.listings().tryAcquire(DEFAULT_CLUSTER_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
@@ -81,9 +103,6 @@ public final class BackupNames {
     Predicate<BackupManifest> wasContinuous =
         newest -> newest.kind() != BackupManifest.Kind.STANDALONE;
     try {
-      return hasBackup(bucket, _ -> true, wasContinuous);
-    } catch (BucketException e) {
-      bucket.probe(); // A directory does not exist before its first write.
       return hasBackup(bucket, _ -> true, wasContinuous);
     } finally {
       bucket.listings().release();

@@ -23,6 +23,7 @@ public enum OperationType {
   FEATURE_UPGRADE("feature.upgrade"),
   BACKUP_CREATE("backup.create"),
   BACKUP_DELETE("backup.delete"),
+  BACKUP_INIT("backup.init"),
   BACKUP_LIST("backup.list"),
   CLUSTER_RESTORE("cluster.restore"),
   TOPIC_RESTORE("topic.restore"),

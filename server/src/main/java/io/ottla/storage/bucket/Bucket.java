@@ -3,6 +3,7 @@ package io.ottla.storage.bucket;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.Path;
 import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
@@ -69,6 +70,24 @@ public final class Bucket implements ObjectStore {
   /** Returns the bucket at a location, without any I/O. */
   public static Bucket open(BucketUrl url) {
     return new Bucket(url.open());
+  }
+
+  /**
+   * Returns the bucket of a server, without any I/O. If it is a directory, its requests fail until
+   * {@link #initialize} has been called on any server, and while its volume is not mounted.
+   */
+  public static Bucket openConfigured(BucketUrl url) {
+    return url instanceof BucketUrl.Directory(Path path)
+        ? new Bucket(DirectoryStore.requiringMarker(path))
+        : open(url);
+  }
+
+  /** Makes a directory a bucket, and probes the store. Idempotent, and changes no object. */
+  public void initialize() throws IOException {
+    if (store instanceof DirectoryStore directory) {
+      directory.createMarker();
+    }
+    probe();
   }
 
   @Override

@@ -43,7 +43,9 @@ import java.util.stream.Stream;
  * on NFS. Only the owner may read the files.
  *
  * <p>The directory is created by the first write. If it disappears later, as when a volume is
- * unmounted, requests fail instead of creating it again or reporting missing objects.
+ * unmounted, requests fail instead of creating it again or reporting missing objects. A new process
+ * cannot know that, so the store of a server's bucket also requires the empty file {@code
+ * .ottla-bucket}; see {@link #requiringMarker}.
  */
 public final class DirectoryStore implements ObjectStore {
   /** An upload that has not grown for this long was left by a process that crashed. */
@@ -59,18 +61,46 @@ public final class DirectoryStore implements ObjectStore {
 
   private static final int MAX_LINK_ATTEMPTS = 100;
   private static final String UNMOUNTED_MESSAGE = "the directory was removed or unmounted";
+  private static final String MARKER = ".ottla-bucket";
 
   private final Disk disk = new SystemDisk();
   private final Path root;
   private final Path uploads;
+  private final boolean requiresMarker;
   private volatile boolean isInitialized;
 
   /** Once the directory has had content, an empty one is taken for an unmounted volume. */
   private volatile boolean hasSeenContent;
 
   public DirectoryStore(Path root) {
+    this(root, false);
+  }
+
+  private DirectoryStore(Path root, boolean requiresMarker) {
+    this.requiresMarker = requiresMarker;
     this.root = root.toAbsolutePath().normalize();
     this.uploads = this.root.resolve(".uploads");
+  }
+
+  /**
+   * Returns a store whose requests fail with {@link UninitializedBucketException} while the
+   * directory lacks the file that {@link #createMarker} creates.
+   */
+  static DirectoryStore requiringMarker(Path root) {
+    return new DirectoryStore(root, true);
+  }
+
+  /** Durably marks the directory as a bucket, and creates it if necessary. Idempotent. */
+  void createMarker() throws IOException {
+    callWithoutMarker(
+        "create " + MARKER,
+        () -> {
+          disk.createDirectoriesDurably(uploads);
+          if (!disk.exists(root.resolve(MARKER))) {
+            disk.writeDurably(root.resolve(MARKER), new byte[0]);
+          }
+          return root;
+        });
   }
 
   @Override
@@ -323,7 +353,14 @@ public final class DirectoryStore implements ObjectStore {
     return root.resolve(ObjectKeys.requireValid(key));
   }
 
+  private void requireMarker() throws IOException {
+    if (requiresMarker && attributesOf(root.resolve(MARKER)).isEmpty()) {
+      throw new UninitializedBucketException(root);
+    }
+  }
+
   private void requireMounted() throws IOException {
+    requireMarker();
     if (hasSeenContent && !disk.exists(uploads) && isRootEmpty()) {
       throw new IOException(UNMOUNTED_MESSAGE);
     }
@@ -354,6 +391,15 @@ public final class DirectoryStore implements ObjectStore {
   }
 
   private <T> T call(String action, StoreThreads.Task<T> task) throws IOException {
+    return callWithoutMarker(
+        action,
+        () -> {
+          requireMarker();
+          return task.run();
+        });
+  }
+
+  private <T> T callWithoutMarker(String action, StoreThreads.Task<T> task) throws IOException {
     try {
       return StoreThreads.call(task);
     } catch (UncheckedIOException e) {

@@ -3,9 +3,10 @@ package io.ottla.cluster.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.storage.bucket.Bucket;
-import io.ottla.storage.bucket.DirectoryStore;
+import io.ottla.storage.bucket.BucketUrl;
 import io.ottla.storage.bucket.FaultyStore;
 import io.ottla.storage.bucket.MemoryStore;
+import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,8 +24,11 @@ class BackupNamesTest {
   }
 
   @Test
-  void newDirectoryHasNothingToRestore(@TempDir Path parent) {
-    var bucket = new Bucket(new DirectoryStore(parent.resolve("new")));
+  void newDirectoryHasNothingToRestoreOnceItIsInitialized(@TempDir Path parent) throws IOException {
+    Bucket bucket = Bucket.openConfigured(new BucketUrl.Directory(parent.resolve("new")));
+    assertThat(BackupNames.checkNothingToRestore(bucket)).isPresent();
+
+    bucket.initialize();
 
     assertThat(BackupNames.checkNothingToRestore(bucket)).isEmpty();
   }

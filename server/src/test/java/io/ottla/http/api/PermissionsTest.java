@@ -58,6 +58,7 @@ class PermissionsTest {
       POST /cluster/none/backup | o
       POST /cluster/none/backup?to=s3://name%3Fendpoint=http://host |
       GET /backup | o
+      POST /backup/init | o
       POST /backup/list?from=/none | o
       DELETE /backup/none | o
       GET /backup/none/progress | o

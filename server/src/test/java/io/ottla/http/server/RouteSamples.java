@@ -141,6 +141,7 @@ final class RouteSamples {
       POST /cluster/none/brokers/1/start
       POST /cluster/none/backup
       GET /backup
+      POST /backup/init
       POST /backup/list {"from":"/none"}
       DELETE /backup/none
       GET /backup/none/progress

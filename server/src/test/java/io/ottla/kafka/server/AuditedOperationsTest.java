@@ -183,6 +183,8 @@ class AuditedOperationsTest {
         changed backup.create c1/c1 to=$backup
       POST /cluster/c1/backup?to=s3://id:s3cr3t@bucket
         failed request / invalid_request
+      POST /backup/init
+        failed backup.init / no_bucket
       POST /backup/list?from=$backup
         revealed backup.list / from=$backup
       POST /restore?from=$backup&topics=m&as=restored

@@ -62,6 +62,7 @@ class ForeignObjectsTest {
       GET /cluster/c1/check
       POST /cluster/c1/backup
       GET /backup
+      POST /backup/init
       POST /backup/list?from=/none
       DELETE /backup/c1
       GET /backup/c1/progress

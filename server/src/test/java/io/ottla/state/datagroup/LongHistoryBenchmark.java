@@ -9,6 +9,7 @@ import io.ottla.storage.log.LogCheckpoint;
 import io.ottla.storage.segment.RemoteSegment;
 import io.ottla.storage.segment.SegmentSummary;
 import io.ottla.testkit.Api;
+import io.ottla.testkit.BucketDirectories;
 import io.ottla.testkit.FreePorts;
 import io.ottla.testkit.PackagedServer;
 import io.ottla.testkit.ServerProcess;
@@ -87,6 +88,7 @@ class LongHistoryBenchmark {
 
   private ServerProcess startServer() throws Exception {
     PackagedServer packaged = PackagedServer.find(Path.of(".."));
+    BucketDirectories.initialize(directory.resolve("bucket"));
     List<String> arguments =
         List.of(
             "--port=" + FreePorts.find(1).getFirst(),

@@ -25,6 +25,14 @@ public final class Backups {
   }
 
   /**
+   * Makes the server's configured directory a bucket, and checks that the server can use it. An
+   * {@code s3://} location is only checked. Idempotent.
+   */
+  public void initialize() {
+    send(Request.post("backup", "init"), ClusterClient.TIMEOUT);
+  }
+
+  /**
    * {@return the backups at a location}
    *
    * @param from the location; null for the server's bucket

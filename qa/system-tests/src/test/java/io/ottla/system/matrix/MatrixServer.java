@@ -8,6 +8,7 @@ import io.ottla.security.authorization.Permissions;
 import io.ottla.security.token.TokenFile;
 import io.ottla.security.token.Tokens;
 import io.ottla.state.limit.StateKind;
+import io.ottla.testkit.BucketDirectories;
 import io.ottla.testkit.FreePorts;
 import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.PackagedServer;
@@ -167,6 +168,7 @@ final class MatrixServer implements AutoCloseable {
     arguments.addAll(List.of("--port", Integer.toString(httpPort)));
     arguments.addAll(List.of("--kafka-port", Integer.toString(admin.kafkaPort())));
     arguments.addAll(List.of("--data-dir", "data", "--tokens", "tokens.json"));
+    BucketDirectories.initialize(directory.resolve("bucket"));
     arguments.addAll(List.of("--bucket", directory.resolve("bucket").toString()));
     arguments.addAll(List.of("--kafka-advertised", "127.0.0.1"));
     var command =

@@ -1,5 +1,6 @@
 package io.ottla.torture.combined;
 
+import io.ottla.testkit.BucketDirectories;
 import io.ottla.testkit.LoadPause;
 import io.ottla.torture.combined.RestoredState.Rollback;
 import io.ottla.torture.history.Anomaly;
@@ -57,6 +58,7 @@ final class Restores {
    */
   void execute(int nodeCount, int count, int rollbackCount, List<String> jvmOptions)
       throws IOException, InterruptedException {
+    BucketDirectories.initialize(directory.resolve("bucket"));
     List<String> sourceOptions = new ArrayList<>(jvmOptions);
     if (nodeCount > 1) {
       sourceOptions.add(CutDelayAgent.jvmOption(directory));

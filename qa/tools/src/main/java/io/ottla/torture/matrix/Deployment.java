@@ -1,6 +1,7 @@
 package io.ottla.torture.matrix;
 
 import io.ottla.testkit.Api;
+import io.ottla.testkit.BucketDirectories;
 import io.ottla.testkit.MachineNetwork;
 import io.ottla.torture.nodes.Machine;
 import io.ottla.torture.nodes.NodeUnderTest;
@@ -67,6 +68,7 @@ final class Deployment implements AutoCloseable {
   void start(Path directory, RandomGenerator random) throws IOException, InterruptedException {
     List<Integer> heapsMib = new ArrayList<>(HEAPS_MIB);
     Collections.shuffle(heapsMib, random);
+    BucketDirectories.initialize(directory.resolve("bucket"));
     for (int id : NODES) {
       NodeUnderTest node =
           new NodeUnderTest(

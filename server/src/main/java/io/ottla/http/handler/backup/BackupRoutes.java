@@ -58,6 +58,7 @@ public final class BackupRoutes {
   public List<Route> routes() {
     return List.of(
         Route.of("GET", "/backup", this::list).requires(OPERATE),
+        Route.of("POST", "/backup/init", this::initialize).requires(OPERATE),
         Route.of("POST", "/backup/list", this::listAt).requires(OPERATE),
         Route.of("DELETE", "/backup/{name}", this::delete).requires(OPERATE),
         Route.of("GET", "/backup/{name}/progress", this::progress).requires(OPERATE),
@@ -114,6 +115,13 @@ public final class BackupRoutes {
             listing.bucket(),
             listing.clusters().stream().map(BackupEntryJson::of).toList(),
             listing.error()));
+  }
+
+  /** {@code POST /backup/init}: makes the configured location a bucket. */
+  private Reply initialize(Request request) throws InvalidJsonException, ProblemException {
+    request.fields(Set.of());
+    orProblem(services.backups().initialize());
+    return Reply.noContent();
   }
 
   /** {@code DELETE /backup/{name}}: deletes the backup of a cluster that no longer exists. */

@@ -105,6 +105,21 @@ public final class Backups {
     }
   }
 
+  /** Makes the configured location a bucket, and checks that the server can use it. Idempotent. */
+  public ServiceResult<Done> initialize() {
+    var audit = AuditedOperation.begin(OperationType.BACKUP_INIT, "");
+    return audit.end(requireBucket().then(Backups::initialize));
+  }
+
+  private static ServiceResult<Done> initialize(Bucket bucket) {
+    try {
+      bucket.initialize();
+      return ServiceResult.ok(Done.DONE);
+    } catch (IOException e) {
+      return unavailable(e);
+    }
+  }
+
   /**
    * Blocks until the configured bucket has everything that the cluster has acknowledged.
    *

@@ -266,6 +266,31 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
 
+  /backup/init:
+    post:
+      operationId: initializeBucket
+      tags: [Operating]
+      summary: Make the configured directory a bucket
+      description: |
+        A server uses a directory only after this request, so that it never takes an empty mount point for its bucket. An `s3://` location
+        does not need it, and is only tested. The request changes no backup, and can be repeated.
+      responses:
+        '204':
+          description: The server can use the bucket
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409':
+          description: |
+            - `no_bucket`: the server has no `bucket` setting.
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [no_bucket]
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
   /backup/list:
     post:
       operationId: listBackupsAt
