@@ -65,6 +65,26 @@ class BackupCommandsTest {
   }
 
   @Test
+  void restoreNamesTheOwnerThatCanBeRetired() {
+    shell.server.stub("POST /restore", 201, POINT);
+    shell.server.stub(
+        "GET /backup/c1/owners",
+        200,
+        """
+        {"owners":[{"id":"old","state":"expired","local":false,"lease_until":"2026-01-31T10:00:00Z"},
+        {"id":"new","state":"active","local":true,"lease_until":"2026-01-31T11:00:00Z"}]}
+        """);
+    shell.server.stub("DELETE /backup/c1/owners/old", 204, "");
+
+    assertThat(shell.run("restore").err())
+        .contains("ottla backup retire c1 old")
+        .doesNotContain("c1 new");
+    assertThat(shell.run("backup", "owners", "c1").out()).contains("old", "expired", "elsewhere");
+    assertThat(shell.run("backup", "retire", "c1", "old", "--yes").exitCode()).isZero();
+    assertThat(shell.server.requests()).contains("DELETE /backup/c1/owners/old");
+  }
+
+  @Test
   void restoreOfTopicsReportsWhatQueuesDo() {
     shell.server.stub(
         "POST /restore",

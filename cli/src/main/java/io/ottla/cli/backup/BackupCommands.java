@@ -8,6 +8,7 @@ import io.ottla.cli.terminal.Confirmation;
 import io.ottla.cli.terminal.Table;
 import io.ottla.client.OttlaException;
 import io.ottla.client.admin.BackupListing;
+import io.ottla.client.admin.BackupOwners;
 import io.ottla.client.admin.BackupProgress;
 import io.ottla.client.admin.ClusterDescription;
 import io.ottla.client.admin.OttlaAdmin;
@@ -17,6 +18,7 @@ import io.ottla.storage.bucket.BucketUrl;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -35,6 +37,8 @@ import picocli.CommandLine.Parameters;
       BackupCommands.Now.class,
       OfflineBackupCommand.Verify.class,
       OfflineBackupCommand.Copy.class,
+      BackupCommands.Owners.class,
+      BackupCommands.Retire.class,
       BackupCommands.Delete.class
     })
 public final class BackupCommands {
@@ -160,6 +164,69 @@ public final class BackupCommands {
                 : "the server has several clusters: select one with --cluster");
       }
       return clusters.getFirst().name();
+    }
+  }
+
+  @Command(name = "owners", description = "Lists the clusters that may still need a backup.")
+  static final class Owners extends AdminCommand {
+    @Parameters(paramLabel = "CLUSTER", description = "The cluster, as backup status shows it.")
+    private String name;
+
+    @Override
+    protected void run(OttlaAdmin admin) {
+      BackupOwners listing = admin.backups().owners(name);
+      Table table = new Table("OWNER", "STATE", "RUNS", "LEASE UNTIL");
+      for (BackupOwners.Owner owner : listing.owners()) {
+        table.addRow(
+            owner.id(), owner.state(), owner.isLocal() ? "here" : "elsewhere", owner.leaseUntil());
+      }
+      print(listing.json(), () -> table.print(console()));
+    }
+  }
+
+  @Command(
+      name = "retire",
+      description = "Declares that an earlier owner of a backup will never run again.")
+  static final class Retire extends AdminCommand {
+    @Parameters(
+        index = "0",
+        paramLabel = "CLUSTER",
+        description = "The cluster, as backup status shows it.")
+    private String name;
+
+    @Parameters(
+        index = "1",
+        paramLabel = "OWNER",
+        description = "The owner, as backup owners shows it.")
+    private String owner;
+
+    @Mixin private Confirmation confirmation;
+
+    @Override
+    protected void run(OttlaAdmin admin) {
+      confirm(
+          confirmation,
+          () ->
+              "If owner "
+                  + owner
+                  + " runs again, it may have lost its offloaded events. Retire it?");
+      admin.backups().retire(name, owner);
+      report("retired owner " + owner + " of the backup of cluster " + name);
+    }
+  }
+
+  /** Tells the operator how to retire the owners that a restore has replaced. Never fails. */
+  static void reportEarlierOwners(OttlaAdmin admin, String name, Consumer<String> messages) {
+    try {
+      admin.backups().owners(name).owners().stream()
+          .filter(owner -> !owner.isLocal())
+          .forEach(
+              owner ->
+                  messages.accept(
+                      "the bucket keeps the segments of an earlier server. Once that is gone for"
+                          + " good, run: ottla backup retire %s %s".formatted(name, owner.id())));
+    } catch (OttlaException e) {
+      messages.accept("cannot list the earlier owners of the backup: " + e.getMessage());
     }
   }
 

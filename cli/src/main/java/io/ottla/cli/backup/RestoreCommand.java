@@ -52,7 +52,7 @@ public final class RestoreCommand extends AdminCommand {
   @Option(
       names = "--take-over",
       description =
-          "Proceed although another server still writes this backup, and fence that server's"
+          "Proceed although another server holds the lease on this backup, and fence that server's"
               + " backup.")
   private @Nullable Boolean takesOver;
 
@@ -110,6 +110,10 @@ public final class RestoreCommand extends AdminCommand {
       console()
           .printMessage(
               "restored cluster %s as of %s".formatted(restored.cluster(), restored.time()));
+      if (from == null && !Boolean.TRUE.equals(isDrill)) {
+        String name = cluster == null ? restored.cluster() : cluster;
+        BackupCommands.reportEarlierOwners(admin, name, console()::printMessage);
+      }
     } else {
       reportTopics(restored);
     }

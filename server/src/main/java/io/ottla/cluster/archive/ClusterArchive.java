@@ -402,6 +402,8 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
                     onDeleted.accept(object.sizeBytes());
                   }
                 }));
+    var leases = new OwnerLeases(this);
+    leases.delete(leases.list());
     delete(newest);
   }
 }

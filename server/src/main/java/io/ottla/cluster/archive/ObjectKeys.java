@@ -15,6 +15,7 @@ import java.util.regex.Pattern;
  * snapshot/<group>/<index>.json-<generation>-<random>
  * snapshot/<group>/<index>.checkpoint-<generation>-<random>
  * segment/<topic id>/<partition>/<file name>-<generation>-<random>
+ * owner/...                                           see OwnerLease
  * }</pre>
  *
  * <p>The <em>generation</em> of an object is the number of the newest manifest when its upload
@@ -23,6 +24,7 @@ import java.util.regex.Pattern;
  */
 public final class ObjectKeys {
   static final String MANIFESTS = "manifest/";
+  static final String SEGMENTS = "segment/";
 
   static final long MAX_MANIFEST = 999_999_999_999L;
   private static final Pattern MANIFEST = Pattern.compile("manifest/(\\d{12})\\.json");
@@ -53,7 +55,7 @@ public final class ObjectKeys {
 
   /** Returns an unused key for a file of a partition. It names no group, so it outlasts splits. */
   public static String newFile(UUID topicId, int partition, String name, long generation) {
-    return "segment/" + topicId + "/" + partition + "/" + name + "-" + uniqueSuffix(generation);
+    return SEGMENTS + topicId + "/" + partition + "/" + name + "-" + uniqueSuffix(generation);
   }
 
   private static String uniqueSuffix(long generation) {

@@ -43,6 +43,7 @@ final class BackupCoordinator {
   private final BucketSettings settings;
   private final long term;
   private final Executor executor;
+  private final LeaseHolder lease;
 
   /** The time between garbage collections, and between the snapshots of a group that changes. */
   private final Duration period;
@@ -87,6 +88,7 @@ final class BackupCoordinator {
     this.settings = settings;
     this.term = term;
     this.executor = executor;
+    this.lease = new LeaseHolder(host, settings);
     this.period = Collections.min(List.of(MAX_PERIOD, settings.backupRetention()));
     this.status = inherited;
     this.caughtUpAtMs = host.clock().millis() - inherited.lagMs();
@@ -111,6 +113,11 @@ final class BackupCoordinator {
   /** Stops a garbage collection in progress. */
   void close() {
     isClosed = true;
+  }
+
+  /** Lets another server restore the cluster without force. No round may run or follow. */
+  void releaseLease() {
+    lease.release();
   }
 
   /**
@@ -142,6 +149,9 @@ final class BackupCoordinator {
 
   private BackupSession openSession(boolean takesOver) throws IOException {
     ManifestWriter writer = ManifestWriter.open(host, settings.bucket(), term, takesOver);
+    if (takesOver) {
+      lease.onTakeOver();
+    }
     long recentMs = host.clock().millis() - period.toMillis() / COLLECTION_RETRIES;
     if (writer
         .base()
@@ -173,6 +183,7 @@ final class BackupCoordinator {
     long startMs = host.clock().millis();
     current.settle();
     finishCollection(current);
+    lease.renewIfDue(current.writer());
     current.prepare(period, isForced);
     isBehind = current.hasNewEntries();
     if (!current.isReady()) {
@@ -181,6 +192,9 @@ final class BackupCoordinator {
     OptionalLong newMark = nextLowWaterMark(current);
     if (newMark.isPresent()) {
       recollectAtMs = 0; // Set first, because the manifest may be committed by a later round.
+    }
+    if (current.hasNewSnapshot()) {
+      lease.coverUploads(current.writer());
     }
     Optional<BackupManifest> manifest = Optional.empty();
     if (isForced || isBehind || current.hasNewSnapshot() || newMark.isPresent()) {
@@ -226,8 +240,8 @@ final class BackupCoordinator {
   private void startCollection(ClusterArchive archive, BackupManifest newest) {
     recollectAtMs = Long.MAX_VALUE;
     collection = new CompletableFuture<>();
-    PolledTasks.run(
-        executor, collection, new GarbageCollection(archive, newest, () -> isClosed)::run);
+    var pass = new GarbageCollection(archive, newest, participants.cluster(), () -> isClosed);
+    PolledTasks.run(executor, collection, pass::run);
   }
 
   /** After new damage, takes snapshots and then checks again. */
@@ -262,6 +276,7 @@ final class BackupCoordinator {
     consecutiveFailures++;
     if (failure.cause() == BackupException.Cause.FENCED) {
       report(BackupStatus.State.FENCED, Optional.of(failure.message()));
+      lease.renewWhileFenced();
     } else if (failure.cause() == BackupException.Cause.BUCKET
         || consecutiveFailures > QUIET_FAILURES) {
       report(BackupStatus.State.FAILING, Optional.of(failure.message()));

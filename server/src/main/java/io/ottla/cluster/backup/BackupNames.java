@@ -2,6 +2,7 @@ package io.ottla.cluster.backup;
 
 import io.ottla.cluster.archive.BackupManifest;
 import io.ottla.cluster.archive.ClusterArchive;
+import io.ottla.cluster.archive.OwnerLeases;
 import io.ottla.cluster.archive.UnsupportedArchiveException;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
@@ -121,17 +122,23 @@ public final class BackupNames {
   }
 
   /**
-   * Writes the last manifest of a deleted cluster, unless the backup is not its own.
+   * Deletes the leases of a deleted cluster and writes its last manifest, unless the backup is not
+   * its own.
    *
    * @param writer a writer of this process. The writers in the metadata prove nothing, because a
    *     clone has those of the original
    */
-  static void release(ClusterArchive archive, UUID writer, long nowMs) {
+  static void release(ClusterArchive archive, UUID clusterId, UUID writer, long nowMs) {
     Callable<Boolean> markDeleted =
         () -> {
           Optional<BackupManifest> own;
           do { // The last coordinator may still have had a manifest in flight.
             own = archive.newest().filter(newest -> newest.writer().equals(writer));
+            if (own.isPresent()) {
+              var leases = new OwnerLeases(archive);
+              leases.delete(
+                  leases.list().stream().filter(lease -> lease.isOfWriter(clusterId)).toList());
+            }
           } while (own.isPresent() && !archive.commitFirst(own.get().deleted(nowMs)));
           return true;
         };

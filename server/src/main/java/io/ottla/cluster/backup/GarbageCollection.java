@@ -7,6 +7,8 @@ import io.ottla.cluster.archive.DamagedArchiveException;
 import io.ottla.cluster.archive.GroupCut;
 import io.ottla.cluster.archive.ObjectKeys;
 import io.ottla.cluster.archive.ObjectRef;
+import io.ottla.cluster.archive.OwnerLease;
+import io.ottla.cluster.archive.OwnerLeases;
 import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.WalObject;
 import io.ottla.platform.concurrent.ParallelIo;
@@ -18,9 +20,12 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.stream.LongStream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * One pass that deletes the objects of expired restore points, and checks that those of the newest
@@ -30,12 +35,17 @@ import java.util.stream.LongStream;
  * and no manifest from that mark on needs it. A later manifest references only objects of those
  * manifests, or of a generation at or above the mark. A deletion is therefore safe however late it
  * arrives, even from a writer that has been fenced.
+ *
+ * <p>An earlier owner of the backup may still read segments that no such manifest needs, so those
+ * that its {@link OwnerLease} protects are kept too.
  */
 final class GarbageCollection {
+  private static final Logger LOG = LoggerFactory.getLogger(GarbageCollection.class);
   private static final int MANIFESTS_PER_BATCH = 128;
 
   private final ClusterArchive archive;
   private final BackupManifest newest;
+  private final UUID clusterId;
   private final BooleanSupplier isCancelled;
 
   /** The keys below the low-water mark that are still needed. */
@@ -51,8 +61,11 @@ final class GarbageCollection {
    * Creates a pass.
    *
    * @param newest a committed manifest, whose low-water mark applies
+   * @param clusterId the internal id of the cluster that wrote it
    */
-  GarbageCollection(ClusterArchive archive, BackupManifest newest, BooleanSupplier isCancelled) {
+  GarbageCollection(
+      ClusterArchive archive, BackupManifest newest, UUID clusterId, BooleanSupplier isCancelled) {
+    this.clusterId = clusterId;
     this.archive = archive;
     this.newest = newest;
     this.memory = new ArchiveMemory(archive);
@@ -84,6 +97,7 @@ final class GarbageCollection {
       throw BackupException.retriable("a later garbage collection has begun");
     }
     boolean mayDelete = damaged.isEmpty();
+    List<OwnerLease> others = findOtherOwners();
     archive.forEachPage(
         page -> {
           requireNotCancelled();
@@ -93,12 +107,27 @@ final class GarbageCollection {
                 page.stream()
                     .map(ObjectInfo::key)
                     .filter(key -> isBelowMark(key) && !needed.contains(key))
+                    .filter(key -> others.stream().noneMatch(lease -> lease.protects(key)))
                     .toList();
             ParallelIo.forEach(keys, ClusterArchive.PARALLEL_REQUESTS, this::deleteUnlessFence);
           }
         });
     unseen.forEach(object -> damaged.add(object.key()));
     return damaged;
+  }
+
+  private List<OwnerLease> findOtherOwners() throws IOException {
+    List<OwnerLease> others =
+        new OwnerLeases(archive)
+            .list().stream().filter(lease -> !lease.isOfWriter(clusterId)).toList();
+    if (!others.isEmpty()) {
+      LOG.warn(
+          "keeping the segments of earlier owners of the backup, including deleted events, until"
+              + " they are retired with 'ottla backup retire': cluster={} owners={}",
+          archive.name(),
+          others.stream().map(OwnerLease::owner).distinct().toList());
+    }
+    return others;
   }
 
   private void addNewestObjects(Set<ObjectInfo> objects) throws IOException {

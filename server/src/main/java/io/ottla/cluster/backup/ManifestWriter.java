@@ -231,6 +231,14 @@ final class ManifestWriter {
     }
   }
 
+  /** Ends this writer if a manifest has appeared or disappeared, except during a take-over. */
+  void requireNoOtherWriter() throws IOException {
+    if (!isForeign && archive.newestNumber() != newestNumber) {
+      hasEnded = true;
+      throw BackupException.retriable("another writer has changed the newest manifest");
+    }
+  }
+
   /**
    * Creates the next manifest. After a failure, {@link #settle} must succeed before the next call.
    *

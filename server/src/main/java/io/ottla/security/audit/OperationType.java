@@ -25,6 +25,7 @@ public enum OperationType {
   BACKUP_DELETE("backup.delete"),
   BACKUP_INIT("backup.init"),
   BACKUP_LIST("backup.list"),
+  BACKUP_RETIRE("backup.retire"),
   CLUSTER_RESTORE("cluster.restore"),
   TOPIC_RESTORE("topic.restore"),
   TOPIC_CREATE("topic.create"),

@@ -179,7 +179,7 @@ class ArchiveMemoryTest {
 
     /** Returns the number of missing objects. Only manifests and snapshots exist here. */
     private int collect(BackupManifest newest) throws IOException {
-      return new GarbageCollection(archive, newest, () -> false).run().size();
+      return new GarbageCollection(archive, newest, archive.id(), () -> false).run().size();
     }
 
     private ObjectRef segment() {

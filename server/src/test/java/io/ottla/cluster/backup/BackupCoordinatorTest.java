@@ -10,6 +10,8 @@ import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.GroupCut;
 import io.ottla.cluster.archive.ObjectKeys;
 import io.ottla.cluster.archive.ObjectRef;
+import io.ottla.cluster.archive.OwnerLease;
+import io.ottla.cluster.archive.OwnerLeases;
 import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.backup.BackupRequest.Hold;
 import io.ottla.cluster.backup.BackupRequest.UploadSnapshot;
@@ -93,16 +95,53 @@ class BackupCoordinatorTest {
   }
 
   @Test
-  void idleClusterMakesNoRequest() throws IOException {
+  void idleClusterMakesThreeRequestsAMinute() throws IOException {
     int requests = store.requests().size();
 
     for (int round = 0; round < 120; round++) {
       assertThat(cluster.round()).isEmpty();
     }
 
-    assertThat(store.requests()).hasSize(requests);
+    assertThat(store.requests()).hasSize(requests + 3 * 10);
+    assertThat(leases()).singleElement().matches(lease -> lease.isValidAt(cluster.nowMs.get()));
     assertThat(cluster.coordinator().status().lagMs()).isZero();
     assertBackedUp(cluster);
+  }
+
+  private List<OwnerLease> leases() throws IOException {
+    return new OwnerLeases(archive).list();
+  }
+
+  @Test
+  void idleClusterNoticesATakeOverAndShowsThatItStillRuns() throws IOException {
+    BackupManifest newest = archive.manifest(2);
+    archive.commitFirst(newest.takeOver(newest, UUID.randomUUID(), 0, newest.counters()));
+
+    IntStream.range(0, 60).forEach(_ -> cluster.tryRound());
+
+    assertThat(cluster.coordinator().status().state()).isEqualTo(State.FENCED);
+    assertThat(leases())
+        .filteredOn(lease -> lease.isValidAt(cluster.nowMs.get()))
+        .singleElement()
+        .matches(OwnerLease::isFenced);
+  }
+
+  @Test
+  void cloneKeepsTheSegmentsOfItsOriginalUntilThatIsRetired() throws IOException {
+    Content content = Content.of(new byte[1]);
+    ObjectRef inherited = archive.upload(ObjectKeys.newFile(new UUID(0, 0), 0, "a", 0), content);
+    SimulatedCluster clone = cluster.copy(store);
+    clone.writeAndBackUp();
+    assertFenced(cluster);
+    ObjectRef own = archive.upload(ObjectKeys.newFile(new UUID(0, 0), 0, "b", 3), content);
+
+    runForDays(clone, 5);
+    assertThat(archive.contains(inherited)).isTrue();
+    assertThat(archive.contains(own)).isFalse();
+
+    new OwnerLeases(archive).delete(leases().stream().filter(OwnerLease::isFenced).toList());
+    runForDays(clone, 1);
+    assertThat(archive.contains(inherited)).isFalse();
   }
 
   @Test
@@ -258,6 +297,7 @@ class BackupCoordinatorTest {
 
     assertThat(store.requests().stream().skip(before))
         .filteredOn(request -> request.operation() == Operation.CREATE)
+        .filteredOn(request -> !request.key().contains("/owner/"))
         .hasSize(2);
     assertThat(cluster.coordinator().status().state()).isEqualTo(State.FAILING);
     store.heal();
@@ -606,7 +646,8 @@ class BackupCoordinatorTest {
     runForDays(cluster, 4);
     objects.overwrite(
         archive.directory() + "/" + ObjectKeys.manifest(archive.newestNumber() - 1), new byte[3]);
-    List<ObjectInfo> before = objects.list("");
+    List<ObjectInfo> before =
+        objects.list("").stream().filter(object -> !object.key().contains("/owner/")).toList();
 
     runForDays(cluster, 1);
     assertThat(objects.list("")).containsAll(before);

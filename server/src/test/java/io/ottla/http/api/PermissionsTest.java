@@ -61,6 +61,8 @@ class PermissionsTest {
       POST /backup/init | o
       POST /backup/list?from=/none | o
       DELETE /backup/none | o
+      GET /backup/none/owners | o
+      DELETE /backup/none/owners/none | o
       GET /backup/none/progress | o
       GET /restore | o
       POST /restore | o

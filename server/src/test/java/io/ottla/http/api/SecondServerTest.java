@@ -16,9 +16,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 /** Tests that a second server with the same bucket cannot destroy the first one's events. */
 @Tag("merge")
@@ -28,21 +30,25 @@ class SecondServerTest {
   @TempDir private Path directory;
 
   private EmbeddedDeployment open(String name, ObjectStore bucket) throws IOException {
-    Duration interval = Duration.ofMillis(100);
-    return EmbeddedDeployment.open(
-        directory.resolve(name),
-        new BrokerSettings(ReplicationSettings.production(), 100, 50, interval, interval)
-            .withBucket(
-                TieredTopic.eagerSettings(bucket).withBackupRetention(Duration.ofMillis(500))));
+    return open(directory.resolve(name), bucket, Duration.ofMillis(500));
   }
 
-  private static void createHistory(Api api) {
+  static EmbeddedDeployment open(Path data, ObjectStore bucket, Duration retention)
+      throws IOException {
+    Duration interval = Duration.ofMillis(100);
+    return EmbeddedDeployment.open(
+        data,
+        new BrokerSettings(ReplicationSettings.production(), 100, 50, interval, interval)
+            .withBucket(TieredTopic.eagerSettings(bucket).withBackupRetention(retention)));
+  }
+
+  static void createHistory(Api api) {
     api.post("/cluster", "{\"name\":\"c\",\"num_brokers\":1}").ok(201);
     TieredTopic.create(api, "t").awaitOffloaded();
     api.post("/cluster/c/backup", "{}").ok(200);
   }
 
-  private static void assertHistoryIsReadable(Api api) {
+  static void assertHistoryIsReadable(Api api) {
     eventually(
         () ->
             assertThat(valuesOf(new TieredTopic(api, "t").read("offset=0")))
@@ -67,6 +73,70 @@ class SecondServerTest {
 
       replacement.api().post("/restore?take_over=true", "{}").ok(201);
       assertHistoryIsReadable(replacement.api());
+    }
+  }
+
+  @Test
+  void idleServerIsNotTakenOverWithoutForce() throws IOException {
+    try (var production = open(directory.resolve("production"), store, Duration.ofDays(1));
+        var staging = open("staging", store)) {
+      createHistory(production.api());
+
+      assertThat(staging.api().post("/restore", "{}").text()).contains("lease", "--take-over");
+
+      production.api().post("/cluster/c/backup", "{}").ok(200);
+      staging.api().post("/restore?take_over=true", "{}").ok(201);
+    }
+  }
+
+  @Test
+  void eventsOfAStoppedServerSurviveAnyCleanUpUntilItIsRetired() throws IOException {
+    try (var production = open("production", store)) {
+      createHistory(production.api());
+    }
+    List<ObjectInfo> segments = objects("/segment/");
+    try (var staging = open("staging", store)) {
+      Api api = staging.api();
+      api.post("/restore", "{}").ok(201);
+      api.delete("/topic/t").ok(204);
+      awaitCollection(api, store, store.listDirectories("").getFirst());
+      assertThat(objects("/segment/")).containsAnyElementsOf(segments);
+      api.delete("/cluster/c").ok(204);
+      eventually(() -> assertThat(api.get("/backup").text()).contains("deleted"));
+      api.delete("/backup/c").problem(409, "backup_in_use");
+
+      try (var production = open("production", store)) {
+        assertHistoryIsReadable(production.api());
+        eventually(() -> assertThat(owner(api).get("state").asString()).isEqualTo("fenced"));
+        api.delete("/backup/c/owners/" + owner(api).get("id").asString())
+            .problem(409, "backup_in_use");
+      }
+
+      api.delete("/backup/c/owners/" + owner(api).get("id").asString()).ok(204);
+      api.delete("/backup/c").ok(204);
+      assertThat(store.list("")).isEmpty();
+    }
+  }
+
+  private static JsonNode owner(Api api) {
+    JsonNode owners = api.get("/backup/c/owners").ok(200).get("owners");
+    assertThat(owners).hasSize(1);
+    return owners.get(0);
+  }
+
+  private List<ObjectInfo> objects(String part) {
+    return store.list("", "", Integer.MAX_VALUE).stream()
+        .filter(object -> object.key().contains(part))
+        .toList();
+  }
+
+  /** Waits until a whole garbage collection has run after all current snapshots have expired. */
+  static void awaitCollection(Api api, MemoryStore bucket, String backup) throws IOException {
+    String prefix = backup + "/snapshot/1/";
+    for (int pass = 0; pass < 2; pass++) {
+      List<ObjectInfo> snapshots = bucket.list(prefix);
+      api.post("/topic", "{\"name\":\"" + UUID.randomUUID() + "\",\"partitions\":1}").ok(201);
+      eventually(() -> assertThat(bucket.list(prefix)).doesNotContainAnyElementsOf(snapshots));
     }
   }
 }

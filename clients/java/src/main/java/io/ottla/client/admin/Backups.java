@@ -81,6 +81,26 @@ public final class Backups {
   }
 
   /**
+   * {@return the clusters that may need a backup}
+   *
+   * @param name the cluster name, or {@code NAME-ID} if several backups have that name
+   */
+  public BackupOwners owners(String name) {
+    return BackupOwners.of(send(Request.get("backup", name, "owners"), ClusterClient.TIMEOUT));
+  }
+
+  /**
+   * Declares that an owner will never run again, so that the objects that only it needs are
+   * deleted. Fails with {@code backup_in_use} until its lease has expired.
+   *
+   * @param name the cluster name, or {@code NAME-ID} if several backups have that name
+   * @param owner an id from {@link #owners}
+   */
+  public void retire(String name, String owner) {
+    send(Request.delete("backup", name, "owners", owner), ClusterClient.TIMEOUT);
+  }
+
+  /**
    * Returns the progress of a running call of {@link #backUp} or {@link #delete}. Fails with {@code
    * backup_not_found} if there is none.
    *

@@ -18,6 +18,7 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.security.authorization.Action;
 import io.ottla.service.Services;
 import io.ottla.service.admin.backup.BackupListing;
+import io.ottla.service.admin.backup.BackupOwner;
 import io.ottla.service.admin.backup.BackupProgress;
 import io.ottla.service.admin.backup.BackupSelector;
 import io.ottla.service.admin.backup.Backups;
@@ -61,6 +62,8 @@ public final class BackupRoutes {
         Route.of("POST", "/backup/init", this::initialize).requires(OPERATE),
         Route.of("POST", "/backup/list", this::listAt).requires(OPERATE),
         Route.of("DELETE", "/backup/{name}", this::delete).requires(OPERATE),
+        Route.of("GET", "/backup/{name}/owners", this::owners).requires(OPERATE),
+        Route.of("DELETE", "/backup/{name}/owners/{id}", this::retire).requires(OPERATE),
         Route.of("GET", "/backup/{name}/progress", this::progress).requires(OPERATE),
         Route.of("POST", "/cluster/{name}/backup", this::backUp).requires(OPERATE),
         Route.of("GET", "/restore", this::restoreStatus).requires(OPERATE),
@@ -128,6 +131,32 @@ public final class BackupRoutes {
   private Reply delete(Request request) throws InvalidJsonException, ProblemException {
     boolean isForced = request.fields(Set.of("force")).bool("force").orElse(false);
     orProblem(services.backups().delete(request.pathParameter(0), isForced));
+    return Reply.noContent();
+  }
+
+  record OwnersJson(List<OwnerJson> owners) {}
+
+  record OwnerJson(UUID id, String state, boolean local, Instant leaseUntil) {
+    static OwnerJson of(BackupOwner owner) {
+      return new OwnerJson(
+          owner.id(),
+          owner.state().name().toLowerCase(Locale.ROOT),
+          owner.isLocal(),
+          owner.leaseUntil());
+    }
+  }
+
+  /** {@code GET /backup/{name}/owners}: lists the clusters that may need a backup. */
+  private Reply owners(Request request) throws InvalidJsonException, ProblemException {
+    request.fields(Set.of());
+    List<BackupOwner> owners = orProblem(services.backups().owners(request.pathParameter(0)));
+    return Reply.json(200, new OwnersJson(owners.stream().map(OwnerJson::of).toList()));
+  }
+
+  /** {@code DELETE /backup/{name}/owners/{id}}: retires an owner that will never run again. */
+  private Reply retire(Request request) throws InvalidJsonException, ProblemException {
+    request.fields(Set.of());
+    orProblem(services.backups().retire(request.pathParameter(0), request.pathParameter(1)));
     return Reply.noContent();
   }
 

@@ -2,6 +2,8 @@ package io.ottla.service.admin.backup;
 
 import io.ottla.cluster.archive.BackupManifest;
 import io.ottla.cluster.archive.ClusterArchive;
+import io.ottla.cluster.archive.OwnerLease;
+import io.ottla.cluster.archive.OwnerLeases;
 import io.ottla.cluster.archive.UnsupportedArchiveException;
 import io.ottla.cluster.backup.BackupStatus;
 import io.ottla.cluster.backup.ClusterArchiver;
@@ -9,6 +11,7 @@ import io.ottla.cluster.restore.BackupCopier;
 import io.ottla.cluster.restore.RestoreProgress;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.Deployment;
+import io.ottla.platform.concurrent.ParallelIo;
 import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
@@ -23,11 +26,14 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -35,6 +41,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
  * Lists, creates and deletes backups, and tracks the progress of these requests and of restores.
@@ -53,12 +60,14 @@ public final class Backups {
   private final Semaphore externalListings = new Semaphore(MAX_EXTERNAL_LISTINGS, true);
 
   private final Deployment deployment;
+  private final InstantSource clock;
   private final Queue<RunningRequest> running = new ConcurrentLinkedQueue<>();
   private final AtomicBoolean isBusy = new AtomicBoolean();
   private final AtomicReference<RestoreStatus> restoreStatus =
       new AtomicReference<>(RestoreStatus.NONE);
 
-  public Backups(Deployment deployment) {
+  public Backups(Deployment deployment, InstantSource clock) {
+    this.clock = clock;
     this.deployment = deployment;
   }
 
@@ -277,11 +286,81 @@ public final class Backups {
                     + " only copy of its older events; use force to delete it anyway")
                 .formatted(archive.name()));
       }
+      if (!isForced && !new OwnerLeases(archive).list().isEmpty()) {
+        return ServiceResult.rejected(
+            ErrorCode.BACKUP_IN_USE,
+            ("another server has run cluster %1$s, and this backup may hold the only copy of its"
+                    + " older events: see 'ottla backup owners %2$s', and retire it first")
+                .formatted(archive.name(), name));
+      }
       deleteObjects(name, archive);
       return ServiceResult.ok(Done.DONE);
     } catch (IOException e) {
       return unavailable(e);
     }
+  }
+
+  /** Lists the owners of a backup in the configured bucket. See {@link #delete} for the name. */
+  public ServiceResult<List<BackupOwner>> owners(String name) {
+    return withLeases(
+        name,
+        leases -> ServiceResult.ok(BackupOwner.of(leases.list(), localIds(), clock.millis())));
+  }
+
+  /**
+   * Declares that an owner of a backup will never run again, so that the objects that only it needs
+   * may be deleted. Fails while its lease is valid.
+   *
+   * @param owner see {@link BackupOwner#id}. That of a local cluster retires its fenced clones
+   */
+  public ServiceResult<Done> retire(String name, String owner) {
+    var audit = AuditedOperation.begin(OperationType.BACKUP_RETIRE, name).with("owner", owner);
+    return audit.end(withLeases(name, leases -> retire(leases, owner)));
+  }
+
+  private ServiceResult<Done> retire(OwnerLeases leases, String owner) throws IOException {
+    Set<UUID> localIds = localIds();
+    List<OwnerLease> named =
+        leases.list().stream()
+            .filter(lease -> lease.owner().toString().equals(owner))
+            .filter(lease -> localIds.stream().noneMatch(lease::isOfWriter))
+            .toList();
+    if (named.isEmpty()) {
+      return ServiceResult.rejected(
+          ErrorCode.BACKUP_NOT_FOUND,
+          "the backup has no owner %s outside this deployment"
+              .formatted(ServiceError.abbreviate(owner)));
+    }
+    for (OwnerLease lease : named) {
+      if (lease.isValidAt(clock.millis())) {
+        return ServiceResult.rejected(
+            ErrorCode.BACKUP_IN_USE,
+            "owner %s may still run, because its lease lasts until %s: stop its server, or wait"
+                .formatted(owner, Instant.ofEpochMilli(lease.expiresAtMs())));
+      }
+    }
+    leases.delete(named);
+    return ServiceResult.ok(Done.DONE);
+  }
+
+  private Set<UUID> localIds() {
+    return deployment.onlineClusters().stream()
+        .map(cluster -> cluster.identity().clusterId())
+        .collect(Collectors.toSet());
+  }
+
+  private <T> ServiceResult<T> withLeases(
+      String name, ParallelIo.IoFunction<OwnerLeases, ServiceResult<T>> operation) {
+    return requireBucket()
+        .then(bucket -> find(bucket, name))
+        .then(
+            archive -> {
+              try {
+                return operation.apply(new OwnerLeases(archive));
+              } catch (IOException e) {
+                return unavailable(e);
+              }
+            });
   }
 
   private void deleteObjects(String name, ClusterArchive archive) throws IOException {

@@ -355,7 +355,7 @@ paths:
         '409':
           description: |
             - `no_bucket`: the server has no `bucket` setting.
-            - `backup_in_use`: the cluster exists, or is not known to be deleted.
+            - `backup_in_use`: the cluster exists or is not known to be deleted, or the backup has an owner that is not retired.
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
@@ -368,6 +368,106 @@ paths:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [backup_running]
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
+  /backup/{name}/owners:
+    parameters:
+      - name: name
+        in: path
+        required: true
+        description: The name of the cluster, or `NAME-ID` if several backups have that name
+        schema: {type: string}
+        example: c1
+    get:
+      operationId: listBackupOwners
+      tags: [Operating]
+      summary: List the owners of a backup
+      description: An owner is a cluster that writes the backup, or that wrote it and has been neither deleted nor retired. Its segments are kept.
+      responses:
+        '200':
+          description: The owners
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [owners]
+                properties:
+                  owners:
+                    type: array
+                    items:
+                      type: object
+                      required: [id, state, local, lease_until]
+                      properties:
+                        id: {type: string, format: uuid, description: A restored cluster has a new id. A copy of a data directory has the same}
+                        state:
+                          type: string
+                          enum: [active, fenced, expired]
+                          description: 'A `fenced` owner runs, but only reads the backup. An `expired` one has stopped, or cannot reach the bucket'
+                        local: {type: boolean, description: Whether it is a cluster of this deployment that writes the backup}
+                        lease_until: {type: string, format: date-time}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404':
+          description: |
+            - `backup_not_found`: the bucket has no such cluster.
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [backup_not_found]
+        '409':
+          description: |
+            - `no_bucket`: the server has no `bucket` setting.
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [no_bucket]
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
+  /backup/{name}/owners/{id}:
+    parameters:
+      - name: name
+        in: path
+        required: true
+        description: The name of the cluster, or `NAME-ID` if several backups have that name
+        schema: {type: string}
+        example: c1
+      - name: id
+        in: path
+        required: true
+        description: The id of the owner
+        schema: {type: string}
+        example: 0b9d6c3e-58f1-4c7a-9a52-7e1f0c2d4b68
+    delete:
+      operationId: retireBackupOwner
+      tags: [Operating]
+      summary: Retire an owner of a backup
+      description: Declares that the owner will never run again. The objects that only it needs are then deleted, including its offloaded events.
+      responses:
+        '204':
+          description: The owner is retired
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404':
+          description: |
+            - `backup_not_found`: the bucket has no such cluster, or the backup has no such owner outside this deployment.
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [backup_not_found]
+        '409':
+          description: |
+            - `no_bucket`: the server has no `bucket` setting.
+            - `backup_in_use`: the lease of the owner has not expired.
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [backup_in_use, no_bucket]
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
@@ -519,7 +619,7 @@ paths:
           schema: {type: string}
         - name: take_over
           in: query
-          description: 'Whether to restore a cluster although another server still writes its backup'
+          description: 'Whether to restore a cluster although another server holds the lease on its backup, or the backup is a one-off backup or a copy'
           schema: {type: boolean, default: false}
         - name: drill
           in: query
@@ -597,7 +697,7 @@ paths:
               x-codes: [compression_unavailable, damaged_backup, not_enough_nodes, topic_compacted]
         '429':
           description: |
-            - `backup_running`: a backup is being restored or deleted, or another server still writes this one.
+            - `backup_running`: a backup is being restored or deleted, or another server holds the lease on this one.
           headers: {Retry-After: {$ref: '#/components/headers/Retry-After'}}
           content:
             application/problem+json:

@@ -1,0 +1,62 @@
+package io.ottla.cluster.archive;
+
+import java.util.Optional;
+import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * A cluster's statement that it uses a backup (decision 115). It is an empty object. Immutable.
+ *
+ * <pre>{@code
+ * owner/<owner>-<generation>-<expiresAtMs>[-fenced]
+ * }</pre>
+ *
+ * <p>Expiry shows only that the owner may have stopped. The lease protects the owner's segments
+ * until it is deleted, by the deletion of that cluster or by an operator who retires it.
+ *
+ * @param owner the internal id of the cluster, which a restore changes and a clone keeps
+ * @param generation the owner's offloaded segments have at most this generation
+ * @param expiresAtMs by the owner's wall clock, in epoch milliseconds
+ * @param isFenced whether the owner only reads the backup, because another cluster writes it
+ */
+public record OwnerLease(UUID owner, long generation, long expiresAtMs, boolean isFenced) {
+  static final String PREFIX = "owner/";
+
+  private static final Pattern KEY =
+      Pattern.compile(
+          PREFIX
+              + "([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})-(\\d{1,13})-(\\d{1,15})(-fenced)?");
+
+  /** Returns the lease that a key stands for, or empty for any other key. */
+  static Optional<OwnerLease> parse(String key) {
+    Matcher match = KEY.matcher(key);
+    return match.matches()
+        ? Optional.of(
+            new OwnerLease(
+                UUID.fromString(match.group(1)),
+                Long.parseLong(match.group(2)),
+                Long.parseLong(match.group(3)),
+                match.group(4) != null))
+        : Optional.empty();
+  }
+
+  String key() {
+    return PREFIX + owner + "-" + generation + "-" + expiresAtMs + (isFenced ? "-fenced" : "");
+  }
+
+  public boolean isValidAt(long nowMs) {
+    return nowMs < expiresAtMs;
+  }
+
+  /** Returns whether the cluster with this id wrote the lease while it wrote the backup. */
+  public boolean isOfWriter(UUID clusterId) {
+    return owner.equals(clusterId) && !isFenced;
+  }
+
+  /** Returns whether the object with this key may be an offloaded segment of the owner. */
+  public boolean protects(String key) {
+    return key.startsWith(ObjectKeys.SEGMENTS)
+        && ObjectKeys.generation(key).orElse(Long.MAX_VALUE) <= generation;
+  }
+}

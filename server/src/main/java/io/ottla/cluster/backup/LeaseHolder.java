@@ -1,0 +1,132 @@
+package io.ottla.cluster.backup;
+
+import io.ottla.cluster.archive.ClusterArchive;
+import io.ottla.cluster.archive.OwnerLease;
+import io.ottla.cluster.archive.OwnerLeases;
+import io.ottla.storage.bucket.BucketSettings;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Renews a cluster's {@link OwnerLease}. A renewal takes three requests: it checks that the newest
+ * manifest is still the writer's, creates the next lease, and deletes the previous one. Confined to
+ * the coordinator's thread.
+ *
+ * <p>Invariants: the cluster always has a lease from before its first manifest on, and the lease
+ * covers the generations of a snapshot before a manifest references it.
+ */
+final class LeaseHolder {
+  private static final Logger LOG = LoggerFactory.getLogger(LeaseHolder.class);
+  private static final Duration RENEWAL_INTERVAL = Duration.ofMinutes(1);
+  private static final int RENEWALS_PER_LEASE = 3;
+
+  private final BackupHost host;
+  private final OwnerLeases leases;
+  private final long durationMs;
+
+  private Optional<OwnerLease> current = Optional.empty();
+
+  /** Whether {@link #current} is known to be the only lease that the next renewal must delete. */
+  private boolean isOnlyLease;
+
+  private long renewedAtMs;
+
+  LeaseHolder(BackupHost host, BucketSettings settings) {
+    this.host = host;
+    this.leases = new OwnerLeases(ClusterArchive.of(settings.bucket(), host.identity()));
+    // A renewal is part of a round, so rounds that are further apart need a longer lease.
+    this.durationMs =
+        RENEWALS_PER_LEASE
+            * Math.max(RENEWAL_INTERVAL.toMillis(), settings.backupInterval().toMillis());
+  }
+
+  private boolean isDue(boolean isFenced) {
+    return current.filter(lease -> lease.isFenced() == isFenced).isEmpty()
+        || host.clock().millis() - renewedAtMs >= RENEWAL_INTERVAL.toMillis();
+  }
+
+  /**
+   * Renews the lease if that is due. Ends the writer instead if the backup is no longer its own.
+   */
+  void renewIfDue(ManifestWriter writer) throws IOException {
+    if (isDue(false)) {
+      writer.requireNoOtherWriter();
+      replace(writer.newestNumber(), false, durationMs);
+    }
+  }
+
+  /** Extends the lease to all objects that the writer's next manifest can reference. */
+  void coverUploads(ManifestWriter writer) throws IOException {
+    if (current.filter(lease -> lease.generation() >= writer.newestNumber()).isEmpty()) {
+      writer.requireNoOtherWriter();
+      replace(writer.newestNumber(), false, durationMs);
+    }
+  }
+
+  /**
+   * Shows that a fenced cluster still runs, unless the bucket is not the one with its backup. For a
+   * clone this is the only protection, because the writer has the same id. Never fails.
+   */
+  void renewWhileFenced() {
+    long knownManifest = host.view().backupWriters().knownManifest();
+    try {
+      if (isDue(true) && knownManifest > 0 && leases.archive().newestNumber() >= knownManifest) {
+        replace(knownManifest, true, durationMs);
+      }
+    } catch (IOException e) {
+      LOG.debug("failed to renew the lease: cluster={}", host.identity().name(), e);
+    }
+  }
+
+  /** Deletes the leases from the time before a take-over, when this cluster was fenced. */
+  void onTakeOver() throws IOException {
+    leases.delete(listOwn(true));
+  }
+
+  /** Lets the lease expire at once, because the cluster is stopping. Never fails. */
+  void release() {
+    OwnerLease lease = current.orElse(null);
+    try {
+      if (lease != null && leases.archive().newestNumber() > 0) {
+        replace(lease.generation(), lease.isFenced(), 0);
+      }
+    } catch (IOException e) {
+      LOG.debug("failed to release the lease: cluster={}", host.identity().name(), e);
+    }
+  }
+
+  private void replace(long generation, boolean isFenced, long validityMs) throws IOException {
+    Optional<OwnerLease> known =
+        current.filter(lease -> isOnlyLease && lease.isFenced() == isFenced);
+    List<OwnerLease> previous = known.isPresent() ? List.of(known.get()) : listOwn(isFenced);
+    var next =
+        new OwnerLease(
+            host.identity().clusterId(),
+            previous.stream().mapToLong(OwnerLease::generation).reduce(generation, Math::max),
+            host.clock().wallMs() + validityMs,
+            isFenced);
+    isOnlyLease = false;
+    leases.create(next);
+    current = Optional.of(next);
+    renewedAtMs = host.clock().millis();
+    try {
+      leases.delete(previous.stream().filter(lease -> !lease.equals(next)).toList());
+      isOnlyLease = true;
+    } catch (IOException e) {
+      // A store that refuses deletions still gets restore points. The collection reports it.
+      LOG.debug("failed to delete a replaced lease: cluster={}", host.identity().name(), e);
+    }
+  }
+
+  private List<OwnerLease> listOwn(boolean isFenced) throws IOException {
+    UUID owner = host.identity().clusterId();
+    return leases.list().stream()
+        .filter(lease -> lease.owner().equals(owner) && lease.isFenced() == isFenced)
+        .toList();
+  }
+}

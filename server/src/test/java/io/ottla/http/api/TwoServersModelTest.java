@@ -1,0 +1,217 @@
+package io.ottla.http.api;
+
+import static io.ottla.http.api.TieredTopic.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.cluster.restore.BackupCopier;
+import io.ottla.cluster.restore.RestoreProgress;
+import io.ottla.storage.bucket.MemoryStore;
+import io.ottla.storage.bucket.ObjectInfo;
+import io.ottla.testkit.Seeds;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * Runs every command that needs no force option, in random orders, on a second server that has the
+ * bucket of the first. Any of them may be rejected. The model is that the first server's offloaded
+ * segments stay in the bucket, and that it can read all of its events whenever it runs.
+ */
+@Tag("soak")
+class TwoServersModelTest {
+  private static final int STEPS = 60;
+  private static final Duration RETENTION = Duration.ofMillis(300);
+
+  private enum Command {
+    STOP_OR_START_FIRST,
+    BACK_UP_FIRST,
+    RESTART_SECOND,
+    INITIALIZE_BUCKET,
+    CREATE_CLUSTER,
+    RESTORE,
+    REWIND,
+    DRILL,
+    RESTORE_TOPIC,
+    RESTORE_FROM_COPY,
+    BACK_UP,
+    BACK_UP_TO_A_DIRECTORY,
+    COPY_INTO_BUCKET,
+    DELETE_EVENTS,
+    DELETE_TOPIC,
+    DELETE_CLUSTER,
+    DELETE_BACKUPS,
+    RETIRE_OWNERS
+  }
+
+  @Test
+  void noCommandWithoutForceMakesAnEventOfTheFirstServerUnreadable(@TempDir Path parent) {
+    Seeds.tryEach(
+        4,
+        seed -> {
+          Random random = new Random(seed);
+          try (var servers = new Servers(Files.createTempDirectory(parent, "seed"))) {
+            servers.start();
+            List<Command> history = new ArrayList<>();
+            for (int step = 0; step < STEPS; step++) {
+              history.add(choose(random));
+              servers.run(history.getLast());
+              assertThat(servers.store.list("")).as("%s", history).containsAll(servers.offloaded);
+            }
+            servers.startFirst();
+          }
+        });
+  }
+
+  /** Favors restores, because the other commands can do harm only after one. */
+  private static Command choose(Random random) {
+    Command[] commands = Command.values();
+    return random.nextInt(5) == 0 ? Command.RESTORE : commands[random.nextInt(commands.length)];
+  }
+
+  private static final class Servers implements AutoCloseable {
+    final MemoryStore store = new MemoryStore();
+    List<ObjectInfo> offloaded = List.of();
+
+    private final MemoryStore copy = new MemoryStore();
+    private final Path directory;
+    private @Nullable EmbeddedDeployment first;
+    private EmbeddedDeployment second;
+    private String backup = "";
+
+    Servers(Path directory) throws IOException {
+      this.directory = directory;
+      this.second = open("second");
+    }
+
+    private EmbeddedDeployment open(String name) throws IOException {
+      return SecondServerTest.open(directory.resolve(name), store, RETENTION);
+    }
+
+    void start() throws IOException {
+      first = open("first");
+      SecondServerTest.createHistory(first.api());
+      // The active segment begins at offset 30, and its earlier objects are garbage.
+      offloaded =
+          store.list("").stream()
+              .filter(object -> object.key().matches(".*/segment/.*[012]0\\.log-.*"))
+              .filter(object -> object.sizeBytes() > 1_000)
+              .toList();
+      assertThat(offloaded).hasSize(3);
+      backup = store.listDirectories("").getFirst();
+      first.api().post("/cluster/c/backup?to=" + directory.resolve("copy"), "{}").ok(200);
+      copy(store, copy);
+    }
+
+    void run(Command command) throws IOException {
+      Api api = second.api();
+      String restore = "/restore?cluster=" + backup;
+      switch (command) {
+        case STOP_OR_START_FIRST -> stopOrStartFirst();
+        case BACK_UP_FIRST ->
+            Optional.ofNullable(first)
+                .ifPresent(server -> server.api().post("/cluster/c/backup", "{}"));
+        case RESTART_SECOND -> {
+          second.close();
+          second = open("second");
+          eventually(() -> second.api().get("/health/ready").ok(200));
+        }
+        case INITIALIZE_BUCKET -> api.post("/backup/init", "{}");
+        case CREATE_CLUSTER -> api.post("/cluster", "{\"name\":\"c\",\"num_brokers\":1}");
+        case RESTORE -> api.post(restore, "{}");
+        case REWIND -> api.post(restore + "&at=" + oldestRestorePoint(), "{}");
+        case DRILL -> api.post(restore + "&drill=true", "{}");
+        case RESTORE_TOPIC -> api.post(restore + "&topics=t", "{}");
+        case RESTORE_FROM_COPY -> api.post("/restore?from=" + directory.resolve("copy"), "{}");
+        case BACK_UP -> api.post("/cluster/c/backup", "{}");
+        case BACK_UP_TO_A_DIRECTORY ->
+            api.post("/cluster/c/backup?to=" + directory.resolve("other"), "{}");
+        case COPY_INTO_BUCKET -> copy(copy, store);
+        case DELETE_EVENTS -> collectAfter(api.delete("/topic/t/events?partition=0&before=30"));
+        case DELETE_TOPIC -> collectAfter(api.delete("/topic/t"));
+        case DELETE_CLUSTER -> api.delete("/cluster/c");
+        case DELETE_BACKUPS ->
+            store.listDirectories("").forEach(name -> api.delete("/backup/" + name));
+        case RETIRE_OWNERS -> retireOwners();
+      }
+    }
+
+    private void copy(MemoryStore from, MemoryStore to) {
+      var _ =
+          BackupCopier.copy(from, to, Optional.of(backup), Optional.empty(), RestoreProgress.NONE);
+    }
+
+    private Optional<JsonNode> listed() {
+      return second
+          .api()
+          .get("/backup")
+          .ok(200)
+          .get("clusters")
+          .valueStream()
+          .filter(entry -> backup.endsWith(entry.get("id").asString()))
+          .findAny();
+    }
+
+    private String oldestRestorePoint() {
+      return listed().orElseThrow().path("oldest_restore_point").asString("");
+    }
+
+    /** Lets the deletion take its full effect, if the second server writes the first's backup. */
+    private void collectAfter(Api.Response deletion) throws IOException {
+      if (deletion.status() < 300
+          && second.api().post("/cluster/c/backup", "{}").status() == 200
+          && listed().orElseThrow().get("state").asString().equals("active")) {
+        SecondServerTest.awaitCollection(second.api(), store, backup);
+      }
+    }
+
+    /** Retiring the first server while it is stopped is the one way to give up its events. */
+    private void retireOwners() {
+      String path = "/backup/" + backup + "/owners";
+      if (first != null) {
+        for (JsonNode owner : second.api().get(path).ok(200).get("owners")) {
+          second.api().delete(path + "/" + owner.get("id").asString());
+        }
+      }
+    }
+
+    private void stopOrStartFirst() throws IOException {
+      if (first == null) {
+        startFirst();
+      } else {
+        first.close();
+        first = null;
+      }
+    }
+
+    void startFirst() throws IOException {
+      if (first == null) {
+        first = open("first");
+      }
+      SecondServerTest.assertHistoryIsReadable(first.api());
+      String id = first.deployment().onlineClusters().getFirst().identity().clusterId().toString();
+      eventually(
+          () ->
+              assertThat(second.api().get("/backup/" + backup + "/owners").ok(200).get("owners"))
+                  .filteredOn(owner -> owner.get("id").asString().equals(id))
+                  .anyMatch(owner -> !owner.get("state").asString().equals("expired")));
+    }
+
+    @Override
+    public void close() throws IOException {
+      second.close();
+      if (first != null) {
+        first.close();
+      }
+    }
+  }
+}
