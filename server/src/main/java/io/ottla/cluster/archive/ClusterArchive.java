@@ -7,6 +7,7 @@ import io.ottla.storage.bucket.Content;
 import io.ottla.storage.bucket.NoSuchObjectException;
 import io.ottla.storage.bucket.ObjectInfo;
 import io.ottla.storage.bucket.ObjectStore;
+import io.ottla.storage.bucket.RetryingStore;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
@@ -15,6 +16,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
@@ -60,6 +62,11 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
         .filter(Matcher::matches)
         .map(match -> new ClusterArchive(store, match.group(1), UUID.fromString(match.group(2))))
         .toList();
+  }
+
+  /** Returns this archive for a long operation that begins now; see {@link RetryingStore}. */
+  public ClusterArchive withRetries(BooleanSupplier isCancelled) {
+    return new ClusterArchive(new RetryingStore(store, isCancelled), name, id);
   }
 
   /** Returns the name of the cluster's directory, without a slash. */

@@ -240,7 +240,9 @@ final class BackupCoordinator {
   private void startCollection(ClusterArchive archive, BackupManifest newest) {
     recollectAtMs = Long.MAX_VALUE;
     collection = new CompletableFuture<>();
-    var pass = new GarbageCollection(archive, newest, participants.cluster(), () -> isClosed);
+    var pass =
+        new GarbageCollection(
+            archive.withRetries(() -> isClosed), newest, participants.cluster(), () -> isClosed);
     PolledTasks.run(executor, collection, pass::run);
   }
 

@@ -68,7 +68,7 @@ final class SnapshotUploader {
     try (var memory = new ArchiveMemory(archive)) {
       var attempt =
           new Attempt(
-              archive,
+              archive.withRetries(() -> host.localLeader(group).isEmpty()),
               request,
               readBase(archive, request, memory),
               recentUploads.computeIfAbsent(group, _ -> new ConcurrentHashMap<>()));

@@ -14,6 +14,7 @@ import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.storage.bucket.Bucket;
 import io.ottla.storage.bucket.BucketUrl;
 import io.ottla.storage.bucket.ObjectStore;
+import io.ottla.storage.bucket.RetryingStore;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Path;
@@ -253,7 +254,8 @@ public final class RestoreStaging implements AutoCloseable {
       try (ObjectStore external =
           request.from().map(url -> BucketUrl.parse(url).open()).orElse(null)) {
         ScratchDirectory scratch = roots.getFirst().resolve(directoryName).resolve("replay");
-        ObjectStore store = external == null ? bucket() : external;
+        ObjectStore store =
+            new RetryingStore(external == null ? bucket() : external, isClaimed::get);
         if (new ClusterArchive(store, request.identity().name(), request.archiveId()).newestNumber()
             < request.restorePoint()) {
           throw new RestoreRejectedException(

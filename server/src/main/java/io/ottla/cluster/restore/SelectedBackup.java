@@ -15,6 +15,7 @@ import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.storage.bucket.ObjectInfo;
 import io.ottla.storage.bucket.ObjectStore;
+import io.ottla.storage.bucket.RetryingStore;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -46,6 +47,8 @@ public record SelectedBackup(RestorePoint point, BackupManifest newest, List<Obj
   /** Keeps terms far below 2^31, the limit of leader epochs, even if a clock is wrong. */
   private static final Duration MAX_BACKUP_AGE = Duration.ofDays(3650);
 
+  private static final int MAX_TAKE_OVER_ATTEMPTS = 50;
+
   /** A blocking operation on a backup. */
   @FunctionalInterface
   public interface Operation<T> {
@@ -53,8 +56,8 @@ public record SelectedBackup(RestorePoint point, BackupManifest newest, List<Obj
   }
 
   /**
-   * Selects a restore point, and runs an operation on it. A damaged restore point is never replaced
-   * by an earlier one; the error suggests one instead.
+   * Selects a restore point, and runs an operation on it, whose requests are retried. A damaged
+   * restore point is never replaced by an earlier one; the error suggests one instead.
    *
    * @param cluster a name or {@code <name>-<id>}; may be empty if the store has only one cluster
    * @param at selects the newest restore point that is not later
@@ -62,7 +65,7 @@ public record SelectedBackup(RestorePoint point, BackupManifest newest, List<Obj
   public static <T> ServiceResult<T> use(
       ObjectStore store, Optional<String> cluster, Optional<Instant> at, Operation<T> operation) {
     try {
-      ClusterArchive archive = findArchive(store, cluster);
+      ClusterArchive archive = findArchive(new RetryingStore(store, () -> false), cluster);
       BackupManifest newest = newestOf(archive);
       long number = at.isPresent() ? findAt(archive, newest, at.get()) : newest.number();
       try (RestorePoint point = RestorePoint.load(archive, originalOf(archive, number, newest))) {
@@ -299,7 +302,7 @@ public record SelectedBackup(RestorePoint point, BackupManifest newest, List<Obj
     if (!overridesWriter) {
       requireUnchanged();
     }
-    while (true) {
+    for (int attempt = 0; attempt < MAX_TAKE_OVER_ATTEMPTS; attempt++) {
       BackupManifest last = overridesWriter ? newestOf(point.archive()) : newest;
       if (last.lowWaterMark() > point.manifest().number()
           || last.counters().term() >= raisedCounters().term()) {
@@ -317,5 +320,9 @@ public record SelectedBackup(RestorePoint point, BackupManifest newest, List<Obj
         throw stillWritten();
       }
     }
+    throw new RestoreRejectedException(
+        ErrorCode.BACKUP_RUNNING,
+        "another server writes restore points too quickly to be fenced: stop that server, and"
+            + " repeat the restore");
   }
 }

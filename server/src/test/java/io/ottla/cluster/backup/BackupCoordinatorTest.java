@@ -33,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -298,7 +299,8 @@ class BackupCoordinatorTest {
     assertThat(store.requests().stream().skip(before))
         .filteredOn(request -> request.operation() == Operation.CREATE)
         .filteredOn(request -> !request.key().contains("/owner/"))
-        .hasSize(2);
+        .extracting(Request::key)
+        .satisfies(keys -> assertThat(Set.copyOf(keys)).hasSize(2));
     assertThat(cluster.coordinator().status().state()).isEqualTo(State.FAILING);
     store.heal();
     assertThat(cluster.coordinator().runRound(true, false)).isPresent();
