@@ -165,7 +165,7 @@ final class BackupCoordinator {
         .isPresent()) {
       recollectAtMs = 0; // Finds missing offloaded segments, which a restore does not read.
     }
-    return new BackupSession(participants, writer, Optional.empty());
+    return new BackupSession(participants, writer, Optional.empty(), this::announce);
   }
 
   /** A backup that is failing for lack of a snapshot remains so during the next attempt. */
@@ -187,6 +187,7 @@ final class BackupCoordinator {
     current.prepare(period, isForced);
     isBehind = current.hasNewEntries();
     if (!current.isReady()) {
+      current.uploadWalAhead();
       return Optional.empty();
     }
     OptionalLong newMark = nextLowWaterMark(current);
@@ -305,7 +306,12 @@ final class BackupCoordinator {
             0,
             damagedKeys.size(),
             error);
+    announce();
+  }
 
+  private void announce() {
+    BackupStatus.State state = status.state();
+    Optional<BackupSession> current = Optional.ofNullable(session);
     // Without a session it is unknown which entries the backup has.
     List<Long> retained =
         current

@@ -110,10 +110,20 @@ sealed interface BackupRequest<R extends Record> extends PeerQueries.NodeQuery<R
   /** The entries {@code (afterIndex, lastIndex]} of a group. */
   record EntryRange(int group, long afterIndex, long lastIndex) {}
 
-  /** The objects of a WAL upload, which are unusable if the entries of any group were missing. */
-  record UploadedWal(List<WalObject> objects, List<Integer> incompleteGroups) {}
+  /**
+   * The result of a WAL upload. It has a prefix of each requested range, which may be empty.
+   *
+   * @param ends for each group that has entries in the objects and is not incomplete, the last one
+   * @param incompleteGroups the groups whose journals no longer have the requested entries
+   * @param failure why the upload ended early, unless it reached its size limit
+   */
+  record UploadedWal(
+      List<WalObject> objects,
+      List<Position> ends,
+      List<Integer> incompleteGroups,
+      Optional<Failure> failure) {}
 
-  /** Uploads committed entries of groups that the node leads. */
+  /** Uploads committed entries of groups that the node leads, up to a size limit. */
   @JsonTypeName("backup_upload_wal")
   record UploadWal(UUID cluster, UUID task, Destination destination, List<EntryRange> ranges)
       implements BackupRequest<Outcome<UploadedWal>> {

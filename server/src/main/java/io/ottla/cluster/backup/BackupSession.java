@@ -7,12 +7,8 @@ import io.ottla.cluster.archive.WalObject;
 import io.ottla.cluster.backup.BackupException.Failure;
 import io.ottla.cluster.backup.BackupRequest.Continuity;
 import io.ottla.cluster.backup.BackupRequest.Destination;
-import io.ottla.cluster.backup.BackupRequest.EntryRange;
 import io.ottla.cluster.backup.BackupRequest.Position;
 import io.ottla.cluster.backup.BackupRequest.UploadSnapshot;
-import io.ottla.cluster.backup.BackupRequest.UploadWal;
-import io.ottla.cluster.backup.BackupRequest.UploadedWal;
-import io.ottla.platform.concurrent.ParallelIo;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -29,10 +25,12 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Produces the restore points of one {@link ManifestWriter}. A round calls {@link #prepare}, and
- * then {@link #commit} if a restore point is possible and wanted. Confined to one thread.
+ * then {@link #commit} if a restore point is possible and wanted, or {@link #uploadWalAhead} while
+ * it is not possible. Confined to one thread.
  */
 final class BackupSession {
   private static final Logger LOG = LoggerFactory.getLogger(BackupSession.class);
+  private static final Duration UPLOAD_AHEAD_INTERVAL = Duration.ofSeconds(5);
 
   private final BackupHost host;
   private final Participants participants;
@@ -44,7 +42,10 @@ final class BackupSession {
   private final List<GroupBackup> groups = new ArrayList<>();
   private List<Participants.Leader> leaders = List.of();
 
-  private final UploadBackoff walBackoff = new UploadBackoff();
+  private final PendingWal wal;
+
+  /** When {@link #uploadWalAhead} is due, or empty if it has not been called since a manifest. */
+  private OptionalLong uploadAheadAtMs = OptionalLong.empty();
 
   /** Whether a caller is waiting for the current round, which then ignores all backoffs. */
   private boolean isDemanded;
@@ -56,8 +57,11 @@ final class BackupSession {
    * Creates a session.
    *
    * @param url the store of a one-off backup, or empty for the nodes' bucket
+   * @param onProgress called within a long round, when the {@link #retainedIndexes} have risen
    */
-  BackupSession(Participants participants, ManifestWriter writer, Optional<String> url) {
+  BackupSession(
+      Participants participants, ManifestWriter writer, Optional<String> url, Runnable onProgress) {
+    this.wal = new PendingWal(participants, writer.archive(), groups, onProgress);
     this.host = participants.host();
     this.participants = participants;
     this.writer = writer;
@@ -89,7 +93,13 @@ final class BackupSession {
 
   /** Resolves a commit whose outcome is unknown. */
   void settle() throws IOException {
-    writer.settle().ifPresent(manifest -> groups.forEach(group -> group.onCommitted(manifest)));
+    writer.settle().ifPresent(this::onCommitted);
+  }
+
+  private void onCommitted(BackupManifest manifest) {
+    groups.forEach(group -> group.onCommitted(manifest));
+    wal.onCommitted();
+    uploadAheadAtMs = OptionalLong.empty();
   }
 
   /**
@@ -102,17 +112,7 @@ final class BackupSession {
   void prepare(Duration maxSnapshotAge, boolean isDemanded) throws IOException {
     this.isDemanded = isDemanded;
     settle();
-    List<Position> previous =
-        continuedCut().stream()
-            .map(cut -> new Position(cut.group(), cut.term(), cut.index(), cut.checksum()))
-            .toList();
-    leaders = participants.findLeaders(groupCount(), previous);
-    if (leaders.size() < groups.size()
-        || leaders.stream()
-            .anyMatch(leader -> leader.report().continuity() == Continuity.DIVERGES)) {
-      writer.renounce();
-      throw BackupException.retriable("the backup has entries that this cluster lacks");
-    }
+    findLeaders();
     while (groups.size() < leaders.size()) {
       groups.add(new GroupBackup(groups.size(), Optional.empty()));
     }
@@ -129,6 +129,24 @@ final class BackupSession {
     }
   }
 
+  /** Ends the writer if the journals contradict what has been uploaded. */
+  private void findLeaders() throws IOException {
+    Map<Integer, Position> lastUploaded = new TreeMap<>();
+    for (GroupCut cut : continuedCut()) {
+      lastUploaded.put(
+          cut.group(), new Position(cut.group(), cut.term(), cut.index(), cut.checksum()));
+    }
+    groups.forEach(
+        group -> group.pendingEnd().ifPresent(end -> lastUploaded.put(end.group(), end)));
+    leaders = participants.findLeaders(groupCount(), List.copyOf(lastUploaded.values()));
+    if (leaders.size() < groups.size()
+        || leaders.stream()
+            .anyMatch(leader -> leader.report().continuity() == Continuity.DIVERGES)) {
+      writer.renounce();
+      throw BackupException.retriable("the backup has entries that this cluster lacks");
+    }
+  }
+
   private Optional<Failure> delayingFailure(UploadBackoff backoff) {
     return isDemanded ? Optional.empty() : backoff.delayingFailure(host.clock().millis());
   }
@@ -138,7 +156,8 @@ final class BackupSession {
       throws IOException {
     int number = leader.report().group();
     GroupBackup group = groups.get(number);
-    if (group.hasUnbrokenWal() && leader.report().continuity() != Continuity.CONTINUES) {
+    if ((group.hasUnbrokenWal() || group.pendingEnd().isPresent())
+        && leader.report().continuity() != Continuity.CONTINUES) {
       LOG.info(
           "journal no longer has the entries since the last restore point, taking a snapshot:"
               + " cluster={} group={}",
@@ -201,8 +220,11 @@ final class BackupSession {
     return groups.stream().anyMatch(GroupBackup::isUploading);
   }
 
+  /** Returns the lowest generation of the running snapshots and the pending WAL. */
   long oldestRunningGeneration() {
-    return groups.stream().mapToLong(GroupBackup::runningGeneration).min().orElse(Long.MAX_VALUE);
+    return groups.stream()
+        .mapToLong(GroupBackup::runningGeneration)
+        .reduce(wal.oldestGeneration(), Math::min);
   }
 
   boolean hasNewEntries() {
@@ -234,11 +256,7 @@ final class BackupSession {
    * @param newLowWaterMark present if a garbage collection is to follow
    */
   BackupManifest commit(OptionalLong newLowWaterMark) throws IOException {
-    Optional<Failure> delaying = delayingFailure(walBackoff);
-    if (delaying.isPresent()) {
-      throw delaying.get().toException();
-    }
-    writer.requireNewestIntact(); // Also keeps proposals from being delayed during an outage.
+    requireBucket(); // Also keeps proposals from being delayed during an outage.
     long timeMs = host.clock().millis();
     List<Position> cut = cuts.take(leaders);
     if (!host.awaitCurrentView()) {
@@ -247,61 +265,43 @@ final class BackupSession {
     if (groupCount() != cut.size()) {
       throw BackupException.retriable("the cluster is being split");
     }
-    List<WalObject> wal = uploadWal(cut);
+    wal.uploadUpTo(cut.stream().map(Position::index).toList(), leaders, destination());
+    if (cut.stream().anyMatch(end -> groups.get(end.group()).walStartIndex() > end.index())) {
+      throw BackupException.retriable("the cut ends before what has been uploaded");
+    }
+    List<WalObject> objects = wal.objects();
     List<GroupCut> groupCuts =
-        cut.stream().map(position -> groups.get(position.group()).cutAt(position, wal)).toList();
+        cut.stream().map(end -> groups.get(end.group()).cutAt(end, objects)).toList();
     participants.local().beforeManifest(writer.id());
-    BackupManifest manifest = writer.append(timeMs, groupCuts, wal, newLowWaterMark);
-    groups.forEach(group -> group.onCommitted(manifest));
+    BackupManifest manifest = writer.append(timeMs, groupCuts, objects, newLowWaterMark);
+    onCommitted(manifest);
     return manifest;
   }
 
-  private List<WalObject> uploadWal(List<Position> cut) throws IOException {
-    Map<Integer, List<EntryRange>> rangesByNode = new TreeMap<>();
-    for (Position position : cut) {
-      long afterIndex = groups.get(position.group()).walStartIndex();
-      if (position.index() > afterIndex) {
-        rangesByNode
-            .computeIfAbsent(leaders.get(position.group()).node(), _ -> new ArrayList<>())
-            .add(new EntryRange(position.group(), afterIndex, position.index()));
-      }
+  /**
+   * Uploads the committed entries of all groups, at most every few seconds, while the next restore
+   * point waits for snapshots. Those may then take longer than the journals last.
+   */
+  void uploadWalAhead() throws IOException {
+    long nowMs = host.clock().millis();
+    boolean isDue = nowMs >= uploadAheadAtMs.orElse(Long.MAX_VALUE);
+    if (isDue || uploadAheadAtMs.isEmpty()) {
+      uploadAheadAtMs = OptionalLong.of(nowMs + UPLOAD_AHEAD_INTERVAL.toMillis());
     }
-    List<UploadedWal> uploads;
-    try {
-      uploads =
-          ParallelIo.map(
-              List.copyOf(rangesByNode.entrySet()),
-              rangesByNode.size(),
-              node -> uploadWal(node.getKey(), node.getValue()));
-    } catch (IOException e) {
-      Failure failure = Failure.of(e);
-      if (failure.cause() == BackupException.Cause.BUCKET) {
-        walBackoff.onFailure(failure, host.clock().millis());
-      }
-      throw e;
+    if (isDue && !wal.isFull()) {
+      requireBucket();
+      wal.uploadUpTo(
+          leaders.stream().map(leader -> leader.report().commitIndex()).toList(),
+          leaders,
+          destination());
     }
-    walBackoff.onSuccess();
-    List<Integer> incomplete =
-        uploads.stream().flatMap(upload -> upload.incompleteGroups().stream()).toList();
-    if (!incomplete.isEmpty()) {
-      incomplete.forEach(group -> groups.get(group).reset());
-      throw BackupException.retriable(
-          "entries of group %s left the journal before they were uploaded"
-              .formatted(incomplete.getFirst()));
-    }
-    return uploads.stream().flatMap(upload -> upload.objects().stream()).toList();
   }
 
-  private UploadedWal uploadWal(int node, List<EntryRange> ranges) throws IOException {
-    var request = new UploadWal(participants.cluster(), UUID.randomUUID(), destination(), ranges);
-    Optional<UploadedWal> result = Optional.empty();
-    while (result.isEmpty()) {
-      result = participants.call(node, request).orThrow();
+  private void requireBucket() throws IOException {
+    Optional<Failure> delaying = delayingFailure(wal.backoff());
+    if (delaying.isPresent()) {
+      throw delaying.get().toException();
     }
-    if (!result.get().objects().isEmpty()) {
-      Participants.requireVisible(
-          writer.archive(), node, result.get().objects().getLast().object());
-    }
-    return result.get();
+    writer.requireNewestIntact();
   }
 }

@@ -21,6 +21,9 @@ import java.util.Optional;
  * <p>Invariant: there is at most one uncommitted snapshot, and its base is the group's snapshot in
  * the newest manifest. So every object that it reuses is still referenced, and no closed segment
  * changes its object.
+ *
+ * <p>Invariant: the group's ranges in the {@link PendingWal} have no gap and no overlap above the
+ * index of any snapshot that is accepted. Those that were given up end at or below it.
  */
 final class GroupBackup {
   private static final long MIN_WAL_BYTES_PER_SNAPSHOT = 256L << 20;
@@ -40,6 +43,15 @@ final class GroupBackup {
   /** The leader's commit index when the latest upload was requested. */
   private long requestedAtIndex;
 
+  /** The last entry in the {@link PendingWal}, if the next manifest can use the group's ranges. */
+  private Optional<Position> pendingEnd = Optional.empty();
+
+  /** The WAL cannot continue a snapshot with a lower index. */
+  private long minSnapshotIndex;
+
+  /** Whether a gap has made uploads useless since the last restore point. */
+  private boolean hasLostUploads;
+
   private record RunningUpload(int node, UploadSnapshot request) {}
 
   GroupBackup(int group, Optional<GroupCut> previous) {
@@ -47,27 +59,69 @@ final class GroupBackup {
     this.previous = previous;
   }
 
-  /** Records that the entries after the previous cut are no longer available. */
+  /** Records that the entries after those that have been uploaded are no longer available. */
   void onGap() {
+    onGapUpTo(0);
+  }
+
+  /** Like {@link #onGap}, and rules out snapshots with an index below this one. */
+  void onGapUpTo(long index) {
+    boolean hadSnapshot = uploaded.isPresent();
+    hasLostUploads |= pendingEnd.isPresent();
     previous = Optional.empty();
+    minSnapshotIndex =
+        Math.max(Math.max(minSnapshotIndex, index), pendingEnd.map(Position::index).orElse(0L));
+    pendingEnd = Optional.empty();
+    uploaded = uploaded.filter(upload -> upload.snapshot().index() >= minSnapshotIndex);
+    hasLostUploads |= hadSnapshot && uploaded.isEmpty();
   }
 
   /** Discards all progress, so that the group starts again from a new snapshot. */
   void reset() {
-    previous = Optional.empty();
+    onGap();
     running = Optional.empty();
     uploaded = Optional.empty();
+    hasLostUploads = false;
+  }
+
+  /** Records that the entries from {@link #walStartIndex} up to this one have been uploaded. */
+  void onWalUploaded(Position end) {
+    if (previous.isEmpty() && pendingEnd.isEmpty()) {
+      minSnapshotIndex = walStartIndex();
+    }
+    pendingEnd = Optional.of(end);
+  }
+
+  Optional<Position> pendingEnd() {
+    return pendingEnd;
+  }
+
+  /** Returns whether the next restore point may need entries of a pending range. */
+  boolean needs(WalObject.Range range) {
+    return range.lastIndex() > Math.max(minSnapshotIndex, uploadedSnapshotIndex());
+  }
+
+  private long uploadedSnapshotIndex() {
+    return uploaded.map(upload -> upload.snapshot().index()).orElse(-1L);
   }
 
   UploadBackoff backoff() {
     return backoff;
   }
 
-  /** Describes why the latest snapshot failed, unless one has succeeded since. */
+  /** Describes why the latest snapshot failed or was in vain, unless that has been made up for. */
   Optional<String> snapshotError() {
-    return backoff
-        .failure()
-        .map(failure -> "the snapshot of group " + group + " failed: " + failure.message());
+    Optional<String> failed =
+        backoff
+            .failure()
+            .map(failure -> "the snapshot of group " + group + " failed: " + failure.message());
+    if (failed.isPresent() || !hasLostUploads) {
+      return failed;
+    }
+    return Optional.of(
+        "the bucket is too slow or unreliable for the writes to group "
+            + group
+            + ": its entries left the journal before they were uploaded");
   }
 
   boolean hasUnbrokenWal() {
@@ -113,14 +167,19 @@ final class GroupBackup {
     Participants.requireVisible(archive, upload.node(), snapshot.object());
     backoff.onSuccess();
     // A deposed leader's snapshot may be older than the current one.
-    uploaded =
-        result.filter(
-            _ -> previous.isEmpty() || snapshot.index() >= previous.get().snapshot().index());
+    long minIndex =
+        Math.max(minSnapshotIndex, previous.map(cut -> cut.snapshot().index()).orElse(0L));
+    uploaded = result.filter(_ -> snapshot.index() >= minIndex);
   }
 
   /** Discards an uncommitted snapshot whose objects a garbage collection may delete. */
   void discardUploadBelow(long lowWaterMark) {
-    uploaded = uploaded.filter(upload -> upload.oldestGeneration() >= lowWaterMark);
+    if (uploaded.filter(upload -> upload.oldestGeneration() < lowWaterMark).isPresent()) {
+      uploaded = Optional.empty();
+      if (pendingEnd.isPresent()) {
+        reset(); // The pending WAL may omit the entries in that snapshot.
+      }
+    }
   }
 
   /** Returns the generation of the running upload, or {@link Long#MAX_VALUE} if there is none. */
@@ -147,14 +206,19 @@ final class GroupBackup {
     return previous.isEmpty() || leader.commitIndex() > previous.get().index();
   }
 
-  /** Returns the index after which the next restore point needs the entries. */
+  /** Returns the index after which the entries have yet to be uploaded. */
   long walStartIndex() {
-    return Math.max(previous.map(GroupCut::index).orElse(-1L), snapshot().index());
+    long index = Math.max(lastUploadedEntry(), uploadedSnapshotIndex());
+    return index >= 0 ? index : Math.max(requestedAtIndex, minSnapshotIndex);
+  }
+
+  private long lastUploadedEntry() {
+    return pendingEnd.map(Position::index).or(() -> previous.map(GroupCut::index)).orElse(-1L);
   }
 
   /** Returns the first entry that the replicas should keep. */
   long retainedIndex() {
-    return previous.map(GroupCut::index).orElse(requestedAtIndex);
+    return lastUploadedEntry() >= 0 ? lastUploadedEntry() : walStartIndex();
   }
 
   private SnapshotRef snapshot() {
@@ -168,7 +232,7 @@ final class GroupBackup {
     long addedBytes =
         wal.stream()
             .flatMap(object -> object.ranges().stream())
-            .filter(range -> range.group() == group)
+            .filter(range -> range.group() == group && needs(range))
             .mapToLong(WalObject.Range::sizeBytes)
             .sum();
     long walBytes = uploaded.isPresent() ? 0 : previous.orElseThrow().walBytes();
@@ -182,5 +246,8 @@ final class GroupBackup {
   void onCommitted(BackupManifest manifest) {
     previous = Optional.of(manifest.groups().get(group));
     uploaded = Optional.empty();
+    pendingEnd = Optional.empty();
+    minSnapshotIndex = 0;
+    hasLostUploads = false;
   }
 }

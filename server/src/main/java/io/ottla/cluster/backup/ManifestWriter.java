@@ -189,7 +189,9 @@ final class ManifestWriter {
    */
   void renounce() throws IOException {
     hasEnded = true;
-    setWriters(new BackupWriters(List.of(), newestNumber));
+    if (term.isPresent()) {
+      setWriters(new BackupWriters(List.of(), newestNumber));
+    }
   }
 
   UUID id() {

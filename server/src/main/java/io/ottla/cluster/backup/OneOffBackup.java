@@ -38,11 +38,22 @@ final class OneOffBackup implements AutoCloseable {
           new BackupSession(
               participants,
               ManifestWriter.openOneOff(participants.host(), store),
-              Optional.of(url));
+              Optional.of(url),
+              this::announce);
     }
     session.prepare(Duration.ZERO, /* isDemanded= */ true);
-    participants.announce(STATUS, session.retainedIndexes(), List.of());
-    return session.isReady() ? Optional.of(session.commit(OptionalLong.empty())) : Optional.empty();
+    announce();
+    if (session.isReady()) {
+      return Optional.of(session.commit(OptionalLong.empty()));
+    }
+    session.uploadWalAhead();
+    return Optional.empty();
+  }
+
+  private void announce() {
+    if (session != null) {
+      participants.announce(STATUS, session.retainedIndexes(), List.of());
+    }
   }
 
   /** Lets the nodes purge their journals again. */

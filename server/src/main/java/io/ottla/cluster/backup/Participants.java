@@ -54,7 +54,8 @@ record Participants(BackupHost host, BackupParticipant local) {
   /**
    * Returns the leader of each group, with group k at index k.
    *
-   * @param previous the cut with which the leaders compare their journals, or an empty list
+   * @param previous the positions with which the leaders compare their journals; at most one per
+   *     group
    * @throws BackupException if a group has no leader that responds
    */
   List<Leader> findLeaders(int groupCount, List<Position> previous) throws IOException {

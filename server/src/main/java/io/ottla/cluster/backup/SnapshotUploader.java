@@ -19,8 +19,10 @@ import io.ottla.state.datagroup.CheckpointedLog;
 import io.ottla.state.datagroup.PartitionMetadata;
 import io.ottla.storage.bucket.Content;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -37,13 +39,13 @@ import org.slf4j.LoggerFactory;
  * holds a checkpoint in memory. Thread-safe.
  *
  * <p>A file keeps the object that it has in the base snapshot. Failing that, it keeps the one from
- * an attempt that was never committed, so repeated attempts become shorter even if each one takes
- * longer than the journal lasts.
+ * an attempt that was never committed, so repeated attempts become shorter.
  */
 final class SnapshotUploader {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotUploader.class);
   private static final int PARALLEL_FILES = 4;
   private static final int MAX_OFFLOADED_SAMPLES = 16;
+  private static final Duration APPLY_TIMEOUT = Duration.ofSeconds(5);
 
   private final BackupHost host;
   private final Semaphore turn = new Semaphore(1, true);
@@ -74,6 +76,7 @@ final class SnapshotUploader {
               recentUploads.computeIfAbsent(group, _ -> new ConcurrentHashMap<>()));
       LeaderJournal leader =
           host.localLeader(group).orElseThrow(() -> BackupException.noLeader(group));
+      awaitApplied(leader);
       long timeMs = host.clock().millis();
       try (PinnedCheckpoint pinned = leader.pinCheckpoint()) {
         return attempt.run(pinned, timeMs, progress);
@@ -81,6 +84,16 @@ final class SnapshotUploader {
     } finally {
       progress.onEnded();
       turn.release();
+    }
+  }
+
+  /** The WAL may begin at the commit index, and an earlier checkpoint would then be discarded. */
+  private static void awaitApplied(LeaderJournal leader) throws InterruptedIOException {
+    try {
+      var _ = leader.confirm(leader.commitIndex(), APPLY_TIMEOUT);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("the server is stopping");
     }
   }
 

@@ -100,7 +100,8 @@ class ContinuousBackupTest {
             new OpenFileCache(10),
             PartitionListener.NONE)) {
       state.restore(Optional.of(checkpoint.stateBytes()));
-      RestorePoint.load(archive, manifest).replay(Set.of(1), (_, entry) -> state.apply(entry));
+      RestorePoint.load(archive, archive.manifest(manifest.number()))
+          .replay(Set.of(1), (_, entry) -> state.apply(entry));
     }
     assertThat(segmentIn(target))
         .hasSameBinaryContentAs(segmentIn(cluster.brokers().getFirst().directory()));
