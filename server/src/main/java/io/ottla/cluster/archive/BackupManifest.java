@@ -135,6 +135,27 @@ public record BackupManifest(
     return repeatAfter(this, Kind.DELETED, UUID.randomUUID(), nowMs, counters);
   }
 
+  /**
+   * Returns a successor with the same cut and time, which only raises the low-water mark.
+   *
+   * @param nowMs by the guarded clock
+   */
+  public BackupManifest raisingMark(UUID newWriter, long newLowWaterMark, long nowMs) {
+    return new BackupManifest(
+        number + 1,
+        number,
+        kind,
+        newWriter,
+        !newWriter.equals(writer),
+        timeMs,
+        clockSkewMs,
+        Math.max(lowWaterMark, newLowWaterMark),
+        nowMs,
+        counters,
+        groups,
+        List.of());
+  }
+
   private BackupManifest repeatAfter(
       BackupManifest newest, Kind newKind, UUID newWriter, long nowMs, Counters raised) {
     return new BackupManifest(

@@ -411,6 +411,7 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
                 }));
     var leases = new OwnerLeases(this);
     leases.delete(leases.list());
+    delete(SpaceReserve.KEY);
     delete(newest);
   }
 }

@@ -16,6 +16,7 @@ import java.util.regex.Pattern;
  * snapshot/<group>/<index>.checkpoint-<generation>-<random>
  * segment/<topic id>/<partition>/<file name>-<generation>-<random>
  * owner/...                                           see OwnerLease
+ * reserve                                             see SpaceReserve
  * }</pre>
  *
  * <p>The <em>generation</em> of an object is the number of the newest manifest when its upload

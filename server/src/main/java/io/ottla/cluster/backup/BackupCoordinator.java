@@ -32,6 +32,9 @@ final class BackupCoordinator {
   /** A failed garbage collection is retried this many times per period. */
   private static final int COLLECTION_RETRIES = 24;
 
+  /** How often a failing backup looks for expired restore points, unless the period is short. */
+  private static final Duration FAILING_CHECK_INTERVAL = Duration.ofMinutes(1);
+
   /** Elections and failed cuts are routine, so they are reported only after this many rounds. */
   private static final int QUIET_FAILURES = 5;
 
@@ -55,6 +58,8 @@ final class BackupCoordinator {
 
   /** When to repeat a garbage collection without raising the low-water mark. */
   private long recollectAtMs = Long.MAX_VALUE;
+
+  private long checkedWhileFailingAtMs;
 
   private SortedSet<String> damagedKeys = new TreeSet<>();
   private Optional<String> collectionError = Optional.empty();
@@ -181,8 +186,12 @@ final class BackupCoordinator {
   private Optional<BackupManifest> advance(BackupSession current, boolean isForced)
       throws IOException {
     long startMs = host.clock().millis();
+    collectIfFailing(current);
     current.settle();
     finishCollection(current);
+    if (current.hasOnlyRaisedMark()) {
+      startCollectionIfDue(current); // The rest of the round may need the space.
+    }
     lease.renewIfDue(current.writer());
     current.prepare(period, isForced);
     isBehind = current.hasNewEntries();
@@ -203,23 +212,57 @@ final class BackupCoordinator {
     }
     caughtUpAtMs = startMs;
     isBehind = false;
-    if (collection == null && startMs >= recollectAtMs) {
+    startCollectionIfDue(current);
+    return manifest;
+  }
+
+  /**
+   * A backup that keeps failing may have filled the bucket. The mark then rises without a restore
+   * point, as often as a failed collection is retried.
+   */
+  private void collectIfFailing(BackupSession current) throws IOException {
+    long nowMs = host.clock().millis();
+    Duration retryInterval = period.dividedBy(COLLECTION_RETRIES);
+    long delayMs = Math.min(retryInterval.toMillis(), FAILING_CHECK_INTERVAL.toMillis());
+    if (status.state() != BackupStatus.State.FAILING
+        || nowMs - Math.max(caughtUpAtMs, checkedWhileFailingAtMs) < delayMs
+        || (collection != null && !collection.isDone())) {
+      return;
+    }
+    checkedWhileFailingAtMs = nowMs;
+    BackupManifest newest = current.writer().base().orElse(null);
+    if (newest != null) {
+      long mark = lowWaterMarkAfter(retryInterval, newest, current).orElse(0);
+      if (mark > newest.lowWaterMark()) {
+        recollectAtMs = 0; // Set first, because the manifest may be committed by a later round.
+        current.raiseMark(mark);
+      }
+    }
+  }
+
+  private void startCollectionIfDue(BackupSession current) {
+    if (collection == null && host.clock().millis() >= recollectAtMs) {
       current
           .writer()
           .own()
           .ifPresent(newest -> startCollection(current.writer().archive(), newest));
     }
-    return manifest;
   }
 
   /** Returns the last restore point from before the retention, if a garbage collection is due. */
   private OptionalLong nextLowWaterMark(BackupSession current) throws IOException {
+    BackupManifest newest = current.writer().own().orElse(null);
+    return newest == null || collection != null
+        ? OptionalLong.empty()
+        : lowWaterMarkAfter(period, newest, current);
+  }
+
+  /** Returns empty unless the last garbage collection began at least the interval ago. */
+  private OptionalLong lowWaterMarkAfter(
+      Duration interval, BackupManifest newest, BackupSession current) throws IOException {
     ManifestWriter writer = current.writer();
     GuardedClock clock = host.clock();
-    BackupManifest newest = writer.own().orElse(null);
-    if (newest == null
-        || collection != null
-        || clock.millis() - newest.collectedAtMs() < period.toMillis()) {
+    if (clock.millis() - newest.collectedAtMs() < interval.toMillis()) {
       return OptionalLong.empty();
     }
     long retentionMs = settings.backupRetention().toMillis();
@@ -234,7 +277,7 @@ final class BackupCoordinator {
             .map(BackupManifest::number)
             .orElse(0L);
     // Otherwise a snapshot that takes longer than the retention could never be committed.
-    mark = Math.min(mark, current.oldestRunningGeneration());
+    mark = Math.min(mark, current.oldestUncommittedGeneration());
     return OptionalLong.of(Math.max(mark, newest.lowWaterMark()));
   }
 

@@ -3,6 +3,7 @@ package io.ottla.cluster.backup;
 import io.ottla.cluster.archive.BackupManifest;
 import io.ottla.cluster.archive.GroupCut;
 import io.ottla.cluster.archive.ObjectRef;
+import io.ottla.cluster.archive.SpaceReserve;
 import io.ottla.cluster.archive.WalObject;
 import io.ottla.cluster.backup.BackupException.Failure;
 import io.ottla.cluster.backup.BackupRequest.Continuity;
@@ -43,6 +44,10 @@ final class BackupSession {
   private List<Participants.Leader> leaders = List.of();
 
   private final PendingWal wal;
+  private final SpaceReserve reserve;
+
+  /** Whether the last manifest that this session has tried to create has no new cut. */
+  private boolean hasOnlyRaisedMark;
 
   /** When {@link #uploadWalAhead} is due, or empty if it has not been called since a manifest. */
   private OptionalLong uploadAheadAtMs = OptionalLong.empty();
@@ -66,6 +71,7 @@ final class BackupSession {
     this.participants = participants;
     this.writer = writer;
     this.url = url;
+    this.reserve = new SpaceReserve(writer.archive());
     this.cuts = new ConsistentCuts(participants);
     continuedCut().forEach(cut -> groups.add(new GroupBackup(cut.group(), Optional.of(cut))));
   }
@@ -93,7 +99,7 @@ final class BackupSession {
 
   /** Resolves a commit whose outcome is unknown. */
   void settle() throws IOException {
-    writer.settle().ifPresent(this::onCommitted);
+    writer.settle().filter(_ -> !hasOnlyRaisedMark).ifPresent(this::onCommitted);
   }
 
   private void onCommitted(BackupManifest manifest) {
@@ -113,6 +119,9 @@ final class BackupSession {
     this.isDemanded = isDemanded;
     settle();
     findLeaders();
+    if (url.isEmpty()) {
+      reserve.ensure(leaders.size()); // Before all uploads, which would use up its space.
+    }
     while (groups.size() < leaders.size()) {
       groups.add(new GroupBackup(groups.size(), Optional.empty()));
     }
@@ -220,10 +229,10 @@ final class BackupSession {
     return groups.stream().anyMatch(GroupBackup::isUploading);
   }
 
-  /** Returns the lowest generation of the running snapshots and the pending WAL. */
-  long oldestRunningGeneration() {
+  /** Returns the lowest generation of the uploads that no manifest references yet. */
+  long oldestUncommittedGeneration() {
     return groups.stream()
-        .mapToLong(GroupBackup::runningGeneration)
+        .mapToLong(GroupBackup::uncommittedGeneration)
         .reduce(wal.oldestGeneration(), Math::min);
   }
 
@@ -273,6 +282,7 @@ final class BackupSession {
     List<GroupCut> groupCuts =
         cut.stream().map(end -> groups.get(end.group()).cutAt(end, objects)).toList();
     participants.local().beforeManifest(writer.id());
+    hasOnlyRaisedMark = false;
     BackupManifest manifest = writer.append(timeMs, groupCuts, objects, newLowWaterMark);
     onCommitted(manifest);
     return manifest;
@@ -295,6 +305,25 @@ final class BackupSession {
           leaders,
           destination());
     }
+  }
+
+  /**
+   * Raises the low-water mark without an upload, in the space of the reserve. Requires a {@link
+   * ManifestWriter#base}.
+   */
+  void raiseMark(long newLowWaterMark) throws IOException {
+    findLeaders();
+    writer.requireNewestIntact();
+    reserve.release();
+    settle();
+    participants.local().beforeManifest(writer.id());
+    hasOnlyRaisedMark = true;
+    writer.raiseMark(newLowWaterMark);
+  }
+
+  /** Returns whether {@link #raiseMark} has been called since the last {@link #commit}. */
+  boolean hasOnlyRaisedMark() {
+    return hasOnlyRaisedMark;
   }
 
   private void requireBucket() throws IOException {

@@ -182,10 +182,11 @@ final class GroupBackup {
     }
   }
 
-  /** Returns the generation of the running upload, or {@link Long#MAX_VALUE} if there is none. */
-  long runningGeneration() {
+  /** Returns the generation of the uncommitted snapshot, or {@link Long#MAX_VALUE}. */
+  long uncommittedGeneration() {
     return running
         .map(upload -> upload.request().destination().generation())
+        .or(() -> uploaded.map(UploadedSnapshot::oldestGeneration))
         .orElse(Long.MAX_VALUE);
   }
 

@@ -284,6 +284,13 @@ final class ManifestWriter {
     return manifest;
   }
 
+  /** Like {@link #append}, but repeats the cut of the {@link #base}, which must be present. */
+  void raiseMark(long newLowWaterMark) throws IOException {
+    inDoubt =
+        Optional.of(base().orElseThrow().raisingMark(id, newLowWaterMark, host.clock().millis()));
+    settle();
+  }
+
   /**
    * Continues after the manifests that the other writer has added during a take-over's uploads,
    * unless it has begun a garbage collection that may delete those uploads.

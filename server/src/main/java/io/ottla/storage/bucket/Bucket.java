@@ -11,16 +11,19 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.LongAdder;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * The object store as the server uses it: requests are counted, and no object is created or deleted
- * until the store has passed a probe. Thread-safe.
+ * The object store as the server uses it: requests are counted, and no object is created until the
+ * store has passed a probe. Thread-safe.
  *
  * <p>The probe is needed because some S3-compatible services ignore {@code If-None-Match} without
  * an error. Two writers could then overwrite each other's manifests. Reads do not trigger it, so
  * they work with read-only credentials.
  */
 public final class Bucket implements ObjectStore {
+  private static final Logger LOG = LoggerFactory.getLogger(Bucket.class);
   private static final long HEAP_BYTES_PER_BUFFERED_UPLOAD = 256L << 20;
 
   private static final int MAX_LISTINGS = 4;
@@ -150,7 +153,7 @@ public final class Bucket implements ObjectStore {
 
   private void require(boolean isSuitable, String defect) throws BucketException {
     if (!isSuitable) {
-      throw new BucketException(
+      throw new UnsuitableStoreException(
           "bucket %s cannot be used, because the service %s".formatted(location(), defect));
     }
   }
@@ -177,9 +180,16 @@ public final class Bucket implements ObjectStore {
     return count(Operation.LIST, () -> store.listDirectories(prefix));
   }
 
+  /** Proceeds if the probe only fails to complete, because it needs space that a deletion frees. */
   @Override
   public void delete(String key) throws IOException {
-    probe();
+    try {
+      probe();
+    } catch (UnsuitableStoreException e) {
+      throw e;
+    } catch (BucketException e) {
+      LOG.debug("deleting without a probe: bucket={}", location(), e);
+    }
     deleteObject(key);
   }
 
@@ -215,6 +225,14 @@ public final class Bucket implements ObjectStore {
         counters.get(operation).errors.increment();
       }
       throw e;
+    }
+  }
+
+  private static final class UnsuitableStoreException extends BucketException {
+    private static final long serialVersionUID = 1L;
+
+    UnsuitableStoreException(String message) {
+      super(message);
     }
   }
 

@@ -628,7 +628,9 @@ class BackupCoordinatorTest {
     runIdleFor(Duration.ofHours(hoursBefore));
     cluster.writeAndBackUp();
     List<ObjectInfo> superseded =
-        objects.list("").stream().filter(object -> !object.key().contains("/manifest/")).toList();
+        objects.list("").stream()
+            .filter(object -> !object.key().matches(".*/(manifest/.*|reserve)"))
+            .toList();
     cluster.writeAndBackUp();
 
     runIdleFor(BucketSettings.of(store).backupRetention().plusDays(2));

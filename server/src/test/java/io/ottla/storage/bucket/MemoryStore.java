@@ -10,10 +10,20 @@ import java.util.concurrent.ConcurrentSkipListMap;
 /** An object store in memory. Thread-safe. It remains usable after it is closed. */
 public final class MemoryStore implements ObjectStore {
   private final NavigableMap<String, byte[]> objects = new ConcurrentSkipListMap<>();
+  private long capacityBytes = Long.MAX_VALUE;
 
   /** Replaces an object, to simulate corruption. */
   public synchronized void overwrite(String key, byte[] bytes) {
     objects.put(key, bytes.clone());
+  }
+
+  /** Fails each later upload after which the objects would take more space than they do now. */
+  public synchronized void limitToCurrentSize() {
+    capacityBytes = usedBytes();
+  }
+
+  private long usedBytes() {
+    return objects.values().stream().mapToLong(bytes -> bytes.length).sum();
   }
 
   /** Returns an independent store with the objects that exist at one instant. */
@@ -28,6 +38,9 @@ public final class MemoryStore implements ObjectStore {
     try (InputStream in = content.open()) {
       byte[] bytes = in.readAllBytes();
       synchronized (this) {
+        if (capacityBytes < Long.MAX_VALUE && usedBytes() + bytes.length > capacityBytes) {
+          throw new BucketException("cannot write " + key + ": the bucket is full");
+        }
         return objects.putIfAbsent(ObjectKeys.requireValid(key), bytes) == null;
       }
     }

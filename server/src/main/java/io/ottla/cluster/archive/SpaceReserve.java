@@ -1,0 +1,48 @@
+package io.ottla.cluster.archive;
+
+import io.ottla.storage.bucket.ObjectInfo;
+import java.io.IOException;
+import java.util.List;
+import java.util.Random;
+
+/**
+ * An object that only occupies space. A full bucket gives it up for the manifest that a garbage
+ * collection needs (decision 116). Its bytes are random, because a file system may compress them.
+ * Not thread-safe.
+ */
+public final class SpaceReserve {
+  static final String KEY = "reserve";
+
+  /** Enough for several manifests, and for the blocks and directory entries of a file system. */
+  private static final int BASE_BYTES = 64 << 10;
+
+  private static final int BYTES_PER_GROUP = 2 << 10;
+
+  private final ClusterArchive archive;
+  private boolean isKnownToExist;
+
+  public SpaceReserve(ClusterArchive archive) {
+    this.archive = archive;
+  }
+
+  /** Creates the object if it is missing. Makes no request once that has succeeded. */
+  public void ensure(int groupCount) throws IOException {
+    if (isKnownToExist) {
+      return;
+    }
+    String key = archive.directory() + "/" + KEY;
+    List<ObjectInfo> existing = archive.store().list(key, "", 1);
+    if (existing.stream().noneMatch(object -> object.key().equals(key))) {
+      byte[] bytes = new byte[BASE_BYTES + groupCount * BYTES_PER_GROUP];
+      new Random().nextBytes(bytes);
+      var _ = archive.store().create(key, bytes);
+    }
+    isKnownToExist = true;
+  }
+
+  /** Deletes the object, if it exists. */
+  public void release() throws IOException {
+    isKnownToExist = false;
+    archive.delete(KEY);
+  }
+}
