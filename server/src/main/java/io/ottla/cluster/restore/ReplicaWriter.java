@@ -1,5 +1,7 @@
 package io.ottla.cluster.restore;
 
+import static java.util.Objects.requireNonNull;
+
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.ObjectRef;
 import io.ottla.cluster.archive.RestorePoint;
@@ -72,6 +74,7 @@ final class ReplicaWriter {
                 scratch,
                 request.counters().term(),
                 ReplayMemory.of(freeStateBytes, replicasPerGroup))) {
+      requireSpace(point, groups);
       replay.load(groups.stream().map(GroupSpec::number).collect(Collectors.toSet()), progress);
       replay.fenceTransactionalIds();
       replay.fenceConsumers();
@@ -83,6 +86,20 @@ final class ReplicaWriter {
         }
       }
     }
+  }
+
+  /** The replay needs space for only one replica, and would fail after hours. */
+  private void requireSpace(RestorePoint point, List<GroupSpec> groups) throws IOException {
+    var space = new RestoreSpace(scratch.disk(), scratch.reserve());
+    for (GroupSpec group : groups) {
+      long sizeBytes = RestoreSpace.replicaBytes(point, group.number(), request.from().isPresent());
+      for (int broker : localMembers(group)) {
+        Path parent = requireNonNull(brokerDirectories.apply(broker).path().getParent());
+        scratch.disk().createDirectories(parent);
+        space.add(parent, sizeBytes);
+      }
+    }
+    space.require();
   }
 
   private List<Integer> localMembers(GroupSpec group) {

@@ -125,6 +125,7 @@ public final class Deployment implements TopicResolver, AutoCloseable {
       Deployment deployment = new Deployment(directoryLock, provisioner, config, mode);
       ExistingClusters existing = provisioner.loader().openExisting();
       provisioner.restoreStaging().start(mode.peers());
+      new TopicRestoreSpace(deployment, config).registerHandler(mode.peers());
       deployment.offlineClusters = existing.offlineClusters();
       for (Cluster cluster : existing.clusters()) {
         cluster.start();

@@ -170,6 +170,7 @@ public final class RestoreBackup {
                       new MetadataCommand.SkipIds(counters.consumers(), counters.producers());
                   var _ = valueOrThrow(cluster.submit(skip, SUBMIT_TIMEOUT));
                 }
+                requireSpace(cluster, backup, request);
                 return new RestoreJob(cluster, backup, request, progress).run(coordinators);
               }
             });
@@ -203,6 +204,12 @@ public final class RestoreBackup {
     } finally {
       running.set(false);
     }
+  }
+
+  private void requireSpace(Cluster cluster, ReplayedCluster backup, RestoreRequest request)
+      throws IOException {
+    List<Topic> topics = RestorePlan.select(backup.view(), request);
+    deployment.restorer().requireSpace(cluster, topics.stream().mapToLong(backup::sizeBytes).sum());
   }
 
   /** Returns the target cluster, creating it if it does not exist or is only provisional. */
