@@ -152,11 +152,11 @@ final class Wiring {
             .withErasureDeadline(configuration.get(Settings.ERASURE_DEADLINE))
             .withMaxTopicPartitions(configuration.get(Settings.LIMIT_TOPIC_PARTITIONS));
     return configuration
-        .find(Settings.BUCKET)
+        .bucket()
         .map(
             url ->
                 new BucketSettings(
-                    Bucket.open(url),
+                    Bucket.openConfigured(url),
                     configuration.get(Settings.BACKUP_INTERVAL),
                     configuration.get(Settings.BACKUP_RETENTION),
                     configuration.get(Settings.TIERING_LOCAL_RETENTION),
@@ -278,6 +278,7 @@ final class Wiring {
                 configuration.get(Settings.DEV)),
             () -> {
               new AuthenticationMarker(new SystemDisk(), configuration).enforce();
+              new BucketMarker(new SystemDisk(), configuration).enforce();
               return NodeJoin.join(
                   configuration, http, securitySetup.security().tokens(), isStopping);
             });

@@ -7,6 +7,7 @@ import io.ottla.storage.bucket.Content;
 import io.ottla.storage.bucket.NoSuchObjectException;
 import io.ottla.storage.bucket.ObjectInfo;
 import io.ottla.storage.bucket.ObjectStore;
+import io.ottla.storage.bucket.RetryingStore;
 import io.ottla.storage.segment.SegmentSalvage;
 import java.io.IOException;
 import java.io.InputStream;
@@ -19,6 +20,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
@@ -64,6 +66,11 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
         .filter(Matcher::matches)
         .map(match -> new ClusterArchive(store, match.group(1), UUID.fromString(match.group(2))))
         .toList();
+  }
+
+  /** Returns this archive for a long operation that begins now; see {@link RetryingStore}. */
+  public ClusterArchive withRetries(BooleanSupplier isCancelled) {
+    return new ClusterArchive(new RetryingStore(store, isCancelled), name, id);
   }
 
   /** Returns the name of the cluster's directory, without a slash. */
@@ -464,6 +471,9 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
                     onDeleted.accept(object.sizeBytes());
                   }
                 }));
+    var leases = new OwnerLeases(this);
+    leases.delete(leases.list());
+    delete(SpaceReserve.KEY);
     delete(newest);
   }
 }

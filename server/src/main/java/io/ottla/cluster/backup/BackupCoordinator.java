@@ -31,6 +31,9 @@ final class BackupCoordinator {
   /** A failed garbage collection is retried this many times per period. */
   private static final int COLLECTION_RETRIES = 24;
 
+  /** How often a failing backup looks for expired restore points, unless the period is short. */
+  private static final Duration FAILING_CHECK_INTERVAL = Duration.ofMinutes(1);
+
   /** Elections and failed cuts are routine, so they are reported only after this many rounds. */
   private static final int QUIET_FAILURES = 5;
 
@@ -42,6 +45,7 @@ final class BackupCoordinator {
   private final BucketSettings settings;
   private final long term;
   private final Executor executor;
+  private final LeaseHolder lease;
 
   /** The time between garbage collections, and between the snapshots of a group that changes. */
   private final Duration period;
@@ -53,6 +57,8 @@ final class BackupCoordinator {
 
   /** When to repeat a garbage collection without raising the low-water mark. */
   private long recollectAtMs = Long.MAX_VALUE;
+
+  private long checkedWhileFailingAtMs;
 
   private Optional<String> collectionError = Optional.empty();
 
@@ -85,6 +91,7 @@ final class BackupCoordinator {
     this.settings = settings;
     this.term = term;
     this.executor = executor;
+    this.lease = new LeaseHolder(host, settings);
     this.period = Collections.min(List.of(MAX_PERIOD, settings.backupRetention()));
     this.status = inherited;
     this.caughtUpAtMs = host.clock().millis() - inherited.lagMs();
@@ -106,6 +113,11 @@ final class BackupCoordinator {
   /** Stops a garbage collection in progress. */
   void close() {
     isClosed = true;
+  }
+
+  /** Lets another server restore the cluster without force. No round may run or follow. */
+  void releaseLease() {
+    lease.release();
   }
 
   /**
@@ -137,6 +149,9 @@ final class BackupCoordinator {
 
   private BackupSession openSession(boolean takesOver) throws IOException {
     ManifestWriter writer = ManifestWriter.open(host, settings.bucket(), term, takesOver);
+    if (takesOver) {
+      lease.onTakeOver();
+    }
     long recentMs = host.clock().millis() - period.toMillis() / COLLECTION_RETRIES;
     if (writer
         .base()
@@ -150,7 +165,7 @@ final class BackupCoordinator {
         .isPresent()) {
       recollectAtMs = 0; // Finds missing offloaded segments, which a restore does not read.
     }
-    return new BackupSession(participants, writer, Optional.empty());
+    return new BackupSession(participants, writer, Optional.empty(), this::announce);
   }
 
   /** A backup that is failing for lack of a snapshot remains so during the next attempt. */
@@ -166,19 +181,28 @@ final class BackupCoordinator {
   private Optional<BackupManifest> advance(BackupSession current, boolean isForced)
       throws IOException {
     long startMs = host.clock().millis();
+    collectIfFailing(current);
     current.settle();
     finishCollection();
     if (participants.local().damageReports().beginRepair()) {
       current.restartFromSnapshots();
     }
+    if (current.hasOnlyRaisedMark()) {
+      startCollectionIfDue(current); // The rest of the round may need the space.
+    }
+    lease.renewIfDue(current.writer());
     current.prepare(period, isForced);
     isBehind = current.hasNewEntries();
     if (!current.isReady()) {
+      current.uploadWalAhead();
       return Optional.empty();
     }
     OptionalLong newMark = nextLowWaterMark(current);
     if (newMark.isPresent()) {
       recollectAtMs = 0; // Set first, because the manifest may be committed by a later round.
+    }
+    if (current.hasNewSnapshot()) {
+      lease.coverUploads(current.writer());
     }
     Optional<BackupManifest> manifest = Optional.empty();
     if (isForced || isBehind || current.hasNewSnapshot() || newMark.isPresent()) {
@@ -187,23 +211,57 @@ final class BackupCoordinator {
     caughtUpAtMs = startMs;
     isBehind = false;
     participants.local().damageReports().onUpToDate();
-    if (collection == null && startMs >= recollectAtMs) {
+    startCollectionIfDue(current);
+    return manifest;
+  }
+
+  /**
+   * A backup that keeps failing may have filled the bucket. The mark then rises without a restore
+   * point, as often as a failed collection is retried.
+   */
+  private void collectIfFailing(BackupSession current) throws IOException {
+    long nowMs = host.clock().millis();
+    Duration retryInterval = period.dividedBy(COLLECTION_RETRIES);
+    long delayMs = Math.min(retryInterval.toMillis(), FAILING_CHECK_INTERVAL.toMillis());
+    if (status.state() != BackupStatus.State.FAILING
+        || nowMs - Math.max(caughtUpAtMs, checkedWhileFailingAtMs) < delayMs
+        || (collection != null && !collection.isDone())) {
+      return;
+    }
+    checkedWhileFailingAtMs = nowMs;
+    BackupManifest newest = current.writer().base().orElse(null);
+    if (newest != null) {
+      long mark = lowWaterMarkAfter(retryInterval, newest, current).orElse(0);
+      if (mark > newest.lowWaterMark()) {
+        recollectAtMs = 0; // Set first, because the manifest may be committed by a later round.
+        current.raiseMark(mark);
+      }
+    }
+  }
+
+  private void startCollectionIfDue(BackupSession current) {
+    if (collection == null && host.clock().millis() >= recollectAtMs) {
       current
           .writer()
           .own()
           .ifPresent(newest -> startCollection(current.writer().archive(), newest));
     }
-    return manifest;
   }
 
   /** Returns the last restore point from before the retention, if a garbage collection is due. */
   private OptionalLong nextLowWaterMark(BackupSession current) throws IOException {
+    BackupManifest newest = current.writer().own().orElse(null);
+    return newest == null || collection != null
+        ? OptionalLong.empty()
+        : lowWaterMarkAfter(period, newest, current);
+  }
+
+  /** Returns empty unless the last garbage collection began at least the interval ago. */
+  private OptionalLong lowWaterMarkAfter(
+      Duration interval, BackupManifest newest, BackupSession current) throws IOException {
     ManifestWriter writer = current.writer();
     GuardedClock clock = host.clock();
-    BackupManifest newest = writer.own().orElse(null);
-    if (newest == null
-        || collection != null
-        || clock.millis() - newest.collectedAtMs() < period.toMillis()) {
+    if (clock.millis() - newest.collectedAtMs() < interval.toMillis()) {
       return OptionalLong.empty();
     }
     long retentionMs = settings.backupRetention().toMillis();
@@ -218,15 +276,17 @@ final class BackupCoordinator {
             .map(BackupManifest::number)
             .orElse(0L);
     // Otherwise a snapshot that takes longer than the retention could never be committed.
-    mark = Math.min(mark, current.oldestRunningGeneration());
+    mark = Math.min(mark, current.oldestUncommittedGeneration());
     return OptionalLong.of(Math.max(mark, newest.lowWaterMark()));
   }
 
   private void startCollection(ClusterArchive archive, BackupManifest newest) {
     recollectAtMs = Long.MAX_VALUE;
     collection = new CompletableFuture<>();
-    PolledTasks.run(
-        executor, collection, new GarbageCollection(archive, newest, () -> isClosed)::run);
+    var pass =
+        new GarbageCollection(
+            archive.withRetries(() -> isClosed), newest, participants.cluster(), () -> isClosed);
+    PolledTasks.run(executor, collection, pass::run);
   }
 
   private void finishCollection() {
@@ -257,6 +317,7 @@ final class BackupCoordinator {
     consecutiveFailures++;
     if (failure.cause() == BackupException.Cause.FENCED) {
       report(BackupStatus.State.FENCED, Optional.of(failure.message()));
+      lease.renewWhileFenced();
     } else if (failure.cause() == BackupException.Cause.BUCKET
         || consecutiveFailures > QUIET_FAILURES) {
       report(BackupStatus.State.FAILING, Optional.of(failure.message()));
@@ -282,7 +343,12 @@ final class BackupCoordinator {
             newest.map(BackupManifest::timeMs).orElse(status.restorePointTimeMs()),
             0,
             error);
+    announce();
+  }
 
+  private void announce() {
+    BackupStatus.State state = status.state();
+    Optional<BackupSession> current = Optional.ofNullable(session);
     // Without a session it is unknown which entries the backup has.
     List<Long> retained =
         current

@@ -2,12 +2,14 @@ package io.ottla.cluster.backup;
 
 import io.ottla.cluster.archive.BackupManifest;
 import io.ottla.cluster.archive.ClusterArchive;
+import io.ottla.cluster.archive.OwnerLeases;
 import io.ottla.cluster.archive.UnsupportedArchiveException;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.storage.bucket.Bucket;
 import io.ottla.storage.bucket.BucketException;
 import io.ottla.storage.bucket.ObjectStore;
+import io.ottla.storage.bucket.UninitializedBucketException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -34,10 +36,18 @@ public final class BackupNames {
 
   private BackupNames() {}
 
-  /** Returns an error if the bucket is known to have a live backup of a cluster with this name. */
+  /**
+   * Returns an error if the bucket is known to have a live backup of a cluster with this name, or
+   * if it is a directory that may not be mounted.
+   */
   public static Optional<ServiceError> checkUnused(ObjectStore bucket, String name) {
-    if (!isTrueInTime(() -> hasBackup(bucket, name::equals, BackupManifest::isLive))) {
-      return Optional.empty();
+    try {
+      if (!start(() -> hasBackup(bucket, name::equals, BackupManifest::isLive), TIMEOUT).join()) {
+        return Optional.empty();
+      }
+    } catch (CompletionException e) {
+      LOG.debug("the bucket is unavailable", e);
+      return checkInitialized(e);
     }
     String detail =
         "bucket %s has a backup of cluster %s: ".formatted(bucket.location(), name)
@@ -61,6 +71,10 @@ public final class BackupNames {
       obstacle = "bucket %s has a backup: run 'ottla restore'".formatted(bucket.location());
     } catch (CompletionException e) {
       LOG.debug("the bucket is unavailable", e);
+      Optional<ServiceError> uninitialized = checkInitialized(e);
+      if (uninitialized.isPresent()) {
+        return uninitialized;
+      }
       obstacle =
           e.getCause() instanceof UnsupportedArchiveException unsupported
               ? String.valueOf(unsupported.getMessage())
@@ -73,6 +87,15 @@ public final class BackupNames {
     return Optional.of(ServiceError.of(ErrorCode.NOT_READY, detail));
   }
 
+  private static Optional<ServiceError> checkInitialized(CompletionException failure) {
+    return failure.getCause() instanceof UninitializedBucketException uninitialized
+        ? Optional.of(
+            ServiceError.of(
+                ErrorCode.NOT_READY,
+                "no cluster can be created, because " + uninitialized.getMessage()))
+        : Optional.empty();
+  }
+
   private static boolean hasClusterToRestore(Bucket bucket)
       throws IOException, InterruptedException {
     if (!bucket.listings().tryAcquire(DEFAULT_CLUSTER_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
@@ -81,9 +104,6 @@ public final class BackupNames {
     Predicate<BackupManifest> wasContinuous =
         newest -> newest.kind() != BackupManifest.Kind.STANDALONE;
     try {
-      return hasBackup(bucket, _ -> true, wasContinuous);
-    } catch (BucketException e) {
-      bucket.probe(); // A directory does not exist before its first write.
       return hasBackup(bucket, _ -> true, wasContinuous);
     } finally {
       bucket.listings().release();
@@ -102,17 +122,23 @@ public final class BackupNames {
   }
 
   /**
-   * Writes the last manifest of a deleted cluster, unless the backup is not its own.
+   * Deletes the leases of a deleted cluster and writes its last manifest, unless the backup is not
+   * its own.
    *
    * @param writer a writer of this process. The writers in the metadata prove nothing, because a
    *     clone has those of the original
    */
-  static void release(ClusterArchive archive, UUID writer, long nowMs) {
+  static void release(ClusterArchive archive, UUID clusterId, UUID writer, long nowMs) {
     Callable<Boolean> markDeleted =
         () -> {
           Optional<BackupManifest> own;
           do { // The last coordinator may still have had a manifest in flight.
             own = archive.newest().filter(newest -> newest.writer().equals(writer));
+            if (own.isPresent()) {
+              var leases = new OwnerLeases(archive);
+              leases.delete(
+                  leases.list().stream().filter(lease -> lease.isOfWriter(clusterId)).toList());
+            }
           } while (own.isPresent() && !archive.commitFirst(own.get().deleted(nowMs)));
           return true;
         };

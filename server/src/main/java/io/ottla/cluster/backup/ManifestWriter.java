@@ -132,8 +132,12 @@ final class ManifestWriter {
       return Optional.of(
           "its newest manifest, " + ObjectKeys.manifest(newestNumber) + ", is corrupt");
     }
+    if (newest.filter(manifest -> manifest.kind() == BackupManifest.Kind.STANDALONE).isPresent()) {
+      return Optional.of(
+          "it has one-off backups or copies, which would then expire. To keep them, set bucket to"
+              + " another location");
+    }
     return newest
-        .filter(manifest -> manifest.kind() != BackupManifest.Kind.STANDALONE)
         .filter(manifest -> !known.ids().contains(manifest.writer()))
         .map(
             _ ->
@@ -185,7 +189,9 @@ final class ManifestWriter {
    */
   void renounce() throws IOException {
     hasEnded = true;
-    setWriters(new BackupWriters(List.of(), newestNumber));
+    if (term.isPresent()) {
+      setWriters(new BackupWriters(List.of(), newestNumber));
+    }
   }
 
   UUID id() {
@@ -224,6 +230,14 @@ final class ManifestWriter {
     if (base().isPresent() && archive.intactManifest(base().get().number()).isEmpty()) {
       hasEnded = true;
       throw BackupException.retriable("the newest manifest is missing or corrupt");
+    }
+  }
+
+  /** Ends this writer if a manifest has appeared or disappeared, except during a take-over. */
+  void requireNoOtherWriter() throws IOException {
+    if (!isForeign && archive.newestNumber() != newestNumber) {
+      hasEnded = true;
+      throw BackupException.retriable("another writer has changed the newest manifest");
     }
   }
 
@@ -268,6 +282,13 @@ final class ManifestWriter {
     inDoubt = Optional.of(manifest);
     settle();
     return manifest;
+  }
+
+  /** Like {@link #append}, but repeats the cut of the {@link #base}, which must be present. */
+  void raiseMark(long newLowWaterMark) throws IOException {
+    inDoubt =
+        Optional.of(base().orElseThrow().raisingMark(id, newLowWaterMark, host.clock().millis()));
+    settle();
   }
 
   /**

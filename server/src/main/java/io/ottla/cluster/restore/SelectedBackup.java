@@ -15,6 +15,7 @@ import io.ottla.state.metadata.BackupDamage;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.storage.bucket.ObjectStore;
+import io.ottla.storage.bucket.RetryingStore;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -45,6 +46,8 @@ public record SelectedBackup(RestorePoint point, BackupManifest newest, List<Obj
   /** Keeps terms far below 2^31, the limit of leader epochs, even if a clock is wrong. */
   private static final Duration MAX_BACKUP_AGE = Duration.ofDays(3650);
 
+  private static final int MAX_TAKE_OVER_ATTEMPTS = 50;
+
   /** A blocking operation on a backup. */
   @FunctionalInterface
   public interface Operation<T> {
@@ -52,8 +55,8 @@ public record SelectedBackup(RestorePoint point, BackupManifest newest, List<Obj
   }
 
   /**
-   * Selects a restore point, and runs an operation on it. A damaged restore point is never replaced
-   * by an earlier one; the error suggests one instead.
+   * Selects a restore point, and runs an operation on it, whose requests are retried. A damaged
+   * restore point is never replaced by an earlier one; the error suggests one instead.
    *
    * @param cluster a name or {@code <name>-<id>}; may be empty if the store has only one cluster
    * @param at selects the newest restore point that is not later
@@ -61,7 +64,7 @@ public record SelectedBackup(RestorePoint point, BackupManifest newest, List<Obj
   public static <T> ServiceResult<T> use(
       ObjectStore store, Optional<String> cluster, Optional<Instant> at, Operation<T> operation) {
     try {
-      ClusterArchive archive = findArchive(store, cluster);
+      ClusterArchive archive = findArchive(new RetryingStore(store, () -> false), cluster);
       BackupManifest newest = newestOf(archive);
       long number = at.isPresent() ? findAt(archive, newest, at.get()) : newest.number();
       try (RestorePoint point = RestorePoint.load(archive, originalOf(archive, number, newest))) {
@@ -79,7 +82,7 @@ public record SelectedBackup(RestorePoint point, BackupManifest newest, List<Obj
     }
   }
 
-  /** Among clusters that have had the same name, prefers the one that has not been deleted. */
+  /** Never chooses among clusters that have had the same name: any of them may be the right one. */
   private static ClusterArchive findArchive(ObjectStore store, Optional<String> cluster)
       throws IOException {
     List<ClusterArchive> matches = new ArrayList<>();
@@ -100,18 +103,11 @@ public record SelectedBackup(RestorePoint point, BackupManifest newest, List<Obj
     if (matches.size() == 1) {
       return matches.getFirst();
     }
-    List<ClusterArchive> undeleted = new ArrayList<>();
     List<String> descriptions = new ArrayList<>();
     for (ClusterArchive archive : matches) {
       BackupManifest newest = newestOf(archive);
-      descriptions.add("%s (until %s)".formatted(archive.directory(), timeOf(newest)));
-      if (newest.kind() != BackupManifest.Kind.DELETED) {
-        undeleted.add(archive);
-      }
-    }
-    if (undeleted.size() == 1
-        && matches.stream().map(ClusterArchive::name).distinct().count() == 1) {
-      return undeleted.getFirst();
+      String end = newest.kind() == BackupManifest.Kind.DELETED ? "deleted at" : "until";
+      descriptions.add("%s (%s %s)".formatted(archive.directory(), end, timeOf(newest)));
     }
     throw new RestoreRejectedException(
         ServiceError.of(
@@ -316,7 +312,7 @@ public record SelectedBackup(RestorePoint point, BackupManifest newest, List<Obj
     if (!overridesWriter) {
       requireUnchanged();
     }
-    while (true) {
+    for (int attempt = 0; attempt < MAX_TAKE_OVER_ATTEMPTS; attempt++) {
       BackupManifest last = overridesWriter ? newestOf(point.archive()) : newest;
       if (last.lowWaterMark() > point.manifest().number()
           || last.counters().term() >= raisedCounters().term()) {
@@ -334,5 +330,9 @@ public record SelectedBackup(RestorePoint point, BackupManifest newest, List<Obj
         throw stillWritten();
       }
     }
+    throw new RestoreRejectedException(
+        ErrorCode.BACKUP_RUNNING,
+        "another server writes restore points too quickly to be fenced: stop that server, and"
+            + " repeat the restore");
   }
 }

@@ -10,6 +10,8 @@ import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.GroupCut;
 import io.ottla.cluster.archive.ObjectKeys;
 import io.ottla.cluster.archive.ObjectRef;
+import io.ottla.cluster.archive.OwnerLease;
+import io.ottla.cluster.archive.OwnerLeases;
 import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.backup.BackupRequest.Hold;
 import io.ottla.cluster.backup.BackupRequest.UploadSnapshot;
@@ -31,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -93,16 +96,53 @@ class BackupCoordinatorTest {
   }
 
   @Test
-  void idleClusterMakesNoRequest() throws IOException {
+  void idleClusterMakesThreeRequestsAMinute() throws IOException {
     int requests = store.requests().size();
 
     for (int round = 0; round < 120; round++) {
       assertThat(cluster.round()).isEmpty();
     }
 
-    assertThat(store.requests()).hasSize(requests);
+    assertThat(store.requests()).hasSize(requests + 3 * 10);
+    assertThat(leases()).singleElement().matches(lease -> lease.isValidAt(cluster.nowMs.get()));
     assertThat(cluster.coordinator().status().lagMs()).isZero();
     assertBackedUp(cluster);
+  }
+
+  private List<OwnerLease> leases() throws IOException {
+    return new OwnerLeases(archive).list();
+  }
+
+  @Test
+  void idleClusterNoticesATakeOverAndShowsThatItStillRuns() throws IOException {
+    BackupManifest newest = archive.manifest(2);
+    archive.commitFirst(newest.takeOver(newest, UUID.randomUUID(), 0, newest.counters()));
+
+    IntStream.range(0, 60).forEach(_ -> cluster.tryRound());
+
+    assertThat(cluster.coordinator().status().state()).isEqualTo(State.FENCED);
+    assertThat(leases())
+        .filteredOn(lease -> lease.isValidAt(cluster.nowMs.get()))
+        .singleElement()
+        .matches(OwnerLease::isFenced);
+  }
+
+  @Test
+  void cloneKeepsTheSegmentsOfItsOriginalUntilThatIsRetired() throws IOException {
+    Content content = Content.of(new byte[1]);
+    ObjectRef inherited = archive.upload(ObjectKeys.newFile(new UUID(0, 0), 0, "a", 0), content);
+    SimulatedCluster clone = cluster.copy(store);
+    clone.writeAndBackUp();
+    assertFenced(cluster);
+    ObjectRef own = archive.upload(ObjectKeys.newFile(new UUID(0, 0), 0, "b", 3), content);
+
+    runForDays(clone, 5);
+    assertThat(archive.contains(inherited)).isTrue();
+    assertThat(archive.contains(own)).isFalse();
+
+    new OwnerLeases(archive).delete(leases().stream().filter(OwnerLease::isFenced).toList());
+    runForDays(clone, 1);
+    assertThat(archive.contains(inherited)).isFalse();
   }
 
   @Test
@@ -258,7 +298,9 @@ class BackupCoordinatorTest {
 
     assertThat(store.requests().stream().skip(before))
         .filteredOn(request -> request.operation() == Operation.CREATE)
-        .hasSize(2);
+        .filteredOn(request -> !request.key().contains("/owner/"))
+        .extracting(Request::key)
+        .satisfies(keys -> assertThat(Set.copyOf(keys)).hasSize(2));
     assertThat(cluster.coordinator().status().state()).isEqualTo(State.FAILING);
     store.heal();
     assertThat(cluster.coordinator().runRound(true, false)).isPresent();
@@ -492,6 +534,25 @@ class BackupCoordinatorTest {
   }
 
   @Test
+  void oneOffBackupsAreContinuedOnlyOnRequest() throws IOException {
+    MemoryStore oneOff = new MemoryStore();
+    var later = new SimulatedCluster(cluster.nowMs, oneOff);
+    BackupManifest last = archive.manifest(2);
+    ClusterArchive target = ClusterArchive.of(oneOff, later.identity());
+    assertThat(
+            target.commit(
+                RestorePoint.load(archive, last)
+                    .standaloneManifest(Optional.empty(), last.counters())))
+        .isTrue();
+    List<ObjectInfo> before = oneOff.list("");
+
+    assertThatThrownBy(later::round).hasMessageContaining("one-off backups");
+
+    assertThat(oneOff.list("")).isEqualTo(before);
+    assertThat(later.coordinator().runRound(true, true)).isPresent();
+  }
+
+  @Test
   void nothingIsWrittenToTheWrongBucket() throws IOException {
     MemoryStore wrong = new MemoryStore();
 
@@ -567,7 +628,9 @@ class BackupCoordinatorTest {
     runIdleFor(Duration.ofHours(hoursBefore));
     cluster.writeAndBackUp();
     List<ObjectInfo> superseded =
-        objects.list("").stream().filter(object -> !object.key().contains("/manifest/")).toList();
+        objects.list("").stream()
+            .filter(object -> !object.key().matches(".*/(manifest/.*|reserve)"))
+            .toList();
     cluster.writeAndBackUp();
 
     runIdleFor(BucketSettings.of(store).backupRetention().plusDays(2));
@@ -587,7 +650,8 @@ class BackupCoordinatorTest {
     runForDays(cluster, 4);
     objects.overwrite(
         archive.directory() + "/" + ObjectKeys.manifest(archive.newestNumber() - 1), new byte[3]);
-    List<ObjectInfo> before = objects.list("");
+    List<ObjectInfo> before =
+        objects.list("").stream().filter(object -> !object.key().contains("/owner/")).toList();
 
     runForDays(cluster, 1);
     assertThat(objects.list("")).containsAll(before);

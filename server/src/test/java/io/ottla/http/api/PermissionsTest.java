@@ -58,8 +58,11 @@ class PermissionsTest {
       POST /cluster/none/backup | o
       POST /cluster/none/backup?to=s3://name%3Fendpoint=http://host |
       GET /backup | o
+      POST /backup/init | o
       POST /backup/list?from=/none | o
       DELETE /backup/none | o
+      GET /backup/none/owners | o
+      DELETE /backup/none/owners/none | o
       GET /backup/none/progress | o
       GET /restore | o
       POST /restore | o

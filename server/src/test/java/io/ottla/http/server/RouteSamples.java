@@ -141,8 +141,11 @@ final class RouteSamples {
       POST /cluster/none/brokers/1/start
       POST /cluster/none/backup
       GET /backup
+      POST /backup/init
       POST /backup/list {"from":"/none"}
       DELETE /backup/none
+      GET /backup/none/owners
+      DELETE /backup/none/owners/none
       GET /backup/none/progress
       GET /restore
       POST /restore {"name":"none"}

@@ -62,8 +62,11 @@ class ForeignObjectsTest {
       GET /cluster/c1/check
       POST /cluster/c1/backup
       GET /backup
+      POST /backup/init
       POST /backup/list?from=/none
       DELETE /backup/c1
+      GET /backup/c1/owners
+      DELETE /backup/c1/owners/none
       GET /backup/c1/progress
       GET /restore
       POST /restore

@@ -25,6 +25,14 @@ public final class Backups {
   }
 
   /**
+   * Makes the server's configured directory a bucket, and checks that the server can use it. An
+   * {@code s3://} location is only checked. Idempotent.
+   */
+  public void initialize() {
+    send(Request.post("backup", "init"), ClusterClient.TIMEOUT);
+  }
+
+  /**
    * {@return the backups at a location}
    *
    * @param from the location; null for the server's bucket
@@ -70,6 +78,26 @@ public final class Backups {
    */
   public void delete(String name, boolean force) {
     send(Request.delete("backup", name).query("force", force), NO_TIMEOUT);
+  }
+
+  /**
+   * {@return the clusters that may need a backup}
+   *
+   * @param name the cluster name, or {@code NAME-ID} if several backups have that name
+   */
+  public BackupOwners owners(String name) {
+    return BackupOwners.of(send(Request.get("backup", name, "owners"), ClusterClient.TIMEOUT));
+  }
+
+  /**
+   * Declares that an owner will never run again, so that the objects that only it needs are
+   * deleted. Fails with {@code backup_in_use} until its lease has expired.
+   *
+   * @param name the cluster name, or {@code NAME-ID} if several backups have that name
+   * @param owner an id from {@link #owners}
+   */
+  public void retire(String name, String owner) {
+    send(Request.delete("backup", name, "owners", owner), ClusterClient.TIMEOUT);
   }
 
   /**
