@@ -3,6 +3,7 @@ package io.ottla.storage.bucket;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
@@ -16,13 +17,20 @@ import java.util.concurrent.atomic.LongAdder;
  * until the store has passed a probe. Thread-safe.
  *
  * <p>The probe is needed because some S3-compatible services ignore {@code If-None-Match} without
- * an error. Two writers could then overwrite each other's manifests. Reads do not trigger it, so
- * they work with read-only credentials.
+ * an error. Two writers could then overwrite each other's manifests. Others do not sort their
+ * listings, so that a restore would not find the newest manifest. Reads do not trigger the probe,
+ * so they work with read-only credentials.
  */
 public final class Bucket implements ObjectStore {
   private static final long HEAP_BYTES_PER_BUFFERED_UPLOAD = 256L << 20;
 
   private static final int MAX_LISTINGS = 4;
+
+  /**
+   * Not sorted in either direction. A service that sorts by a hash passes one probe in 720, and
+   * then fails on a later listing.
+   */
+  private static final List<String> PROBE_SUFFIXES = List.of("-3", "-6", "-1", "-4", "-2", "-5");
 
   private final ObjectStore store;
   private final Semaphore listings = new Semaphore(MAX_LISTINGS, true);
@@ -126,7 +134,29 @@ public final class Bucket implements ObjectStore {
       require(get(key, 1, 1)[0] == original[1], "does not return the bytes that were written");
       require(!list(key, "", 1).isEmpty(), "does not list new objects immediately");
     }
+    if (store instanceof S3Store) { // The other stores sort their listings themselves.
+      probeListings(key);
+    }
     hasPassedProbe = true;
+  }
+
+  /** Gives the store a listing of several objects, whose order it checks. */
+  private void probeListings(String prefix) throws IOException {
+    List<String> keys = new ArrayList<>();
+    try (Closeable _ = () -> deleteObjects(keys)) {
+      for (String suffix : PROBE_SUFFIXES) {
+        keys.add(prefix + suffix);
+        createObject(keys.getLast(), Content.of(new byte[1]));
+      }
+      require(list(prefix).size() == keys.size(), "does not list new objects immediately");
+      require(!list(prefix, keys.getFirst(), 1).isEmpty(), "cannot continue a listing");
+    }
+  }
+
+  private void deleteObjects(List<String> keys) throws IOException {
+    for (String key : keys) {
+      deleteObject(key);
+    }
   }
 
   private void require(boolean isSuitable, String defect) throws BucketException {

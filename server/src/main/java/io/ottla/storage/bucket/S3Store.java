@@ -47,11 +47,17 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
  * <p>Even a small PUT sends {@code Expect: 100-continue}. Otherwise MinIO closes the connection of
  * a rejected PUT without saying so, and a few such connections in the pool use up the retries of
  * the next request.
+ *
+ * <p>Some compatible services do not sort their listings. Each listing is therefore checked, which
+ * also protects readers that never {@linkplain Bucket#probe probe} the store.
  */
 final class S3Store implements ObjectStore {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
   private static final int MAX_CONNECTIONS = 64;
   private static final int MAX_KEYS_PER_PAGE = 1_000;
+
+  /** The fewest keys that a listing requests, because a single key shows no order. */
+  private static final int MIN_CHECKED_KEYS = 32;
 
   /**
    * Determines the additional time that an upload may take, since socket writes have no timeout.
@@ -221,21 +227,39 @@ final class S3Store implements ObjectStore {
 
   @Override
   public List<ObjectInfo> list(String prefix, String startAfter, int limit) throws IOException {
-    var request = listRequest(prefix).maxKeys(Math.min(limit, MAX_KEYS_PER_PAGE));
+    int checkedKeys = Math.max(limit, MIN_CHECKED_KEYS);
+    var request = listRequest(prefix).maxKeys(Math.min(checkedKeys, MAX_KEYS_PER_PAGE));
     if (!startAfter.isEmpty()) {
       request.startAfter(url.prefix() + startAfter);
     }
-    return call(
-        "list objects",
-        () ->
-            client().listObjectsV2Paginator(request.build()).contents().stream()
-                .map(
-                    object ->
-                        new ObjectInfo(
-                            object.key().substring(url.prefix().length()), object.size()))
-                .filter(object -> ObjectKeys.isValid(object.key()))
-                .limit(limit)
-                .toList());
+    List<ObjectInfo> objects =
+        call(
+            "list objects",
+            () ->
+                client().listObjectsV2Paginator(request.build()).contents().stream()
+                    .map(
+                        object ->
+                            new ObjectInfo(
+                                object.key().substring(url.prefix().length()), object.size()))
+                    .filter(object -> ObjectKeys.isValid(object.key()))
+                    .limit(checkedKeys)
+                    .toList());
+    requireAscending(startAfter, objects);
+    return objects.subList(0, Math.min(limit, objects.size()));
+  }
+
+  private void requireAscending(String startAfter, List<ObjectInfo> objects)
+      throws BucketException {
+    String previous = startAfter;
+    for (ObjectInfo object : objects) {
+      if (object.key().compareTo(previous) <= 0) {
+        throw new BucketException(
+            ("bucket %s cannot be used, because the service does not list objects in the order of"
+                    + " their keys: %s follows %s")
+                .formatted(url, object.key(), previous));
+      }
+      previous = object.key();
+    }
   }
 
   @Override

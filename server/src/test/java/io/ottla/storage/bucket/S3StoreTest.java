@@ -13,15 +13,18 @@ import java.io.InterruptedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 
 /** Tests the S3 client against responses that a working service does not send. */
@@ -126,6 +129,47 @@ class S3StoreTest {
     assertThatThrownBy(() -> store.listDirectories(""))
         .hasMessageContainingAll("s3://name/prefix", "more than 10000 directories");
     assertThat(pages).hasValueLessThan(20);
+  }
+
+  static Stream<FakeS3> servicesWithUnusableListings() {
+    Comparator<String> orderOfCreation = (_, _) -> 0;
+    return Stream.of(
+        new FakeS3(Comparator.reverseOrder(), /* supportsStartAfter= */ true),
+        new FakeS3(orderOfCreation, /* supportsStartAfter= */ true),
+        new FakeS3(Comparator.naturalOrder(), /* supportsStartAfter= */ false));
+  }
+
+  @ParameterizedTest
+  @MethodSource("servicesWithUnusableListings")
+  void serviceWithUnusableListingsIsRefusedBeforeTheFirstWrite(FakeS3 service) {
+    server.createContext("/", service);
+
+    assertThatThrownBy(() -> new Bucket(store).create("a", new byte[1]))
+        .hasMessageContainingAll("s3://name/prefix", "does not list objects in the order");
+    assertThat(service.keys()).isEmpty();
+  }
+
+  @Test
+  void probeOfSuitableServiceLeavesNoObjects() throws IOException {
+    var service = new FakeS3(Comparator.naturalOrder(), /* supportsStartAfter= */ true);
+    server.createContext("/", service);
+
+    new Bucket(store).probe();
+
+    assertThat(service.keys()).isEmpty();
+  }
+
+  /** A restore does not probe, and takes the first listed manifest for the newest one. */
+  @Test
+  void unsortedListingFailsEvenIfOnlyItsFirstObjectIsWanted() throws IOException {
+    server.createContext(
+        "/", new FakeS3(Comparator.reverseOrder(), /* supportsStartAfter= */ true));
+    store.create("a", new byte[1]);
+    store.create("b", new byte[1]);
+
+    assertThatThrownBy(() -> store.list("", "", 1))
+        .isExactlyInstanceOf(BucketException.class)
+        .hasMessageContaining("does not list objects in the order");
   }
 
   @Test
