@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
+import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
 import software.amazon.awssdk.core.ResponseInputStream;
@@ -76,11 +77,13 @@ final class S3Store implements ObjectStore {
    * The client's settings.
    *
    * @param credentials empty for the SDK's default provider chain
+   * @param caBundle empty for the JVM's trust store; read when the client is created
    * @param timeout the limit for a request including its retries, and for each read of a response
    */
-  record Options(Optional<AwsCredentialsProvider> credentials, Duration timeout) {
+  record Options(
+      Optional<AwsCredentialsProvider> credentials, Optional<CaBundle> caBundle, Duration timeout) {
     static Options defaults() {
-      return new Options(Optional.empty(), Duration.ofSeconds(30));
+      return new Options(Optional.empty(), CaBundle.fromEnvironment(), Duration.ofSeconds(30));
     }
   }
 
@@ -103,15 +106,20 @@ final class S3Store implements ObjectStore {
     return client.get();
   }
 
-  private S3Client newClient() {
+  private S3Client newClient() throws BucketException {
+    Apache5HttpClient.Builder http =
+        Apache5HttpClient.builder()
+            .maxConnections(MAX_CONNECTIONS)
+            .connectionTimeout(CONNECT_TIMEOUT)
+            .socketTimeout(options.timeout());
+    if (options.caBundle().isPresent()) {
+      TrustManager[] trustManagers = options.caBundle().get().readTrustManagers();
+      http.tlsTrustManagersProvider(() -> trustManagers);
+    }
     S3ClientBuilder builder =
         S3Client.builder()
             .region(url.region().map(Region::of).orElseGet(this::defaultRegion))
-            .httpClientBuilder(
-                Apache5HttpClient.builder()
-                    .maxConnections(MAX_CONNECTIONS)
-                    .connectionTimeout(CONNECT_TIMEOUT)
-                    .socketTimeout(options.timeout()))
+            .httpClientBuilder(http)
             .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
             .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
             .serviceConfiguration(
@@ -345,6 +353,10 @@ final class S3Store implements ObjectStore {
     }
     if (message.startsWith("Unable to load region")) {
       return "the region is unknown; add ?region=REGION to the URL, or set AWS_REGION";
+    }
+    if (message.contains("PKIX path building failed")) {
+      return "the service's certificate is not from a trusted CA; set %s to a PEM file with its CA"
+          .formatted(CaBundle.VARIABLE);
     }
     return message;
   }

@@ -12,7 +12,7 @@ import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 
 /**
  * Runs the contract against the MinIO server that {@code qa/checks/bucket} starts, with the
- * credentials in the environment.
+ * credentials and the CA in the environment.
  */
 @Tag("soak")
 @EnabledIfSystemProperty(named = "ottla.s3.endpoint", matches = ".+")
@@ -42,7 +42,9 @@ class MinioStoreTest extends ObjectStoreContract {
   void explainsWrongCredentials() {
     var options =
         new S3Store.Options(
-            Optional.of(() -> AwsBasicCredentials.create("wrong", "wrong")), HangTimeout.DURATION);
+            Optional.of(() -> AwsBasicCredentials.create("wrong", "wrong")),
+            CaBundle.fromEnvironment(),
+            HangTimeout.DURATION);
     try (Bucket bucket = new Bucket(new S3Store(url("ottla"), options))) {
       assertThatThrownBy(bucket::probe).hasMessageContaining("the credentials were rejected");
     }

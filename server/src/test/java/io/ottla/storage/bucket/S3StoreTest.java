@@ -54,7 +54,9 @@ class S3StoreTest {
     return new S3Store(
         url,
         new S3Store.Options(
-            Optional.of(() -> AwsBasicCredentials.create("id", "secret")), timeout));
+            Optional.of(() -> AwsBasicCredentials.create("id", "secret")),
+            Optional.empty(),
+            timeout));
   }
 
   private static void sendError(HttpExchange exchange, int status, String code) throws IOException {
