@@ -21,8 +21,9 @@ import java.util.regex.Pattern;
 public sealed interface BucketUrl {
   /** Describes the valid forms, for error messages. */
   String SYNTAX =
-      "a directory, or s3://NAME/PREFIX with optional ?endpoint=URL&region=REGION and without"
-          + " credentials";
+      "a directory, or s3://NAME/PREFIX without credentials and with optional"
+          + " ?endpoint=URL&region=REGION&kms_key=KEY&addressing=virtual (which needs an endpoint"
+          + " with a host name, and a NAME of letters, digits and hyphens)";
 
   /**
    * Parses a location. A relative path is resolved against the working directory.
@@ -70,14 +71,29 @@ public sealed interface BucketUrl {
    *
    * @param prefix either empty or ending with {@code /}
    * @param endpoint the URL of a compatible service
+   * @param isVirtualHosted whether requests go to {@code NAME.HOST} of the endpoint, instead of
+   *     having the name in their path. False without an endpoint, where the SDK decides
+   * @param kmsKey the id, alias or ARN of the key with which the service encrypts new objects
    */
-  record S3(String name, String prefix, Optional<URI> endpoint, Optional<String> region)
+  record S3(
+      String name,
+      String prefix,
+      Optional<URI> endpoint,
+      Optional<String> region,
+      boolean isVirtualHosted,
+      Optional<String> kmsKey)
       implements BucketUrl {
     private static final Pattern URL =
         Pattern.compile(
             "s3://(?<name>[a-z0-9][a-z0-9._-]{2,62})(/(?<prefix>[^?]*?))?/?(\\?(?<query>.*))?");
+
+    /** No value may need encoding, because other nodes parse the result of {@link #toString}. */
     private static final Pattern PARAMETER =
-        Pattern.compile("endpoint=https?://[^@?#]+|region=[\\w-]+");
+        Pattern.compile(
+            "endpoint=https?://[^@?#&%+]+|region=[\\w-]+|addressing=virtual|kms_key=[\\w:/.-]+");
+
+    private static final Pattern DNS_LABEL = Pattern.compile("[a-z0-9-]*[a-z0-9]");
+    private static final Pattern IP_LITERAL = Pattern.compile("[0-9.]+|\\[.*]");
 
     private static S3 parseUrl(String text) {
       Matcher url = URL.matcher(text);
@@ -90,11 +106,21 @@ public sealed interface BucketUrl {
       require(
           endpoint.isEmpty()
               || (endpoint.get().getHost() != null && endpoint.get().getPort() <= 65_535));
+      boolean isVirtualHosted = parameters.containsKey("addressing");
+      require(!isVirtualHosted || formsHostName(url.group("name"), endpoint));
       return new S3(
           url.group("name"),
           prefix.isEmpty() ? "" : prefix + "/",
           endpoint,
-          Optional.ofNullable(parameters.get("region")));
+          Optional.ofNullable(parameters.get("region")),
+          isVirtualHosted,
+          Optional.ofNullable(parameters.get("kms_key")));
+    }
+
+    /** Returns false where the SDK would fall back to path style without an error. */
+    private static boolean formsHostName(String name, Optional<URI> endpoint) {
+      return DNS_LABEL.matcher(name).matches()
+          && endpoint.filter(uri -> !IP_LITERAL.matcher(uri.getHost()).matches()).isPresent();
     }
 
     private static Map<String, String> parseQuery(String query) {
@@ -118,6 +144,10 @@ public sealed interface BucketUrl {
       StringJoiner query = new StringJoiner("&", "?", "").setEmptyValue("");
       endpoint.ifPresent(uri -> query.add("endpoint=" + uri));
       region.ifPresent(id -> query.add("region=" + id));
+      if (isVirtualHosted) {
+        query.add("addressing=virtual");
+      }
+      kmsKey.ifPresent(key -> query.add("kms_key=" + key));
       String path = name + "/" + prefix;
       return "s3://" + path.substring(0, path.length() - 1) + query;
     }

@@ -36,7 +36,9 @@ import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
 import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
 import software.amazon.awssdk.services.s3.model.PutObjectRequest;
+import software.amazon.awssdk.services.s3.model.PutObjectResponse;
 import software.amazon.awssdk.services.s3.model.S3Exception;
+import software.amazon.awssdk.services.s3.model.ServerSideEncryption;
 
 /**
  * An object store in Amazon S3 or a compatible service. Thread-safe.
@@ -125,7 +127,9 @@ final class S3Store implements ObjectStore {
             .serviceConfiguration(
                 service -> service.chunkedEncodingEnabled(false).expectContinueThresholdInBytes(0L))
             .overrideConfiguration(calls -> calls.apiCallTimeout(options.timeout()));
-    url.endpoint().ifPresent(endpoint -> builder.endpointOverride(endpoint).forcePathStyle(true));
+    url.endpoint()
+        .ifPresent(
+            endpoint -> builder.endpointOverride(endpoint).forcePathStyle(!url.isVirtualHosted()));
     options.credentials().ifPresent(builder::credentialsProvider);
     return builder.build();
   }
@@ -150,20 +154,29 @@ final class S3Store implements ObjectStore {
     return call(
         "write " + key,
         () -> {
-          PutObjectRequest request =
+          PutObjectRequest.Builder request =
               PutObjectRequest.builder()
                   .bucket(url.name())
                   .key(fullKey(key))
                   .ifNoneMatch("*")
                   .contentMD5(md5(content))
-                  .overrideConfiguration(call -> call.apiCallTimeout(timeout))
-                  .build();
+                  .overrideConfiguration(call -> call.apiCallTimeout(timeout));
+          url.kmsKey()
+              .ifPresent(
+                  id -> request.serverSideEncryption(ServerSideEncryption.AWS_KMS).ssekmsKeyId(id));
           try (var body = new UploadBody(content)) {
-            client()
-                .putObject(
-                    request,
-                    RequestBody.fromContentProvider(
-                        body, content.sizeBytes(), "application/octet-stream"));
+            PutObjectResponse response =
+                client()
+                    .putObject(
+                        request.build(),
+                        RequestBody.fromContentProvider(
+                            body, content.sizeBytes(), "application/octet-stream"));
+            if (url.kmsKey().isPresent()
+                && response.serverSideEncryption() != ServerSideEncryption.AWS_KMS) {
+              throw failure(
+                  "write " + key,
+                  new IOException("the service did not encrypt it with the KMS key"));
+            }
             return true;
           } catch (S3Exception e) {
             if (e.statusCode() == HttpURLConnection.HTTP_PRECON_FAILED) {
@@ -371,12 +384,14 @@ final class S3Store implements ObjectStore {
               "the credentials were rejected";
           case "AccessDenied" ->
               "access was denied; the server needs s3:GetObject, s3:PutObject, s3:DeleteObject and"
-                  + " s3:ListBucket";
+                  + " s3:ListBucket, and kms:GenerateDataKey and kms:Decrypt on a KMS key";
+          case "SecondLevelDomainForbidden", "PathStyleDomainForbidden" ->
+              "the service needs the bucket in the host name; add &addressing=virtual to the URL";
           case "PermanentRedirect", "AuthorizationHeaderMalformed" ->
               "the bucket is in another region; set region in the URL";
           case "NotImplemented" ->
               "the service does not support the request; it must support conditional writes"
-                  + " (If-None-Match)";
+                  + " (If-None-Match), and SSE-KMS if the URL has a kms_key";
           default ->
               Objects.requireNonNullElse(
                   response.awsErrorDetails().errorMessage(),

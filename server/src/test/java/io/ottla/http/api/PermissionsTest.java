@@ -57,6 +57,7 @@ class PermissionsTest {
       GET /cluster/c1/check | o
       POST /cluster/none/backup | o
       POST /cluster/none/backup?to=s3://name%3Fendpoint=http://host |
+      POST /cluster/none/backup?to=s3://name%3Fkms_key=other |
       GET /backup | o
       POST /backup/list?from=/none | o
       DELETE /backup/none | o

@@ -1,8 +1,10 @@
 package io.ottla.storage.bucket;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.testkit.HangTimeout;
+import java.io.IOException;
 import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.Tag;
@@ -35,6 +37,20 @@ class MinioStoreTest extends ObjectStoreContract {
       assertThatThrownBy(() -> missing.get("a"))
           .isExactlyInstanceOf(BucketException.class)
           .hasMessageContaining("the bucket does not exist");
+    }
+  }
+
+  @Test
+  void objectsAreEncryptedWithTheNamedKeyAndReadWithoutIt() throws IOException {
+    BucketUrl url = url("ottla");
+    try (Bucket unknownKey = Bucket.open(BucketUrl.parse(url + "&kms_key=unknown"));
+        Bucket writer = Bucket.open(BucketUrl.parse(url + "&kms_key=backups"));
+        Bucket reader = Bucket.open(url)) {
+      assertThatThrownBy(unknownKey::probe).hasMessageContaining("kms:KeyNotFound");
+      writer.create("a", new byte[] {1, 2, 3});
+
+      assertThat(reader.get("a", 1, 2)).containsExactly(2, 3);
+      assertThat(reader.list("")).containsExactly(new ObjectInfo("a", 3));
     }
   }
 

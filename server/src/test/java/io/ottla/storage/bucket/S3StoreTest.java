@@ -36,7 +36,7 @@ class S3StoreTest {
   void start() throws IOException {
     server = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
     server.start();
-    store = open(HangTimeout.DURATION);
+    store = open("", HangTimeout.DURATION);
   }
 
   @AfterEach
@@ -45,12 +45,13 @@ class S3StoreTest {
     server.stop(0);
   }
 
-  private S3Store open(Duration timeout) {
+  private S3Store open(String moreParameters, Duration timeout) {
     var url =
         (BucketUrl.S3)
             BucketUrl.parse(
                 "s3://name/prefix?region=auto&endpoint=http://127.0.0.1:"
-                    + server.getAddress().getPort());
+                    + server.getAddress().getPort()
+                    + moreParameters);
     return new S3Store(
         url,
         new S3Store.Options(
@@ -73,6 +74,7 @@ class S3StoreTest {
     "404, Other, did not send an S3 response",
     "403, SignatureDoesNotMatch, the credentials were rejected",
     "403, AccessDenied, s3:ListBucket",
+    "403, SecondLevelDomainForbidden, addressing=virtual",
     "301, PermanentRedirect, another region"
   })
   void explainsErrorsThatDoNotMeanAMissingObject(int status, String code, String explanation) {
@@ -161,6 +163,18 @@ class S3StoreTest {
     assertThat(service.keys()).isEmpty();
   }
 
+  @Test
+  void serviceThatIgnoresTheKmsKeyIsRefusedBeforeTheFirstWrite() {
+    var service = new FakeS3(Comparator.naturalOrder(), /* supportsStartAfter= */ true);
+    server.createContext("/", service);
+
+    try (Bucket bucket = new Bucket(open("&kms_key=alias/a", HangTimeout.DURATION))) {
+      assertThatThrownBy(() -> bucket.create("a", new byte[1]))
+          .hasMessageContaining("did not encrypt");
+    }
+    assertThat(service.keys()).isEmpty();
+  }
+
   /** A restore does not probe, and takes the first listed manifest for the newest one. */
   @Test
   void unsortedListingFailsEvenIfOnlyItsFirstObjectIsWanted() throws IOException {
@@ -194,7 +208,7 @@ class S3StoreTest {
   void stalledUploadTimesOutWithoutInterruptingTheCaller() {
     server.createContext("/", exchange -> {});
 
-    try (S3Store shortTimeout = open(Duration.ofMillis(200))) {
+    try (S3Store shortTimeout = open("", Duration.ofMillis(200))) {
       assertThatThrownBy(() -> shortTimeout.create("a", new byte[1]))
           .isExactlyInstanceOf(BucketException.class);
     }

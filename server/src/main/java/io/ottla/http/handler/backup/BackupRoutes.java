@@ -301,13 +301,16 @@ public final class BackupRoutes {
       throw fields.invalid(name, "must be an absolute path on the server, or an s3:// URL");
     }
     // The server would send signed requests to any address, bypassing the restrictions on webhooks.
+    // With a key of the caller's choice, it would write objects that the caller can make
+    // unreadable.
     if (url instanceof BucketUrl.S3 s3
-        && s3.endpoint().isPresent()
+        && (s3.endpoint().isPresent() || s3.kmsKey().isPresent())
         && !request.permissions().allows(Action.ADMINISTER)) {
       throw new ProblemException(
           Problem.of(
               ServiceError.of(
-                      ErrorCode.FORBIDDEN, "a location with an endpoint requires the admin role")
+                      ErrorCode.FORBIDDEN,
+                      "a location with an endpoint or a kms_key requires the admin role")
                   .inField(name)));
     }
     return Optional.of(url);

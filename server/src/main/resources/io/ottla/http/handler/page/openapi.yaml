@@ -281,7 +281,7 @@ paths:
               required: [from]
               additionalProperties: false
               properties:
-                from: {type: string, description: 'An `s3://` URL or an absolute path on the server. An `endpoint` requires the admin role.'}
+                from: {type: string, description: 'An `s3://` URL or an absolute path on the server. An `endpoint` or `kms_key` requires the admin role.'}
             example: {from: /mnt/backups/ottla}
       responses:
         '200':
@@ -397,7 +397,7 @@ paths:
       parameters:
         - name: to
           in: query
-          description: 'An `s3://` URL or an absolute path on the server. An `endpoint` requires the admin role. Default: the server''s bucket.'
+          description: 'An `s3://` URL or an absolute path on the server. An `endpoint` or `kms_key` requires the admin role. Default: the server''s bucket.'
           schema: {type: string}
         - name: take_over
           in: query
@@ -486,7 +486,7 @@ paths:
           schema: {type: string}
         - name: from
           in: query
-          description: 'An `s3://` URL or an absolute path on the server. An `endpoint` requires the admin role. Default: the server''s bucket.'
+          description: 'An `s3://` URL or an absolute path on the server. An `endpoint` or `kms_key` requires the admin role. Default: the server''s bucket.'
           schema: {type: string}
         - name: at
           in: query
