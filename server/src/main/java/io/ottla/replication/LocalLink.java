@@ -71,6 +71,11 @@ final class LocalLink implements BrokerLink {
   }
 
   @Override
+  public int brokenLinkCount() {
+    return config.network().brokenLinkCount();
+  }
+
+  @Override
   public ReplicaStatus status(int group) {
     return broker.status(group);
   }

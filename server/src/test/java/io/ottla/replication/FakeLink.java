@@ -21,6 +21,8 @@ public final class FakeLink implements BrokerLink {
   private final int brokerId;
   public volatile ReplicaStatus status = ReplicaStatus.ABSENT;
   public volatile boolean stopping;
+  public volatile boolean lowOnSpace;
+  public volatile int brokenLinkCount;
   public volatile Duration responseLatency = Duration.ZERO;
 
   /** The group number passed to each call of {@link #rebuildLagging}. */
@@ -61,7 +63,12 @@ public final class FakeLink implements BrokerLink {
 
   @Override
   public boolean isLowOnSpace() {
-    return false;
+    return lowOnSpace;
+  }
+
+  @Override
+  public int brokenLinkCount() {
+    return brokenLinkCount;
   }
 
   @Override

@@ -138,6 +138,18 @@ public final class MachineNetwork implements AutoCloseable {
     runOn(machine, "nft add rule inet cut in ip saddr " + address(source) + " counter drop");
   }
 
+  /**
+   * Silently drops the packets from {@code source} to one TCP port of {@code machine}, as a
+   * firewall does. The connections that {@code machine} opens to {@code source} keep working.
+   */
+  public void blockConnections(int machine, int source, int port)
+      throws IOException, InterruptedException {
+    runOn(
+        machine,
+        "nft add rule inet cut in ip saddr %s tcp dport %d counter drop"
+            .formatted(address(source), port));
+  }
+
   /** Silently drops all packets between a machine and the other machines, in both directions. */
   public void isolate(int machine) throws IOException, InterruptedException {
     for (int other = 1; other <= count; other++) {

@@ -55,6 +55,7 @@ public final class Membership {
   private boolean closed;
   private volatile NodeFile file;
   private volatile boolean hasDiverged;
+  private volatile BrokenLinks brokenLinks = BrokenLinks.NONE;
 
   /** The quorum epoch to which the links are restricted. Guarded by the monitor. */
   private Optional<UUID> epochId = Optional.empty();
@@ -166,6 +167,40 @@ public final class Membership {
         : statuses;
   }
 
+  /**
+   * Updates the {@link BrokenLinks}. Called by one thread, at least once per heartbeat interval.
+   *
+   * @param statuses the result of {@link #statuses}
+   * @param minDuration the time after which a broken link is lasting
+   */
+  void updateBrokenLinks(Map<Integer, NodeStatus> statuses, Duration minDuration) {
+    Map<Integer, List<Integer>> reachableByNode = new HashMap<>();
+    statuses.forEach((node, status) -> reachableByNode.put(node, status.reachableNodes()));
+    var observed =
+        new BrokenLinks.Observation(id(), ids(), reachableByNode, statusTracker.recentCallers());
+    BrokenLinks previous = brokenLinks;
+    BrokenLinks next = previous.update(observed, System.nanoTime(), minDuration);
+    brokenLinks = next;
+    if (!next.lasting().equals(previous.lasting())) {
+      if (next.lasting().isEmpty()) {
+        LOG.info("no link to a running node is broken any more");
+      } else {
+        LOG.warn("links to running nodes are broken: {}", String.join("; ", next.describe()));
+      }
+      links.forEach(NodeLinks::wakeLeaders);
+    }
+  }
+
+  /** Returns whether this node has been unable to call a running node for several seconds. */
+  public boolean cannotCall(int node) {
+    return brokenLinks.cannotCall(node);
+  }
+
+  /** Describes each link to a running node that has been broken for several seconds. */
+  public List<String> describeBrokenLinks() {
+    return brokenLinks.describe();
+  }
+
   /** Returns the broker status that each reachable node reports, by node id. */
   public SortedMap<Integer, BrokersStatus> brokerStatuses() {
     SortedMap<Integer, BrokersStatus> statuses = new TreeMap<>();
@@ -269,6 +304,7 @@ public final class Membership {
   /** Links a cluster's local brokers to its remote ones, until {@link #disconnect} is called. */
   public synchronized NodeLinks connect(ClusterNetwork network) {
     NodeLinks clusterLinks = new NodeLinks(network, server, statusTracker, tls, file);
+    network.setBrokenLinks(() -> brokenLinks.count(), () -> brokenLinks.lasting().size());
     clusterLinks.updateEpoch(epochId);
     links.add(clusterLinks);
     return clusterLinks;

@@ -87,6 +87,11 @@ public final class NodeLinks implements AutoCloseable {
     update(assignments);
   }
 
+  /** Makes the leaders of an idle cluster check whether they should be replaced. Never blocks. */
+  void wakeLeaders() {
+    network.idleTracker().markActive();
+  }
+
   /** Updates the links after a change of the member nodes or their incarnations. */
   synchronized void update(NodeFile newFile) {
     file = newFile;

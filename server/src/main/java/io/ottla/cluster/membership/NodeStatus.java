@@ -17,6 +17,7 @@ import java.util.UUID;
  *     start is a new incarnation.
  * @param joinAddresses the peer addresses that the node was started with, sorted
  * @param reachablePeers the peer addresses that currently respond to the node
+ * @param reachableNodes the ids of the members that currently respond to the node, sorted
  * @param url the URL advertised to clients
  * @param requiresAuthentication whether the node's clients must authenticate
  * @param quorum the node's role in the controller quorum, and how current its view is
@@ -31,6 +32,7 @@ record NodeStatus(
     NodeIncarnations incarnations,
     List<String> joinAddresses,
     List<String> reachablePeers,
+    List<Integer> reachableNodes,
     String url,
     boolean requiresAuthentication,
     Build build,
@@ -43,6 +45,7 @@ record NodeStatus(
     replaced = List.copyOf(replaced);
     joinAddresses = List.copyOf(joinAddresses);
     reachablePeers = List.copyOf(reachablePeers);
+    reachableNodes = List.copyOf(reachableNodes);
   }
 
   /** Returns a copy with the given brokers. */
@@ -69,6 +72,7 @@ record NodeStatus(
         newIncarnations,
         joinAddresses,
         reachablePeers,
+        reachableNodes,
         url,
         requiresAuthentication,
         build,

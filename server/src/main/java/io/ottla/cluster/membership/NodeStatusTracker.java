@@ -64,6 +64,7 @@ final class NodeStatusTracker implements AutoCloseable {
   private final Map<Integer, List<RemoteLink>> linksByNode = new ConcurrentHashMap<>();
   private final Map<UUID, ReceivedStatus> statusByNode = new ConcurrentHashMap<>();
   private final Map<String, ReceivedStatus> statusByAddress = new ConcurrentHashMap<>();
+  private final Map<UUID, Long> lastCallNanosByMember = new ConcurrentHashMap<>();
   private final AtomicLong localStatusVersion = new AtomicLong();
   private final AtomicBoolean hasChanged = new AtomicBoolean();
   private final WakeupSignal wakeupSignal = new WakeupSignal(IdleTracker.ALWAYS_ACTIVE);
@@ -318,16 +319,42 @@ final class NodeStatusTracker implements AutoCloseable {
   private @Nullable ReceivedStatus store(
       String address, NodeStatus status, long clockMs, long sentNanos) {
     long nowNanos = System.nanoTime();
-    long ttlNanos =
-        STATUS_TTL_NANOS
-            + statusIntervalNanos()
-            - heartbeatIntervalNanos
-            + 2 * (nowNanos - sentNanos);
+    long ttlNanos = minTtlNanos() + 2 * (nowNanos - sentNanos);
     var received = new ReceivedStatus(address, status, clockMs, sentNanos, nowNanos, ttlNanos);
     if (members.contains(status.uuid())) {
       statusByNode.put(status.uuid(), received);
     }
     return statusByAddress.put(address, received);
+  }
+
+  private long minTtlNanos() {
+    return STATUS_TTL_NANOS + statusIntervalNanos() - heartbeatIntervalNanos;
+  }
+
+  /** Returns this node's UUID, or empty unless it is a member that its peers would accept. */
+  Optional<UUID> localMember() {
+    return Optional.ofNullable(statusByAddress.get(localAddress))
+        .filter(ReceivedStatus::isRecent)
+        .map(ReceivedStatus::status)
+        .filter(status -> status.isMember() && !status.incarnations().stale())
+        .map(NodeStatus::uuid);
+  }
+
+  /** Records that a node has sent a heartbeat to this one. */
+  void recordCall(UUID caller) {
+    if (members.contains(caller)) {
+      lastCallNanosByMember.put(caller, System.nanoTime());
+    }
+  }
+
+  /** Returns the ids of the members that have sent a heartbeat to this node recently. */
+  Set<Integer> recentCallers() {
+    List<UUID> memberIds = members;
+    return lastCallNanosByMember.entrySet().stream()
+        .filter(call -> System.nanoTime() - call.getValue() < minTtlNanos())
+        .map(call -> memberIds.indexOf(call.getKey()) + 1)
+        .filter(id -> id > 0)
+        .collect(Collectors.toSet());
   }
 
   private static boolean isChange(@Nullable ReceivedStatus previous, NodeStatus status) {

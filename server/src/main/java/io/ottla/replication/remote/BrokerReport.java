@@ -18,19 +18,24 @@ import java.util.Map;
  * <h2>Format</h2>
  *
  * <pre>{@code
- * declines leadership u8 | low on space u8 | count i32, then per replica:
+ * declines leadership u8 | low on space u8 | broken links u8 | count i32, then per replica:
  *   group i32 | running u8 | applied i64 | committed i64 | term i64 | leader u8 | up to date u8
  *   | count u8, then per stalled operation: name utf
  * }</pre>
  *
  * @param declinesLeadership whether the broker is shutting down, or its node cannot serve clients
  * @param lowOnSpace whether the broker's disk is below its reserve
+ * @param brokenLinkCount the number of running nodes that the broker's node cannot call, or that
+ *     cannot call it
  * @param replicas the status of each replica, by group number
  */
 record BrokerReport(
-    boolean declinesLeadership, boolean lowOnSpace, Map<Integer, ReplicaStatus> replicas) {
+    boolean declinesLeadership,
+    boolean lowOnSpace,
+    int brokenLinkCount,
+    Map<Integer, ReplicaStatus> replicas) {
   /** The report assumed for an unreachable broker. */
-  static final BrokerReport NONE = new BrokerReport(false, false, Map.of());
+  static final BrokerReport NONE = new BrokerReport(false, false, 0, Map.of());
 
   BrokerReport {
     replicas = Map.copyOf(replicas);
@@ -41,6 +46,7 @@ record BrokerReport(
     DataOutputStream out = new DataOutputStream(bytes);
     out.writeBoolean(declinesLeadership);
     out.writeBoolean(lowOnSpace);
+    out.writeByte(brokenLinkCount);
     out.writeInt(replicas.size());
     for (Map.Entry<Integer, ReplicaStatus> entry : replicas.entrySet()) {
       ReplicaStatus status = entry.getValue();
@@ -66,6 +72,7 @@ record BrokerReport(
     DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes));
     boolean declinesLeadership = in.readBoolean();
     boolean lowOnSpace = in.readBoolean();
+    int brokenLinkCount = in.readUnsignedByte();
     Map<Integer, ReplicaStatus> replicas = new HashMap<>();
     for (int remaining = in.readInt(); remaining > 0; remaining--) {
       replicas.put(
@@ -79,7 +86,7 @@ record BrokerReport(
               in.readBoolean(),
               readStalledOperations(in)));
     }
-    return new BrokerReport(declinesLeadership, lowOnSpace, replicas);
+    return new BrokerReport(declinesLeadership, lowOnSpace, brokenLinkCount, replicas);
   }
 
   private static List<String> readStalledOperations(DataInputStream in) throws IOException {

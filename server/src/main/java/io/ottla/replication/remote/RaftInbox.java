@@ -193,7 +193,10 @@ public final class RaftInbox implements PeerService {
       replicas.put(spec.number(), broker.status(spec.number()));
     }
     return new BrokerReport(
-        broker.declinesLeadership() || !network.canServe(), broker.isLowOnSpace(), replicas);
+        broker.declinesLeadership() || !network.canServe(),
+        broker.isLowOnSpace(),
+        broker.brokenLinkCount(),
+        replicas);
   }
 
   private GroupSpec spec(int group) throws IOException {

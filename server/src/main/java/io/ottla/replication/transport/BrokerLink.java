@@ -47,6 +47,12 @@ public interface BrokerLink {
   boolean isLowOnSpace();
 
   /**
+   * Returns the {@link ClusterNetwork#brokenLinkCount} of the broker's node, or 0 if the broker is
+   * unreachable.
+   */
+  int brokenLinkCount();
+
+  /**
    * Returns the status of the broker's replica of a group, or {@link ReplicaStatus#ABSENT} if it is
    * not running or unreachable.
    */

@@ -23,6 +23,7 @@ import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
+import java.util.function.IntSupplier;
 import java.util.function.IntToLongFunction;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -59,6 +60,8 @@ public final class ClusterNetwork {
 
   private volatile IntPredicate lowDiskCheck = _ -> false;
   private volatile BooleanSupplier canServe = () -> true;
+  private volatile IntSupplier brokenLinkCount = () -> 0;
+  private volatile IntSupplier lastingBrokenLinkCount = () -> 0;
   private volatile IntToLongFunction backupRetention = _ -> Long.MAX_VALUE;
 
   /** Creates a network that may have remote brokers, with an idle tracker of its own. */
@@ -152,6 +155,25 @@ public final class ClusterNetwork {
    */
   public boolean canServe() {
     return canServe.getAsBoolean();
+  }
+
+  /**
+   * Sets the sources of {@link #brokenLinkCount} and {@link #lastingBrokenLinkCount}. They must not
+   * block.
+   */
+  public void setBrokenLinks(IntSupplier count, IntSupplier lastingCount) {
+    brokenLinkCount = count;
+    lastingBrokenLinkCount = lastingCount;
+  }
+
+  /** Returns the number of running nodes that this node cannot call, or that cannot call it. */
+  public int brokenLinkCount() {
+    return brokenLinkCount.getAsInt();
+  }
+
+  /** Like {@link #brokenLinkCount}, without the links that have broken in the last few seconds. */
+  int lastingBrokenLinkCount() {
+    return lastingBrokenLinkCount.getAsInt();
   }
 
   /** Returns the barrier that all proposals to local leaders pass. */

@@ -15,12 +15,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Transfers leadership away from a broker whose disk is below its reserve, and back to a group's
- * preferred broker once that broker has caught up. Each broker balances the groups for which it is
- * the leader. Called only on the broker's maintenance thread. Transfers run on separate threads, at
- * most one per group.
+ * Transfers leadership away from a broker whose disk is below its reserve or whose node has more
+ * broken links than another member's, and back to a group's preferred broker once that broker has
+ * caught up. Each broker balances the groups for which it is the leader. Called only on the
+ * broker's maintenance thread. Transfers run on separate threads, at most one per group.
  *
- * <p>Invariant: the target's disk is never below its reserve, so the two rules cannot alternate.
+ * <p>Raft needs only the leader's calls to a majority. But every node forwards requests to the
+ * leader, and the leader should replicate to every follower, so it needs all of its links in both
+ * directions.
+ *
+ * <p>Invariant: the target's disk is never below its reserve. Unless the leader's is, the target
+ * has fewer broken links, or none and is preferred. So the rules cannot alternate. The leader
+ * counts only its lasting faults and the target all of its own, so that a brief one causes no
+ * transfer.
  */
 public final class LeaderBalancer {
   private static final Logger LOG = LoggerFactory.getLogger(LeaderBalancer.class);
@@ -64,10 +71,14 @@ public final class LeaderBalancer {
   public boolean shouldYield(GroupReplica replica) {
     int preferred = network.preferredBroker(replica.spec());
     boolean prefersOther = preferred != 0 && preferred != replica.brokerId();
-    return replica.isLeader() && (prefersOther || network.isLocalDiskLow(replica.brokerId()));
+    return replica.isLeader()
+        && (prefersOther
+            || network.isLocalDiskLow(replica.brokerId())
+            || network.lastingBrokenLinkCount() > 0);
   }
 
-  private Optional<Integer> chooseTarget(GroupReplica replica) {
+  /** Returns the broker to which the replica should transfer its leadership now, if any. */
+  Optional<Integer> chooseTarget(GroupReplica replica) {
     ReplicaStatus leader = replica.status();
     if (!leader.leaderReady()) {
       return Optional.empty();
@@ -75,11 +86,20 @@ public final class LeaderBalancer {
     GroupSpec spec = replica.spec();
     int preferred = network.preferredBroker(spec);
     boolean isLowOnSpace = network.isLocalDiskLow(replica.brokerId());
+    int brokenLinkCount = network.lastingBrokenLinkCount();
     return spec.memberBrokerIds().stream()
         .filter(member -> member != replica.brokerId())
-        .filter(member -> member == preferred || isLowOnSpace)
-        .filter(member -> canTakeOver(replica, leader, member))
-        .max(Comparator.comparing(member -> member == preferred));
+        .flatMap(member -> network.broker(member).stream())
+        .filter(
+            broker ->
+                isLowOnSpace
+                    || broker.brokenLinkCount() < brokenLinkCount
+                    || (broker.brokerId() == preferred && broker.brokenLinkCount() == 0))
+        .filter(broker -> canTakeOver(replica, leader, broker))
+        .min(
+            Comparator.comparingInt(BrokerLink::brokenLinkCount)
+                .thenComparing(broker -> broker.brokerId() != preferred))
+        .map(BrokerLink::brokerId);
   }
 
   private void transferTo(GroupReplica replica, int brokerId, Backoff backoff) {
@@ -118,13 +138,13 @@ public final class LeaderBalancer {
    * Returns whether a broker is healthy, has free space and is nearly caught up. Uses that broker's
    * own status, because the leader's view of a follower is stale during a rebuild.
    */
-  private boolean canTakeOver(GroupReplica replica, ReplicaStatus leader, int brokerId) {
-    return network
-        .broker(brokerId)
-        .filter(broker -> !broker.declinesLeadership() && !broker.isLowOnSpace())
-        .map(broker -> broker.status(replica.spec().number()))
-        .filter(target -> isCaughtUp(target, repliedCommitIndex(replica, brokerId), leader))
-        .isPresent();
+  private boolean canTakeOver(GroupReplica replica, ReplicaStatus leader, BrokerLink broker) {
+    return !broker.declinesLeadership()
+        && !broker.isLowOnSpace()
+        && isCaughtUp(
+            broker.status(replica.spec().number()),
+            repliedCommitIndex(replica, broker.brokerId()),
+            leader);
   }
 
   private long repliedCommitIndex(GroupReplica leader, int brokerId) {

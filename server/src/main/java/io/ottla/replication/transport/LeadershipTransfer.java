@@ -72,8 +72,9 @@ public final class LeadershipTransfer {
 
   /**
    * Tries to transfer leadership to the other healthy members, those with free disk space first,
-   * and then in descending order of applied index. Blocks until one attempt succeeds or all have
-   * failed. Does nothing unless the replica is a ready leader.
+   * then those with the fewest broken links, and then in descending order of applied index. Blocks
+   * until one attempt succeeds or all have failed. Does nothing unless the replica is a ready
+   * leader.
    */
   public void transferToAny(GroupReplica replica) {
     if (!replica.status().leaderReady()) {
@@ -94,6 +95,7 @@ public final class LeadershipTransfer {
                 || broker.status(group).isStalled());
     candidates.sort(
         Comparator.comparing((BrokerLink broker) -> !broker.isLowOnSpace())
+            .thenComparingInt(broker -> -broker.brokenLinkCount())
             .thenComparingLong(broker -> broker.status(group).appliedIndex())
             .reversed());
     for (BrokerLink candidate : candidates) {

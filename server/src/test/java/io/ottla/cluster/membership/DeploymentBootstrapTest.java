@@ -97,6 +97,7 @@ class DeploymentBootstrapTest {
           file.incarnations(),
           joinList,
           List.of(),
+          List.of(),
           "http://" + address,
           /* requiresAuthentication= */ false,
           Build.CURRENT,

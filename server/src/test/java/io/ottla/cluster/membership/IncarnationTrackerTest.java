@@ -65,6 +65,7 @@ class IncarnationTrackerTest {
           file.incarnations(),
           List.of(),
           List.of(),
+          List.of(),
           "",
           /* requiresAuthentication= */ false,
           Build.CURRENT,

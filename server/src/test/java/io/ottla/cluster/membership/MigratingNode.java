@@ -170,6 +170,7 @@ final class MigratingNode {
         file.incarnations(),
         config.joinAddresses(),
         List.of(),
+        List.of(),
         config.url(),
         /* requiresAuthentication= */ false,
         Build.CURRENT,

@@ -45,6 +45,7 @@ class NodeStatusTest {
         NodeIncarnations.initial(PEER),
         List.of(),
         List.of(),
+        List.of(),
         "http://10.0.0.2:8080",
         /* requiresAuthentication= */ false,
         Build.CURRENT,

@@ -234,6 +234,7 @@ class PlacementControllerTest {
         NodeIncarnations.initial(node),
         List.of(joinList),
         List.of(),
+        List.of(),
         "",
         /* requiresAuthentication= */ false,
         Build.CURRENT,

@@ -20,6 +20,8 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests the choice of target for a leadership transfer. Broker 1 is the leader, and broker 3 is the
@@ -65,6 +67,64 @@ class LeadershipTransferTest {
     transfer.transferToAny(leader);
 
     assertThat(transferTargets).containsExactly(network.peerId(2), network.peerId(3));
+  }
+
+  @Test
+  void triesMemberWithBrokenLinksLast() {
+    broker2.caughtUpTo(101).brokenLinkCount = 2;
+
+    transfer.transferToAny(leader);
+
+    assertThat(transferTargets).containsExactly(network.peerId(3), network.peerId(2));
+  }
+
+  /** Broker 0 stands for no transfer. */
+  @ParameterizedTest
+  @CsvSource({
+    // The leader's broken links, those of them that are lasting, and those of brokers 2 and 3.
+    "1, 1, 0, 1, 2",
+    "2, 2, 1, 1, 3",
+    "1, 1, 1, 1, 0",
+    "0, 0, 0, 0, 3",
+    "1, 1, 1, 2, 0",
+    "0, 0, 0, 1, 0",
+    "1, 0, 0, 1, 0"
+  })
+  void leadershipMovesOnlyToFewerBrokenLinksOrToThePreferredBrokerWithoutAny(
+      int local, int lasting, int ofBroker2, int ofBroker3, int target) {
+    network.setBrokenLinks(() -> local, () -> lasting);
+    broker2.brokenLinkCount = ofBroker2;
+    broker3.brokenLinkCount = ofBroker3;
+
+    assertThat(new LeaderBalancer(network, transfer).chooseTarget(leader).orElse(0))
+        .isEqualTo(target);
+  }
+
+  /** The controller quorum has no preferred leader. */
+  @Test
+  void idleLeaderOfGroupWithoutPreferenceYieldsOnlyForLastingBrokenLinks() {
+    LeaderBalancer balancer = new LeaderBalancer(network, transfer);
+    network.disableLeaderBalancing();
+    broker2.brokenLinkCount = 1;
+    assertThat(balancer.shouldYield(leader)).isFalse();
+
+    network.setBrokenLinks(() -> 1, () -> 1);
+
+    assertThat(balancer.shouldYield(leader)).isTrue();
+    assertThat(balancer.chooseTarget(leader)).contains(3);
+  }
+
+  @Test
+  void freeSpaceMattersMoreThanBrokenLinks() {
+    LeaderBalancer balancer = new LeaderBalancer(network, transfer);
+    network.setBrokenLinks(() -> 1, () -> 1);
+    broker2.brokenLinkCount = 2;
+    broker3.lowOnSpace = true;
+    assertThat(balancer.chooseTarget(leader)).isEmpty();
+
+    network.setLowDiskCheck(_ -> true);
+
+    assertThat(balancer.chooseTarget(leader)).contains(2);
   }
 
   @Test

@@ -14,8 +14,10 @@ import java.util.List;
  * @param peerAddress the address on which it listens for other nodes, as {@code host:port}
  */
 public record Machine(List<String> launcher, String host, int port, String peerAddress) {
+  /** The port in the peer address of each machine of a network. */
+  public static final int PEER_PORT = 9091;
+
   private static final int PORT = 8080;
-  private static final int PEER_PORT = 9091;
 
   /**
    * With a session each, Linux divides the CPU among the nodes and not among their threads
