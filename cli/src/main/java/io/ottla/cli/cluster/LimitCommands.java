@@ -44,7 +44,8 @@ public final class LimitCommands {
       }
       table.print(console());
       for (int group : report.unavailableGroups()) {
-        console().printLine("group " + group + " is not listed, because it has no leader");
+        console()
+            .printLine("group " + group + " is not listed, because it has no reachable leader");
       }
     }
   }

@@ -321,7 +321,7 @@ public final class ConsumeCommand extends ServerCommand {
               if (!allHaveLeaders(current)) {
                 throw OttlaException.noResponse(
                     "no_leader",
-                    "A partition has no leader, so its newest events may be missing.",
+                    "A partition has no reachable leader, so its newest events may be missing.",
                     null);
               }
               return current;

@@ -220,7 +220,8 @@ class OperatingIT {
     awaitReadiness(503);
     reopenOverview();
 
-    assertThat(console.page().getByRole(AriaRole.ALERT).first()).containsText("has no leader");
+    assertThat(console.page().getByRole(AriaRole.ALERT).first())
+        .containsText("has no reachable leader");
 
     for (int broker : new int[] {2, 3}) {
       controlBroker(broker, "start");

@@ -69,7 +69,8 @@ public interface DataGroup {
   /** Returns the error for a query to a group that has no known leader. */
   static <T> ServiceResult<T> noLeader(int number) {
     return ServiceResult.rejected(
-        ServiceError.of(ErrorCode.NO_LEADER, "data group " + number + " currently has no leader")
+        ServiceError.of(
+                ErrorCode.NO_LEADER, "data group " + number + " currently has no reachable leader")
             .retrySoon());
   }
 

@@ -34,7 +34,10 @@ public interface KafkaEndpoints {
     return false;
   }
 
-  /** Returns whether this node may have outdated broker assignments. */
+  /**
+   * Returns whether this node may have outdated broker assignments, or miss a leader that other
+   * nodes know.
+   */
   default boolean hasStaleView() {
     return false;
   }

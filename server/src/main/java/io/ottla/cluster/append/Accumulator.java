@@ -331,7 +331,8 @@ public final class Accumulator implements AutoCloseable {
     if (leadership.isEmpty()) {
       completeAll(
           remaining,
-          item -> item.completeNotAppended(Reason.NO_LEADER, "the partition has no leader"));
+          item ->
+              item.completeNotAppended(Reason.NO_LEADER, "the partition has no reachable leader"));
       return;
     }
     long term = leadership.get().term();

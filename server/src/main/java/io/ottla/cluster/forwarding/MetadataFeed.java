@@ -170,7 +170,8 @@ final class MetadataFeed extends LeaderService {
     LeaderClient client = group.leaderClient().orElse(null);
     if (client == null) {
       return Optional.of(
-          ServiceError.of(ErrorCode.NO_LEADER, "the metadata group currently has no leader")
+          ServiceError.of(
+                  ErrorCode.NO_LEADER, "the metadata group currently has no reachable leader")
               .retrySoon());
     }
     try {

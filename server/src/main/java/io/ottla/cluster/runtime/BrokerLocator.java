@@ -55,8 +55,8 @@ public abstract class BrokerLocator implements KafkaEndpoints {
   final ClusterMembers members;
   final BrokerLifecycle lifecycle;
   final ServerAddress localAddress;
+  final ClusterNetwork network;
   private final List<Broker> localBrokers;
-  private final ClusterNetwork network;
   private final IntFunction<ReplicationGroup> groups;
   private final KafkaPorts kafkaPorts;
 
@@ -119,6 +119,15 @@ public abstract class BrokerLocator implements KafkaEndpoints {
     return groups.apply(group).leadership().stream()
         .mapToInt(leader -> nodeOf(leader.brokerId()))
         .findAny();
+  }
+
+  /**
+   * Returns a reason if a group has no reachable leader, and a replica on a running node that this
+   * one cannot call. That replica may be the leader, so other nodes may serve the group. Never
+   * blocks.
+   */
+  public Optional<String> reasonLeaderMayBeElsewhere() {
+    return Optional.empty();
   }
 
   /** Returns whether a local or remote broker is running with all replicas in sync. */

@@ -97,7 +97,7 @@ public abstract class ClusterDataGroup implements DataGroup {
       return Optional.of(" no longer accepts appends: its writer thread has terminated");
     }
     if (leader().isEmpty()) {
-      return Optional.of(" has no leader");
+      return Optional.of(" has no reachable leader");
     }
     Optional<String> stallReason = leaderStallSuffix();
     if (stallReason.isPresent()) {

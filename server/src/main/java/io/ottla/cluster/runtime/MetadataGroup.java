@@ -97,7 +97,7 @@ final class MetadataGroup {
   ServiceResult<MetadataResult> submit(MetadataCommand command, Duration timeout) {
     long deadlineNanos = System.nanoTime() + timeout.toNanos();
     boolean isInDoubt = false;
-    String reason = "the metadata group has no leader";
+    String reason = "the metadata group has no reachable leader";
     try {
       while (System.nanoTime() - deadlineNanos < 0) {
         Optional<ReplicationGroup.Leadership> leadership = group.leadership();

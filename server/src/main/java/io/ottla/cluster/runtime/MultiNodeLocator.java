@@ -125,7 +125,27 @@ final class MultiNodeLocator extends BrokerLocator {
 
   @Override
   public boolean hasStaleView() {
-    return nodes.quorum().freshness().staleReason().isPresent();
+    return nodes.quorum().freshness().staleReason().isPresent()
+        || reasonLeaderMayBeElsewhere().isPresent();
+  }
+
+  @Override
+  public Optional<String> reasonLeaderMayBeElsewhere() {
+    return network.groups().stream()
+        .flatMap(
+            group ->
+                group.memberBrokerIds().stream()
+                    .map(this::nodeOf)
+                    .filter(
+                        node ->
+                            nodes.members().cannotCall(node)
+                                && leaderNode(group.number()).isEmpty()))
+        .findFirst()
+        .map(
+            node ->
+                "a group has no reachable leader, and this node cannot connect to node "
+                    + node
+                    + ", which is running and may be its leader");
   }
 
   @Override

@@ -112,7 +112,7 @@ public final class RequestForwarder implements AutoCloseable {
 
   /** Returns the retriable error for a request that no leader is available to handle. */
   public static Problem noLeader() {
-    return noLeader("a leader election is in progress");
+    return noLeader("a leader election is in progress, or the leader is unreachable");
   }
 
   private static Problem noLeader(String reason) {

@@ -20,7 +20,8 @@ import java.util.Optional;
  * <p>A standalone server is ready if every group has a leader that accepts appends. A node is ready
  * if its view is current and it can serve events. A failure that affects all nodes alike, such as
  * the loss of the controller quorum or of one cell among several, is only a warning: a load
- * balancer would otherwise remove every node.
+ * balancer would otherwise remove every node. A leader that only some nodes cannot call is not such
+ * a failure.
  */
 public final class Readiness {
   private static final String STOPPING = "the server is stopping";
@@ -67,7 +68,7 @@ public final class Readiness {
 
   /**
    * Returns what is unavailable although the server may be ready: publishing to full disks and, on
-   * a node, administration and individual groups.
+   * a node, administration, individual groups and links to other nodes.
    */
   public List<String> warnings() {
     List<String> warnings = new ArrayList<>();
@@ -85,6 +86,7 @@ public final class Readiness {
     if (deployment.nodes().filter(nodes -> nodes.quorum().isRecoveryIncomplete()).isPresent()) {
       warnings.add(RECOVERY_INCOMPLETE);
     }
+    deployment.nodes().ifPresent(nodes -> warnings.addAll(nodes.members().describeBrokenLinks()));
     return warnings;
   }
 
@@ -159,6 +161,10 @@ public final class Readiness {
       reasons.add(
           "cluster " + cluster.name() + ": a writer thread has terminated: restart this node");
     }
+    cluster
+        .locator()
+        .reasonLeaderMayBeElsewhere()
+        .ifPresent(reason -> reasons.add("cluster " + cluster.name() + ": " + reason));
     reasonPortsNotOpen(cluster).ifPresent(reasons::add);
     return reasons;
   }

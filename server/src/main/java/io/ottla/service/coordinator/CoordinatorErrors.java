@@ -94,7 +94,8 @@ public final class CoordinatorErrors {
    * @param resource the subject of the message, such as "partition 0 of topic orders"
    */
   public static ServiceError noLeader(String resource) {
-    return ServiceError.of(ErrorCode.NO_LEADER, resource + " currently has no leader").retrySoon();
+    return ServiceError.of(ErrorCode.NO_LEADER, resource + " currently has no reachable leader")
+        .retrySoon();
   }
 
   /** Returns the retriable error for a partition whose leader is unknown or has failed a call. */

@@ -350,7 +350,8 @@ class IdentityDamageTest {
             .untilAsserted(
                 () ->
                     assertThat(readiness.reasonsNotReady())
-                        .anyMatch(r -> r.matches(".*no leader.*until they are rebuilt.*")));
+                        .anyMatch(
+                            r -> r.matches(".*no reachable leader.*until they are rebuilt.*")));
         leaderlessRuns++;
         return;
       }

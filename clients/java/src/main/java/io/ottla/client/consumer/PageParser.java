@@ -104,7 +104,9 @@ final class PageParser {
     if (parsed.events().isEmpty()
         && Boolean.FALSE.equals(parsed.otherFields().members().get("leader"))) {
       throw OttlaException.noResponse(
-          "no_leader", "A partition has no leader, so its newest events may be missing.", null);
+          "no_leader",
+          "A partition has no reachable leader, so its newest events may be missing.",
+          null);
     }
     return parsed;
   }

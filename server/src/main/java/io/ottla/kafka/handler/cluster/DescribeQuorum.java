@@ -64,7 +64,7 @@ final class DescribeQuorum implements Handler<DescribeQuorumRequestData> {
       return new PartitionData()
           .setLeaderId(Brokers.NONE)
           .setErrorCode(Errors.NOT_LEADER_OR_FOLLOWER.code())
-          .setErrorMessage("the metadata group has no leader");
+          .setErrorMessage("the metadata group has no reachable leader");
     }
     SortedMap<Integer, Long> indexes = endpoints.metadataCommitIndexes();
     long committed = Collections.max(indexes.values());

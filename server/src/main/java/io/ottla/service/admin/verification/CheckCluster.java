@@ -61,7 +61,7 @@ public final class CheckCluster {
     if (cluster.view().topics().isEmpty()) {
       // Every cluster has internal topics, so the metadata is not available yet.
       return ServiceResult.rejected(
-          ErrorCode.NO_LEADER, "cluster " + cluster.name() + " has no leader yet");
+          ErrorCode.NO_LEADER, "cluster " + cluster.name() + " has no reachable leader yet");
     }
     List<Topic> topics = selectTopics(cluster, request.topic());
     if (topics.isEmpty() && request.topic().isPresent()) {

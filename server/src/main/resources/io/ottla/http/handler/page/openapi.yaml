@@ -4593,7 +4593,7 @@ paths:
                 detail: 'The server is not ready: see reasons.'
                 code: not_ready
                 retriable: true
-                reasons: ['cluster c1: data group 3 has no leader']
+                reasons: ['cluster c1: data group 3 has no reachable leader']
         default: {$ref: '#/components/responses/GenericError'}
 
   /:
