@@ -1,7 +1,10 @@
 package io.ottla.torture.matrix;
 
 import io.ottla.testkit.Api;
+import io.ottla.torture.nodes.Machine;
+import io.ottla.torture.run.Run;
 import java.io.IOException;
+import java.util.List;
 import java.util.random.RandomGenerator;
 import tools.jackson.databind.JsonNode;
 
@@ -11,13 +14,15 @@ enum Fault {
   PAUSE,
   /** The node cannot reach the other nodes, but clients can reach it. */
   ISOLATION,
+  /** One or all of the other nodes cannot call the node, but it can call them. */
+  ONE_WAY_LINK,
   /** Another program takes either half of the disk reserve, or every byte. */
   FULL_DISK,
   LOST_DISK;
 
   /** Returns whether the victim still responds to clients. */
   boolean isVictimResponsive() {
-    return this == ISOLATION || this == FULL_DISK;
+    return this == ISOLATION || this == ONE_WAY_LINK || this == FULL_DISK;
   }
 
   void inject(Deployment deployment, int victim, RandomGenerator random)
@@ -27,6 +32,7 @@ enum Fault {
       case KILL, LOST_DISK -> deployment.node(victim).kill();
       case PAUSE -> deployment.node(victim).signal("STOP");
       case ISOLATION -> deployment.network().isolate(victim);
+      case ONE_WAY_LINK -> blockCallers(deployment, victim, random);
       case FULL_DISK ->
           deployment
               .disk(victim)
@@ -34,14 +40,25 @@ enum Fault {
     }
   }
 
+  private static void blockCallers(Deployment deployment, int victim, RandomGenerator random)
+      throws IOException, InterruptedException {
+    List<Integer> others = Deployment.NODES.stream().filter(id -> id != victim).toList();
+    List<Integer> callers =
+        random.nextBoolean() ? others : List.of(Procedure.choose(others, random));
+    for (int caller : callers) {
+      deployment.network().blockConnections(victim, caller, Machine.PEER_PORT);
+    }
+    Run.print("  nodes %s cannot call node %d", callers, victim);
+  }
+
   /** Performs the documented repair, without waiting for the victim to catch up. */
   void repair(Deployment deployment, int victim) throws IOException, InterruptedException {
     switch (this) {
       case KILL -> deployment.node(victim).launch();
       case PAUSE -> deployment.node(victim).signal("CONT");
-      case ISOLATION -> {
+      case ISOLATION, ONE_WAY_LINK -> {
         if (deployment.network().heal() == 0) {
-          throw new IOException("the isolation of node " + victim + " dropped no packets");
+          throw new IOException("the firewall of node " + victim + " dropped no packets");
         }
       }
       case FULL_DISK -> deployment.disk(victim).stopFilling();
