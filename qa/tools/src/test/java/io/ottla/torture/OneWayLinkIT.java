@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
@@ -64,7 +65,8 @@ class OneWayLinkIT {
   }
 
   @BeforeAll
-  void start(@TempDir Path directory) throws IOException, InterruptedException {
+  void start(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory)
+      throws IOException, InterruptedException {
     assumeTrue(MachineNetwork.isSupported(), "a network namespace for each node requires root");
     network = MachineNetwork.create(NODES.size());
     for (int id : NODES) {

@@ -429,11 +429,17 @@ public final class ControllerQuorum {
     if (group.isLeader()) {
       return OptionalInt.of(members.id());
     }
+    OptionalInt leaderVoter =
+        group.voter().isPresent() ? group.leaderVoterId() : OptionalInt.empty();
     IntStream candidates =
-        group.voter().isPresent()
-            ? group.leaderVoterId().stream().map(voter -> voters(view()).get(voter - 1).node())
+        leaderVoter.isPresent()
+            ? IntStream.of(voters(view()).get(leaderVoter.getAsInt() - 1).node())
             : members.statuses().values().stream()
                 .filter(status -> status.quorum().leaderTerm() > 0)
+                // A voter knows better than a status, unless the controller cannot call it.
+                .filter(
+                    status ->
+                        group.voter().isEmpty() || !status.reachableNodes().contains(members.id()))
                 .max(Comparator.comparingLong(status -> status.quorum().leaderTerm()))
                 .stream()
                 .mapToInt(NodeStatus::id);
