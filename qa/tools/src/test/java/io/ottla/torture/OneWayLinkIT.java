@@ -142,6 +142,7 @@ class OneWayLinkIT {
     eventually(() -> requireNoElectionDuringRestorePoints(serving));
     if (!serving.contains(victim)) {
       eventually(() -> api(victim).get(READY).expect(503));
+      assertThat(publish(victim, 0).expect(503).toString()).contains("has no reachable leader");
     }
   }
 
@@ -163,11 +164,6 @@ class OneWayLinkIT {
                 .contains("no reachable leader", "cannot connect to node 2"));
     api(1).get(READY + "?scope=node").expect(503);
     api(2).get(READY).expect(200);
-    List<String> responses = new ArrayList<>();
-    for (int partition = 0; partition < PARTITIONS; partition++) {
-      responses.add(publish(1, partition).body().toString());
-    }
-    assertThat(responses).anyMatch(body -> body.contains("has no reachable leader"));
   }
 
   private void block(Blocked blocked, int victim, List<Integer> others)
