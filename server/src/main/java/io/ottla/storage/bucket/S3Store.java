@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
+import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
 import software.amazon.awssdk.core.ResponseInputStream;
@@ -35,7 +36,9 @@ import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
 import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
 import software.amazon.awssdk.services.s3.model.PutObjectRequest;
+import software.amazon.awssdk.services.s3.model.PutObjectResponse;
 import software.amazon.awssdk.services.s3.model.S3Exception;
+import software.amazon.awssdk.services.s3.model.ServerSideEncryption;
 
 /**
  * An object store in Amazon S3 or a compatible service. Thread-safe.
@@ -47,11 +50,17 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
  * <p>Even a small PUT sends {@code Expect: 100-continue}. Otherwise MinIO closes the connection of
  * a rejected PUT without saying so, and a few such connections in the pool use up the retries of
  * the next request.
+ *
+ * <p>Some compatible services do not sort their listings. Each listing is therefore checked, which
+ * also protects readers that never {@linkplain Bucket#probe probe} the store.
  */
 final class S3Store implements ObjectStore {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
   private static final int MAX_CONNECTIONS = 64;
   private static final int MAX_KEYS_PER_PAGE = 1_000;
+
+  /** The fewest keys that a listing requests, because a single key shows no order. */
+  private static final int MIN_CHECKED_KEYS = 32;
 
   /**
    * Determines the additional time that an upload may take, since socket writes have no timeout.
@@ -70,11 +79,13 @@ final class S3Store implements ObjectStore {
    * The client's settings.
    *
    * @param credentials empty for the SDK's default provider chain
+   * @param caBundle empty for the JVM's trust store; read when the client is created
    * @param timeout the limit for a request including its retries, and for each read of a response
    */
-  record Options(Optional<AwsCredentialsProvider> credentials, Duration timeout) {
+  record Options(
+      Optional<AwsCredentialsProvider> credentials, Optional<CaBundle> caBundle, Duration timeout) {
     static Options defaults() {
-      return new Options(Optional.empty(), Duration.ofSeconds(30));
+      return new Options(Optional.empty(), CaBundle.fromEnvironment(), Duration.ofSeconds(30));
     }
   }
 
@@ -97,21 +108,28 @@ final class S3Store implements ObjectStore {
     return client.get();
   }
 
-  private S3Client newClient() {
+  private S3Client newClient() throws BucketException {
+    Apache5HttpClient.Builder http =
+        Apache5HttpClient.builder()
+            .maxConnections(MAX_CONNECTIONS)
+            .connectionTimeout(CONNECT_TIMEOUT)
+            .socketTimeout(options.timeout());
+    if (options.caBundle().isPresent()) {
+      TrustManager[] trustManagers = options.caBundle().get().readTrustManagers();
+      http.tlsTrustManagersProvider(() -> trustManagers);
+    }
     S3ClientBuilder builder =
         S3Client.builder()
             .region(url.region().map(Region::of).orElseGet(this::defaultRegion))
-            .httpClientBuilder(
-                Apache5HttpClient.builder()
-                    .maxConnections(MAX_CONNECTIONS)
-                    .connectionTimeout(CONNECT_TIMEOUT)
-                    .socketTimeout(options.timeout()))
+            .httpClientBuilder(http)
             .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
             .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
             .serviceConfiguration(
                 service -> service.chunkedEncodingEnabled(false).expectContinueThresholdInBytes(0L))
             .overrideConfiguration(calls -> calls.apiCallTimeout(options.timeout()));
-    url.endpoint().ifPresent(endpoint -> builder.endpointOverride(endpoint).forcePathStyle(true));
+    url.endpoint()
+        .ifPresent(
+            endpoint -> builder.endpointOverride(endpoint).forcePathStyle(!url.isVirtualHosted()));
     options.credentials().ifPresent(builder::credentialsProvider);
     return builder.build();
   }
@@ -146,20 +164,29 @@ final class S3Store implements ObjectStore {
     return call(
         "write " + key,
         () -> {
-          PutObjectRequest request =
+          PutObjectRequest.Builder request =
               PutObjectRequest.builder()
                   .bucket(url.name())
                   .key(fullKey(key))
                   .ifNoneMatch(ifNoneMatch)
                   .contentMD5(md5(content))
-                  .overrideConfiguration(call -> call.apiCallTimeout(timeout))
-                  .build();
+                  .overrideConfiguration(call -> call.apiCallTimeout(timeout));
+          url.kmsKey()
+              .ifPresent(
+                  id -> request.serverSideEncryption(ServerSideEncryption.AWS_KMS).ssekmsKeyId(id));
           try (var body = new UploadBody(content)) {
-            client()
-                .putObject(
-                    request,
-                    RequestBody.fromContentProvider(
-                        body, content.sizeBytes(), "application/octet-stream"));
+            PutObjectResponse response =
+                client()
+                    .putObject(
+                        request.build(),
+                        RequestBody.fromContentProvider(
+                            body, content.sizeBytes(), "application/octet-stream"));
+            if (url.kmsKey().isPresent()
+                && response.serverSideEncryption() != ServerSideEncryption.AWS_KMS) {
+              throw failure(
+                  "write " + key,
+                  new IOException("the service did not encrypt it with the KMS key"));
+            }
             return true;
           } catch (S3Exception e) {
             if (e.statusCode() == HttpURLConnection.HTTP_PRECON_FAILED) {
@@ -231,21 +258,39 @@ final class S3Store implements ObjectStore {
 
   @Override
   public List<ObjectInfo> list(String prefix, String startAfter, int limit) throws IOException {
-    var request = listRequest(prefix).maxKeys(Math.min(limit, MAX_KEYS_PER_PAGE));
+    int checkedKeys = Math.max(limit, MIN_CHECKED_KEYS);
+    var request = listRequest(prefix).maxKeys(Math.min(checkedKeys, MAX_KEYS_PER_PAGE));
     if (!startAfter.isEmpty()) {
       request.startAfter(url.prefix() + startAfter);
     }
-    return call(
-        "list objects",
-        () ->
-            client().listObjectsV2Paginator(request.build()).contents().stream()
-                .map(
-                    object ->
-                        new ObjectInfo(
-                            object.key().substring(url.prefix().length()), object.size()))
-                .filter(object -> ObjectKeys.isValid(object.key()))
-                .limit(limit)
-                .toList());
+    List<ObjectInfo> objects =
+        call(
+            "list objects",
+            () ->
+                client().listObjectsV2Paginator(request.build()).contents().stream()
+                    .map(
+                        object ->
+                            new ObjectInfo(
+                                object.key().substring(url.prefix().length()), object.size()))
+                    .filter(object -> ObjectKeys.isValid(object.key()))
+                    .limit(checkedKeys)
+                    .toList());
+    requireAscending(startAfter, objects);
+    return objects.subList(0, Math.min(limit, objects.size()));
+  }
+
+  private void requireAscending(String startAfter, List<ObjectInfo> objects)
+      throws BucketException {
+    String previous = startAfter;
+    for (ObjectInfo object : objects) {
+      if (object.key().compareTo(previous) <= 0) {
+        throw new BucketException(
+            ("bucket %s cannot be used, because the service does not list objects in the order of"
+                    + " their keys: %s follows %s")
+                .formatted(url, object.key(), previous));
+      }
+      previous = object.key();
+    }
   }
 
   @Override
@@ -332,6 +377,10 @@ final class S3Store implements ObjectStore {
     if (message.startsWith("Unable to load region")) {
       return "the region is unknown; add ?region=REGION to the URL, or set AWS_REGION";
     }
+    if (message.contains("PKIX path building failed")) {
+      return "the service's certificate is not from a trusted CA; set %s to a PEM file with its CA"
+          .formatted(CaBundle.VARIABLE);
+    }
     return message;
   }
 
@@ -345,12 +394,14 @@ final class S3Store implements ObjectStore {
               "the credentials were rejected";
           case "AccessDenied" ->
               "access was denied; the server needs s3:GetObject, s3:PutObject, s3:DeleteObject and"
-                  + " s3:ListBucket";
+                  + " s3:ListBucket, and kms:GenerateDataKey and kms:Decrypt on a KMS key";
+          case "SecondLevelDomainForbidden", "PathStyleDomainForbidden" ->
+              "the service needs the bucket in the host name; add &addressing=virtual to the URL";
           case "PermanentRedirect", "AuthorizationHeaderMalformed" ->
               "the bucket is in another region; set region in the URL";
           case "NotImplemented" ->
               "the service does not support the request; it must support conditional writes"
-                  + " (If-None-Match)";
+                  + " (If-None-Match), and SSE-KMS if the URL has a kms_key";
           default ->
               Objects.requireNonNullElse(
                   response.awsErrorDetails().errorMessage(),

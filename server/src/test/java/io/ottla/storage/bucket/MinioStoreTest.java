@@ -1,8 +1,10 @@
 package io.ottla.storage.bucket;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.testkit.HangTimeout;
+import java.io.IOException;
 import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.Tag;
@@ -12,7 +14,7 @@ import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 
 /**
  * Runs the contract against the MinIO server that {@code qa/checks/bucket} starts, with the
- * credentials in the environment.
+ * credentials and the CA in the environment.
  */
 @Tag("soak")
 @EnabledIfSystemProperty(named = "ottla.s3.endpoint", matches = ".+")
@@ -39,10 +41,26 @@ class MinioStoreTest extends ObjectStoreContract {
   }
 
   @Test
+  void objectsAreEncryptedWithTheNamedKeyAndReadWithoutIt() throws IOException {
+    BucketUrl url = url("ottla");
+    try (Bucket unknownKey = Bucket.open(BucketUrl.parse(url + "&kms_key=unknown"));
+        Bucket writer = Bucket.open(BucketUrl.parse(url + "&kms_key=backups"));
+        Bucket reader = Bucket.open(url)) {
+      assertThatThrownBy(unknownKey::probe).hasMessageContaining("kms:KeyNotFound");
+      writer.create("a", new byte[] {1, 2, 3});
+
+      assertThat(reader.get("a", 1, 2)).containsExactly(2, 3);
+      assertThat(reader.list("")).containsExactly(new ObjectInfo("a", 3));
+    }
+  }
+
+  @Test
   void explainsWrongCredentials() {
     var options =
         new S3Store.Options(
-            Optional.of(() -> AwsBasicCredentials.create("wrong", "wrong")), HangTimeout.DURATION);
+            Optional.of(() -> AwsBasicCredentials.create("wrong", "wrong")),
+            CaBundle.fromEnvironment(),
+            HangTimeout.DURATION);
     try (Bucket bucket = new Bucket(new S3Store(url("ottla"), options))) {
       assertThatThrownBy(bucket::probe).hasMessageContaining("the credentials were rejected");
     }

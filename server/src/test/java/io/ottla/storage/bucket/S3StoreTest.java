@@ -13,15 +13,18 @@ import java.io.InterruptedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 
 /** Tests the S3 client against responses that a working service does not send. */
@@ -33,7 +36,7 @@ class S3StoreTest {
   void start() throws IOException {
     server = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
     server.start();
-    store = open(HangTimeout.DURATION);
+    store = open("", HangTimeout.DURATION);
   }
 
   @AfterEach
@@ -42,16 +45,19 @@ class S3StoreTest {
     server.stop(0);
   }
 
-  private S3Store open(Duration timeout) {
+  private S3Store open(String moreParameters, Duration timeout) {
     var url =
         (BucketUrl.S3)
             BucketUrl.parse(
                 "s3://name/prefix?region=auto&endpoint=http://127.0.0.1:"
-                    + server.getAddress().getPort());
+                    + server.getAddress().getPort()
+                    + moreParameters);
     return new S3Store(
         url,
         new S3Store.Options(
-            Optional.of(() -> AwsBasicCredentials.create("id", "secret")), timeout));
+            Optional.of(() -> AwsBasicCredentials.create("id", "secret")),
+            Optional.empty(),
+            timeout));
   }
 
   private static void sendError(HttpExchange exchange, int status, String code) throws IOException {
@@ -68,6 +74,7 @@ class S3StoreTest {
     "404, Other, did not send an S3 response",
     "403, SignatureDoesNotMatch, the credentials were rejected",
     "403, AccessDenied, s3:ListBucket",
+    "403, SecondLevelDomainForbidden, addressing=virtual",
     "301, PermanentRedirect, another region"
   })
   void explainsErrorsThatDoNotMeanAMissingObject(int status, String code, String explanation) {
@@ -128,6 +135,59 @@ class S3StoreTest {
     assertThat(pages).hasValueLessThan(20);
   }
 
+  static Stream<FakeS3> servicesWithUnusableListings() {
+    Comparator<String> orderOfCreation = (_, _) -> 0;
+    return Stream.of(
+        new FakeS3(Comparator.reverseOrder(), /* supportsStartAfter= */ true),
+        new FakeS3(orderOfCreation, /* supportsStartAfter= */ true),
+        new FakeS3(Comparator.naturalOrder(), /* supportsStartAfter= */ false));
+  }
+
+  @ParameterizedTest
+  @MethodSource("servicesWithUnusableListings")
+  void serviceWithUnusableListingsIsRefusedBeforeTheFirstWrite(FakeS3 service) {
+    server.createContext("/", service);
+
+    assertThatThrownBy(() -> new Bucket(store).create("a", new byte[1]))
+        .hasMessageContainingAll("s3://name/prefix", "does not list objects in the order");
+    assertThat(service.keys()).isEmpty();
+  }
+
+  @Test
+  void probeOfSuitableServiceLeavesNoObjects() throws IOException {
+    var service = new FakeS3(Comparator.naturalOrder(), /* supportsStartAfter= */ true);
+    server.createContext("/", service);
+
+    new Bucket(store).probe();
+
+    assertThat(service.keys()).isEmpty();
+  }
+
+  @Test
+  void serviceThatIgnoresTheKmsKeyIsRefusedBeforeTheFirstWrite() {
+    var service = new FakeS3(Comparator.naturalOrder(), /* supportsStartAfter= */ true);
+    server.createContext("/", service);
+
+    try (Bucket bucket = new Bucket(open("&kms_key=alias/a", HangTimeout.DURATION))) {
+      assertThatThrownBy(() -> bucket.create("a", new byte[1]))
+          .hasMessageContaining("did not encrypt");
+    }
+    assertThat(service.keys()).isEmpty();
+  }
+
+  /** A restore does not probe, and takes the first listed manifest for the newest one. */
+  @Test
+  void unsortedListingFailsEvenIfOnlyItsFirstObjectIsWanted() throws IOException {
+    server.createContext(
+        "/", new FakeS3(Comparator.reverseOrder(), /* supportsStartAfter= */ true));
+    store.create("a", new byte[1]);
+    store.create("b", new byte[1]);
+
+    assertThatThrownBy(() -> store.list("", "", 1))
+        .isExactlyInstanceOf(BucketException.class)
+        .hasMessageContaining("does not list objects in the order");
+  }
+
   @Test
   void rejectsTruncatedBodyAndIgnoredRange() {
     server.createContext(
@@ -148,7 +208,7 @@ class S3StoreTest {
   void stalledUploadTimesOutWithoutInterruptingTheCaller() {
     server.createContext("/", exchange -> {});
 
-    try (S3Store shortTimeout = open(Duration.ofMillis(200))) {
+    try (S3Store shortTimeout = open("", Duration.ofMillis(200))) {
       assertThatThrownBy(() -> shortTimeout.create("a", new byte[1]))
           .isExactlyInstanceOf(BucketException.class);
     }

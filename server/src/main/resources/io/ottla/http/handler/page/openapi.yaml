@@ -306,7 +306,7 @@ paths:
               required: [from]
               additionalProperties: false
               properties:
-                from: {type: string, description: 'An `s3://` URL or an absolute path on the server. An `endpoint` requires the admin role.'}
+                from: {type: string, description: 'An `s3://` URL or an absolute path on the server. An `endpoint` or `kms_key` requires the admin role.'}
             example: {from: /mnt/backups/ottla}
       responses:
         '200':
@@ -524,7 +524,7 @@ paths:
       parameters:
         - name: to
           in: query
-          description: 'An `s3://` URL or an absolute path on the server. An `endpoint` requires the admin role. Default: the server''s bucket.'
+          description: 'An `s3://` URL or an absolute path on the server. An `endpoint` or `kms_key` requires the admin role. Default: the server''s bucket.'
           schema: {type: string}
         - name: take_over
           in: query
@@ -618,7 +618,7 @@ paths:
           schema: {type: string}
         - name: from
           in: query
-          description: 'An `s3://` URL or an absolute path on the server. An `endpoint` requires the admin role. Default: the server''s bucket.'
+          description: 'An `s3://` URL or an absolute path on the server. An `endpoint` or `kms_key` requires the admin role. Default: the server''s bucket.'
           schema: {type: string}
         - name: at
           in: query
@@ -4730,7 +4730,7 @@ paths:
                 detail: 'The server is not ready: see reasons.'
                 code: not_ready
                 retriable: true
-                reasons: ['cluster c1: data group 3 has no leader']
+                reasons: ['cluster c1: data group 3 has no reachable leader']
         default: {$ref: '#/components/responses/GenericError'}
 
   /:
