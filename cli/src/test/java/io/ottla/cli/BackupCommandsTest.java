@@ -83,6 +83,15 @@ class BackupCommandsTest {
   }
 
   @Test
+  void restoreTimeMustBeUnambiguousAndInThePast() {
+    assertThat(shell.run("restore", "--at", "2026-01-31").err()).contains("a time of day");
+    assertThat(shell.run("restore", "--at", "2026-01-31T12:00").err()).contains("no zone offset");
+    assertThat(shell.run("backup", "verify", "saved", "--at", "9999-01-31T12:00Z").err())
+        .contains("is in the future");
+    assertThat(shell.server.requests()).isEmpty();
+  }
+
+  @Test
   void mistypedLocationIsAUsageError() {
     assertThat(shell.run("backup", "now", "--to", "s3:/name").exitCode()).isEqualTo(2);
     assertThat(shell.run("restore", "s3://name").err()).contains("use --from");

@@ -5,12 +5,13 @@ import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.ConsoleCommand;
 import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.JsonObject;
-import io.ottla.cli.terminal.TimestampConverter;
 import io.ottla.cluster.restore.BackupCopier;
 import io.ottla.cluster.restore.BackupVerifier;
 import io.ottla.cluster.restore.RestorePointSummary;
 import io.ottla.cluster.restore.RestoreProgress;
+import io.ottla.cluster.restore.RestoreTime;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.storage.bucket.BucketUrl;
 import io.ottla.storage.bucket.ObjectStore;
@@ -50,11 +51,9 @@ abstract class OfflineBackupCommand extends ConsoleCommand {
   @Option(
       names = "--at",
       paramLabel = "TIME",
-      converter = TimestampConverter.class,
-      description =
-          "Use the last restore point at or before this time, which is in UTC unless it has an"
-              + " offset. Default: the newest one.")
-  private @Nullable Long atMs;
+      converter = RestoreTimeConverter.class,
+      description = RestoreTimeConverter.DESCRIPTION + " Default: the newest one.")
+  private @Nullable Instant time;
 
   @Option(names = "--json", description = "Print JSON.")
   private boolean json;
@@ -69,6 +68,10 @@ abstract class OfflineBackupCommand extends ConsoleCommand {
 
   @Override
   public final Integer call() throws IOException {
+    Optional<ServiceError> invalid = RestoreTime.check(Optional.ofNullable(time), Instant.now());
+    if (invalid.isPresent()) {
+      throw CommandFailure.usage(invalid.get().detail());
+    }
     var step = new AtomicReference<>(new Step("reading the backup"));
     ServiceResult<RestorePointSummary> result;
     try (ObjectStore store = source.open();
@@ -77,7 +80,7 @@ abstract class OfflineBackupCommand extends ConsoleCommand {
           run(
               store,
               Optional.ofNullable(cluster),
-              Optional.ofNullable(atMs).map(Instant::ofEpochMilli),
+              Optional.ofNullable(time),
               (phase, done, total) -> step.set(new Step(phase, done, total)));
     }
     switch (result) {

@@ -4,7 +4,6 @@ import io.ottla.cli.backup.ProgressReporter.Step;
 import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
-import io.ottla.cli.terminal.TimestampConverter;
 import io.ottla.client.OttlaException;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.client.admin.RestoreStatus;
@@ -43,11 +42,9 @@ public final class RestoreCommand extends AdminCommand {
   @Option(
       names = "--at",
       paramLabel = "TIME",
-      converter = TimestampConverter.class,
-      description =
-          "Use the last restore point at or before this time, which is in UTC unless it has an"
-              + " offset. Default: the newest one.")
-  private @Nullable Long atMs;
+      converter = RestoreTimeConverter.class,
+      description = RestoreTimeConverter.DESCRIPTION + " Default: the newest one.")
+  private @Nullable Instant at;
 
   @Option(
       names = "--take-over",
@@ -125,7 +122,7 @@ public final class RestoreCommand extends AdminCommand {
     return Settings.NONE
         .with("cluster", cluster)
         .with("from", from == null ? null : from.toString())
-        .with("at", atMs == null ? null : Instant.ofEpochMilli(atMs).toString())
+        .with("at", at == null ? null : at.toString())
         .with("take_over", takesOver)
         .with("drill", isDrill)
         .with("topics", topics)

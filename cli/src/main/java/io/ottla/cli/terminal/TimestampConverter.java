@@ -6,6 +6,7 @@ import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.LocalTime;
 import java.time.OffsetDateTime;
+import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeFormatterBuilder;
@@ -17,9 +18,9 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
 /**
- * Parses a timestamp argument: epoch milliseconds, or an ISO 8601 date with optional time of day,
- * seconds and zone offset. The offset may be written as {@code Z}, {@code +02}, {@code +0200} or
- * {@code +02:00}. It defaults to UTC, regardless of the local time zone.
+ * Parses a timestamp argument: epoch milliseconds, or an ISO 8601 date with an optional time of
+ * day. As in the HTTP API, a date alone means midnight UTC, and a time of day requires a zone
+ * offset, which may be written as {@code Z}, {@code +02}, {@code +0200} or {@code +02:00}.
  */
 public final class TimestampConverter implements ITypeConverter<Long> {
   private static final Pattern MILLIS = Pattern.compile("[0-9]{1,18}");
@@ -47,7 +48,7 @@ public final class TimestampConverter implements ITypeConverter<Long> {
     try {
       TemporalAccessor parsed =
           ISO.parseBest(text, OffsetDateTime::from, LocalDateTime::from, LocalDate::from);
-      return toInstant(parsed).toEpochMilli();
+      return toInstant(text, parsed).toEpochMilli();
     } catch (DateTimeException | ArithmeticException e) {
       throw new TypeConversionException(
           "'"
@@ -57,10 +58,13 @@ public final class TimestampConverter implements ITypeConverter<Long> {
     }
   }
 
-  private static Instant toInstant(TemporalAccessor parsed) {
+  private static Instant toInstant(String text, TemporalAccessor parsed) {
     return switch (parsed) {
       case OffsetDateTime dateTime -> dateTime.toInstant();
-      case LocalDateTime utc -> utc.toInstant(ZoneOffset.UTC);
+      case LocalDateTime local ->
+          throw new TypeConversionException(
+              "'%1$s' has no zone offset; write '%1$sZ' for UTC, or '%1$s%2$s' for local time"
+                  .formatted(text, ZoneId.systemDefault().getRules().getOffset(local)));
       default -> LocalDate.from(parsed).atTime(LocalTime.MIDNIGHT).toInstant(ZoneOffset.UTC);
     };
   }

@@ -14,8 +14,7 @@ class TimestampConverterTest {
   @CsvSource({
     "1767225600000, 1767225600000",
     "2026-01-01, 1767225600000",
-    "2026-01-01T00:00, 1767225600000",
-    "2026-01-01 00:00:00, 1767225600000",
+    "2026-01-01 00:00Z, 1767225600000",
     "2026-01-01T00:00:00Z, 1767225600000",
     "2026-01-01t00:00:00.5z, 1767225600500",
     "2026-01-01T02:00+02, 1767225600000",
@@ -33,6 +32,14 @@ class TimestampConverterTest {
     assertThatThrownBy(() -> TimestampConverter.parseMillis(text))
         .isInstanceOf(TypeConversionException.class)
         .hasMessageContaining("is not a valid time; use a format such as 2026-01-31");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"2026-01-01T00:00", "2026-01-01 00:00:00"})
+  void rejectsTimeOfDayWithoutZoneOffset(String text) {
+    assertThatThrownBy(() -> TimestampConverter.parseMillis(text))
+        .isInstanceOf(TypeConversionException.class)
+        .hasMessageContaining("has no zone offset; write '" + text + "Z' for UTC");
   }
 
   @Test

@@ -6,6 +6,7 @@ import io.ottla.cluster.restore.ReplayedCluster;
 import io.ottla.cluster.restore.RestorePointSummary;
 import io.ottla.cluster.restore.RestoreProgress;
 import io.ottla.cluster.restore.RestoreRejectedException;
+import io.ottla.cluster.restore.RestoreTime;
 import io.ottla.cluster.restore.SelectedBackup;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.ClusterRestorer;
@@ -25,6 +26,7 @@ import io.ottla.storage.bucket.BucketUrl;
 import io.ottla.storage.bucket.ObjectStore;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalDouble;
@@ -41,11 +43,13 @@ public final class RestoreBackup {
 
   private final Deployment deployment;
   private final GroupCoordinators coordinators;
+  private final InstantSource clock;
   private final AtomicBoolean running = new AtomicBoolean();
 
-  public RestoreBackup(Deployment deployment, GroupCoordinators coordinators) {
+  public RestoreBackup(Deployment deployment, GroupCoordinators coordinators, InstantSource clock) {
     this.deployment = deployment;
     this.coordinators = coordinators;
+    this.clock = clock;
   }
 
   /**
@@ -191,6 +195,10 @@ public final class RestoreBackup {
   }
 
   private <T> ServiceResult<T> run(BackupSelector selector, SelectedBackup.Operation<T> operation) {
+    Optional<ServiceError> invalid = RestoreTime.check(selector.at(), clock.instant());
+    if (invalid.isPresent()) {
+      return ServiceResult.rejected(invalid.get());
+    }
     if (!running.compareAndSet(false, true)) {
       return ServiceResult.rejected(
           ErrorCode.BACKUP_RUNNING, "a restore is already running; only one can run at a time");

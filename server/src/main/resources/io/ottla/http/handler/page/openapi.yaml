@@ -490,7 +490,7 @@ paths:
           schema: {type: string}
         - name: at
           in: query
-          description: 'Selects the last restore point at or before this ISO 8601 time. Default: the newest one.'
+          description: 'Selects the last restore point at or before this ISO 8601 time, which must not be in the future. Default: the newest one.'
           schema: {type: string}
         - name: take_over
           in: query
