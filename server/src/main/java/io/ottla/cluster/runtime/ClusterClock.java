@@ -3,12 +3,15 @@ package io.ottla.cluster.runtime;
 import io.ottla.platform.concurrent.RecurringTask;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.time.ClockFile;
+import io.ottla.platform.time.Gap;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.platform.time.GuardedClock.TimeSource;
+import io.ottla.state.metadata.ClusterIdentity;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,10 +40,18 @@ final class ClusterClock implements AutoCloseable {
   }
 
   /** Opens the clock in a cluster directory, resuming from its persisted state. */
-  static ClusterClock open(String clusterName, Disk disk, Path directory, InstantSource wallClock) {
+  static ClusterClock open(
+      ClusterIdentity identity, Disk disk, Path directory, InstantSource wallClock) {
     ClockFile file = new ClockFile(disk, directory.resolve("clock"));
+    List<Gap> backupPeriods =
+        identity.backupPeriods().stream()
+            .filter(period -> period.fromMs() < period.toMs())
+            .map(period -> new Gap(period.fromMs(), period.toMs(), 0, true))
+            .toList();
     return new ClusterClock(
-        clusterName, file, GuardedClock.start(TimeSource.of(wallClock), file.read()));
+        identity.name(),
+        file,
+        GuardedClock.start(TimeSource.of(wallClock), file.read(), backupPeriods));
   }
 
   /** Returns the clock that measures the age of data. */

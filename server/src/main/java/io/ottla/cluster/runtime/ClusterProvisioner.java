@@ -153,7 +153,7 @@ final class ClusterProvisioner {
   ClusterStorage openStorage(ClusterFile file) {
     List<Path> dataDirectories = directories.dataDirectories();
     ClusterClock clusterClock =
-        ClusterClock.open(file.identity().name(), disk, file.mainDirectory(dataDirectories), clock);
+        ClusterClock.open(file.identity(), disk, file.mainDirectory(dataDirectories), clock);
     BrokerDirectories.Storage storage =
         new BrokerDirectories.Storage(
             disk, clusterClock.clock(), dataDirectories, mode.nodes().isPresent());

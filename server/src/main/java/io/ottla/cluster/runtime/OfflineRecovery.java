@@ -347,8 +347,7 @@ public final class OfflineRecovery implements AutoCloseable {
 
   private BrokerDirectories.Storage storage(ClusterFile file) {
     ClusterClock clock =
-        ClusterClock.open(
-            file.identity().name(), disk, file.mainDirectory(dataDirectories), wallClock);
+        ClusterClock.open(file.identity(), disk, file.mainDirectory(dataDirectories), wallClock);
     return new BrokerDirectories.Storage(disk, clock.clock(), dataDirectories);
   }
 

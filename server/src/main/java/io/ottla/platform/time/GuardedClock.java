@@ -26,6 +26,10 @@ import org.slf4j.LoggerFactory;
  * <p>Without a history, all time before startup is a single gap, whose length is measured from the
  * timestamp passed to {@link #ageMs}.
  *
+ * <p>A restored cluster also has <em>backup periods</em>, in which its data existed only in a
+ * backup. They never count. Its data therefore continues with the age that it had at the restore
+ * point.
+ *
  * <h2>Invariants</h2>
  *
  * {@link #millis} never decreases within a process or, given a history, across restarts. {@link
@@ -53,26 +57,39 @@ public final class GuardedClock implements InstantSource {
   private final long startNanos;
   private final long startMs;
   private final long startWallMs;
+  private final List<Gap> backupPeriods;
   private final Object lock = new Object();
   private List<Gap> gaps;
 
   private GuardedClock(
-      TimeSource time, long startNanos, long startWallMs, long startMs, List<Gap> gaps) {
+      TimeSource time,
+      long startNanos,
+      long startWallMs,
+      long startMs,
+      List<Gap> gaps,
+      List<Gap> backupPeriods) {
     this.time = time;
     this.startNanos = startNanos;
     this.startWallMs = startWallMs;
     this.startMs = startMs;
     this.gaps = gaps;
+    this.backupPeriods = List.copyOf(backupPeriods);
   }
 
   /** Starts the clock, resuming from the state saved by the previous process, if any. */
   public static GuardedClock start(TimeSource time, Optional<ClockHistory> history) {
+    return start(time, history, List.of());
+  }
+
+  /** Starts the clock of a cluster that may have been restored, and so has backup periods. */
+  public static GuardedClock start(
+      TimeSource time, Optional<ClockHistory> history, List<Gap> backupPeriods) {
     // Any time between these two readings would become a permanent lag.
     long wallMs = time.millis();
     long startNanos = time.nanoTime();
     if (history.isEmpty()) {
-      return new GuardedClock(
-          time, startNanos, wallMs, wallMs, List.of(new Gap(Long.MIN_VALUE, wallMs, 0, false)));
+      List<Gap> allEarlierTime = List.of(new Gap(Long.MIN_VALUE, wallMs, 0, false));
+      return new GuardedClock(time, startNanos, wallMs, wallMs, allEarlierTime, backupPeriods);
     }
     ClockHistory previous = history.get();
     long downtimeMs = wallMs - previous.wallMs();
@@ -91,7 +108,8 @@ public final class GuardedClock implements InstantSource {
     if (startMs - previous.guardedMs() > TOLERANCE_MS) {
       gaps.add(new Gap(previous.guardedMs(), startMs, 0, false));
     }
-    return new GuardedClock(time, startNanos, wallMs, startMs, mergeExcessGaps(gaps));
+    return new GuardedClock(
+        time, startNanos, wallMs, startMs, mergeExcessGaps(gaps), backupPeriods);
   }
 
   private static Gap invalidate(Gap gap) {
@@ -138,14 +156,17 @@ public final class GuardedClock implements InstantSource {
   }
 
   /**
-   * Returns the age of a timestamp, excluding untrusted gaps. The age is negative if the timestamp
-   * is in the future.
+   * Returns the age of a timestamp, excluding untrusted gaps and backup periods. The age is
+   * negative if the timestamp is in the future.
    *
    * @param atMs a reading of this clock, from this process or an earlier one
    */
   public long ageMs(long atMs) {
     long uptimeMs = uptimeMs();
     long clampedMs = Math.max(MIN_TIME_MS, atMs);
+    for (Gap period : backupPeriods) {
+      clampedMs += period.lengthAfterMs(atMs);
+    }
     long ageMs = startMs + uptimeMs - clampedMs;
     if (clampedMs >= startMs) {
       return ageMs;

@@ -5,12 +5,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.append.Event;
+import io.ottla.cluster.restore.RestoreProgress;
 import io.ottla.cluster.runtime.Cluster;
+import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.DeploymentConfig;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.time.GuardedClock.TimeSource;
 import io.ottla.service.admin.TopicRequest;
 import io.ottla.service.admin.Topics;
+import io.ottla.service.admin.backup.BackupSelector;
+import io.ottla.service.admin.backup.Backups;
+import io.ottla.service.admin.backup.RestoreBackup;
+import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.produce.AppendBatches;
 import io.ottla.service.produce.ProduceEvents;
 import io.ottla.service.produce.ProduceEvents.ProduceMetrics;
@@ -20,6 +26,7 @@ import io.ottla.service.produce.SchemaBudget;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.metadata.TopicSetting;
 import io.ottla.state.partition.LogOffsets;
+import io.ottla.storage.bucket.BucketUrl;
 import io.ottla.storage.log.Logs;
 import io.ottla.storage.record.BatchValidationResult;
 import io.ottla.testkit.HangTimeout;
@@ -150,6 +157,40 @@ class ClockJumpTest {
 
       elapsedMs.addAndGet(EIGHT_DAYS_MS);
       awaitAllDeleted(deployment);
+    }
+  }
+
+  /** The second restore must remember the time before the first. */
+  @Test
+  void timeThatEventsSpendOnlyInABackupDoesNotCountTowardsRetention(@TempDir Path backups)
+      throws IOException {
+    try (var deployment = open()) {
+      createClusterAndTopic(deployment);
+      publish(deployment);
+
+      restoreAfterHalfAYear(deployment.deployment(), backups.resolve("first"));
+      restoreAfterHalfAYear(deployment.deployment(), backups.resolve("second"));
+      elapsedMs.addAndGet(Duration.ofDays(6).toMillis());
+
+      assertAllRetained(deployment);
+    }
+    try (var restarted = open()) {
+      assertAllRetained(restarted);
+      elapsedMs.addAndGet(EIGHT_DAYS_MS);
+      awaitAllDeleted(restarted);
+    }
+  }
+
+  private void restoreAfterHalfAYear(Deployment deployment, Path directory) {
+    var location = new BucketUrl.Directory(directory);
+    value(new Backups(deployment).backUpTo("c1", location));
+    value(deployment.deleteCluster("c1"));
+    elapsedMs.addAndGet(YEAR_MS / 2);
+    var selector = new BackupSelector(Optional.of(location), Optional.empty(), Optional.empty());
+    try (var coordinators = GroupCoordinators.start(deployment)) {
+      value(
+          new RestoreBackup(deployment, coordinators, time)
+              .restoreCluster(selector, false, false, RestoreProgress.NONE));
     }
   }
 
