@@ -24,12 +24,13 @@ class BackupCommandsTest {
         200,
         """
         {"bucket":"/b","error":null,"clusters":[{"name":"c1","id":"old","state":"deleted"},
-        {"name":"c1","id":"new","state":"failing","lag_ms":1500,"error":"access was denied"}]}
+        {"name":"c1","id":"new","state":"failing","lag_ms":1500,"error":"access was denied"}],
+        "deleted_topics":[{"cluster":"c1","name":"orders","deleted_at":"2026-01-31T10:00:00Z"}]}
         """);
 
     Result result = shell.run("backup", "status");
 
-    assertThat(result.out()).contains("c1-old", "c1-new", "1.5 s");
+    assertThat(result.out()).contains("c1-old", "c1-new", "1.5 s", "DELETED TOPIC", "orders");
     assertThat(result.err()).contains("c1: access was denied");
     assertThat(result.exitCode()).isEqualTo(1);
   }

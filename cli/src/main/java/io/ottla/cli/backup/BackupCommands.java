@@ -93,6 +93,14 @@ public final class BackupCommands {
             lagMs == null ? null : String.format(Locale.ROOT, "%.1f s", lagMs / 1e3));
       }
       table.print(console());
+      if (!listing.deletedTopics().isEmpty()) {
+        Table deleted = new Table("CLUSTER", "DELETED TOPIC", "DELETED AT");
+        listing
+            .deletedTopics()
+            .forEach(topic -> deleted.addRow(topic.cluster(), topic.name(), topic.deletedAt()));
+        console().printLine("");
+        deleted.print(console());
+      }
     }
   }
 

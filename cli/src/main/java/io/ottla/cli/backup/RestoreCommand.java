@@ -43,7 +43,8 @@ public final class RestoreCommand extends AdminCommand {
       names = "--at",
       paramLabel = "TIME",
       converter = RestoreTimeConverter.class,
-      description = RestoreTimeConverter.DESCRIPTION + " Default: the newest one.")
+      description =
+          RestoreTimeConverter.DESCRIPTION + " Default: the newest one that has the topics.")
   private @Nullable Instant at;
 
   @Option(
@@ -62,7 +63,9 @@ public final class RestoreCommand extends AdminCommand {
   @Option(
       names = "--topic",
       paramLabel = "TOPIC",
-      description = "Restore only this topic, into a running cluster. Can be repeated.")
+      description =
+          "Restore only this topic, into a running cluster. This undoes its deletion. Can be"
+              + " repeated.")
   private @Nullable List<String> topics;
 
   @Option(

@@ -220,10 +220,22 @@ public record SelectedBackup(RestorePoint point, BackupManifest newest, List<Obj
 
   /** Reads the metadata at the restore point, without downloading any segment. */
   public ClusterView readMetadata() throws IOException {
+    return readMetadata(point);
+  }
+
+  static ClusterView readMetadata(RestorePoint point) throws IOException {
     var metadata = new MetadataReplay(point);
     metadata.loadSnapshot();
     point.replay(Set.of(0), (_, entry) -> metadata.apply(entry));
     return metadata.stateMachine().view();
+  }
+
+  /** Runs an operation on another restore point of this backup. */
+  <T> T useOther(long number, Operation<T> operation) throws IOException {
+    ClusterArchive archive = point.archive();
+    try (RestorePoint other = RestorePoint.load(archive, originalOf(archive, number, newest))) {
+      return operation.run(new SelectedBackup(other, newest, other.objects()));
+    }
   }
 
   /** Reads the cluster's identity. Needs the WAL only if the snapshot precedes its last change. */

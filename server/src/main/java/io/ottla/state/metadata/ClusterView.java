@@ -167,6 +167,16 @@ public final class ClusterView {
         && identity().orElseThrow().counterOf(producerId) <= deleted.producersRegistered();
   }
 
+  /** Returns the latest deletion of a topic with this name, which may have been recreated since. */
+  public Optional<DeletedTopic> deletedTopic(String name) {
+    return Optional.ofNullable(topics.deleted().get(name));
+  }
+
+  /** Returns the {@link #deletedTopic} of each name that has one, sorted by name. */
+  public Collection<DeletedTopic> deletedTopics() {
+    return topics.deleted().values();
+  }
+
   /** Returns all topics, including internal ones, sorted by name. */
   public Collection<Topic> topics() {
     return topics.byName().values();
@@ -399,13 +409,14 @@ public final class ClusterView {
     return with(topics.with(topic, appliedIndex));
   }
 
-  ClusterView without(Topic topic) {
+  ClusterView without(Topic topic, long nowMs) {
     var deleted =
         new DeletedTopic(
             topic.name(),
             topic.groupOfPartition().getFirst(),
             counters.producersRegistered,
-            appliedIndex);
+            appliedIndex,
+            nowMs);
     return with(topics.without(topic, appliedIndex).with(deleted));
   }
 

@@ -171,7 +171,7 @@ public final class MetadataStateMachine implements ReplicatedState {
           new Transition(
               view.with(new RejectedTopic(rejected.name(), nowMs)),
               new MetadataResult.RejectedTopicRecorded());
-      case DeleteTopic delete -> deleteTopic(view, delete);
+      case DeleteTopic delete -> deleteTopic(view, delete, nowMs);
       case RegisterConsumer register -> registerConsumer(view, identity, register, nowMs);
       case UnregisterConsumer unregister ->
           new Transition(
@@ -191,7 +191,7 @@ public final class MetadataStateMachine implements ReplicatedState {
                   : view,
               new MetadataResult.RestoreAbandoned());
 
-      case MetadataCommand.PutTopics put -> putTopics(view, put.topics());
+      case MetadataCommand.PutTopics put -> putTopics(view, put.topics(), nowMs);
       case MetadataCommand.ReplaceQueue replace -> replaceQueue(view, replace);
       case MetadataCommand.ReplaceIncomingWebhook replace -> replaceIncomingWebhook(view, replace);
       case MetadataCommand.ChangeSchemas change -> changeSchemas(view, change);
@@ -348,12 +348,12 @@ public final class MetadataStateMachine implements ReplicatedState {
     return updated;
   }
 
-  private static Transition putTopics(ClusterView view, List<Topic> topics) {
+  private static Transition putTopics(ClusterView view, List<Topic> topics, long nowMs) {
     ClusterView updated = view;
     for (Topic topic : topics) {
       Optional<Topic> replaced =
           updated.topic(topic.name()).filter(old -> !old.id().equals(topic.id()));
-      updated = replaced.map(updated::without).orElse(updated).with(topic);
+      updated = (replaced.isEmpty() ? updated : updated.without(replaced.get(), nowMs)).with(topic);
     }
     return new Transition(updated, new MetadataResult.TopicsRestored());
   }
@@ -445,7 +445,7 @@ public final class MetadataStateMachine implements ReplicatedState {
     return view.compactionConflict(topic, config).map(MetadataResult.class::cast);
   }
 
-  private static Transition deleteTopic(ClusterView view, DeleteTopic command) {
+  private static Transition deleteTopic(ClusterView view, DeleteTopic command, long nowMs) {
     Optional<Topic> existing = view.topic(command.id());
     if (existing.isEmpty()) {
       return new Transition(view, new MetadataResult.TopicUnknown());
@@ -453,7 +453,7 @@ public final class MetadataStateMachine implements ReplicatedState {
     Topic topic = existing.get();
     return topic.internal()
         ? new Transition(view, new MetadataResult.TopicInternal(topic))
-        : new Transition(view.without(topic), new MetadataResult.TopicDeleted(topic));
+        : new Transition(view.without(topic, nowMs), new MetadataResult.TopicDeleted(topic));
   }
 
   private static Transition registerConsumer(

@@ -12,10 +12,30 @@ import org.jspecify.annotations.Nullable;
  * @param clusters the backup of each cluster
  * @param error why the bucket could not be read, in which case the list is incomplete; otherwise
  *     null
+ * @param deletedTopics the latest 100 topics that were deleted after the oldest restore point of
+ *     their cluster and have not been recreated, newest first
  * @param json the JSON returned by the server
  */
 public record BackupListing(
-    String bucket, List<Entry> clusters, @Nullable String error, String json) {
+    String bucket,
+    List<Entry> clusters,
+    @Nullable String error,
+    List<DeletedTopic> deletedTopics,
+    String json) {
+  /**
+   * A deleted topic.
+   *
+   * @param cluster the cluster name
+   * @param name the topic name
+   * @param deletedAt the time of the deletion
+   */
+  public record DeletedTopic(String cluster, String name, Instant deletedAt) {
+    static DeletedTopic of(Fields fields) {
+      return new DeletedTopic(
+          fields.text("cluster"), fields.text("name"), fields.instant("deleted_at"));
+    }
+  }
+
   /**
    * The backup of one cluster.
    *
@@ -53,6 +73,7 @@ public record BackupListing(
         fields.text("bucket"),
         fields.objects("clusters", Entry::of),
         fields.optionalText("error"),
+        fields.objects("deleted_topics", DeletedTopic::of),
         fields.json());
   }
 }

@@ -66,7 +66,13 @@ public final class BackupRoutes {
         Route.of("POST", "/restore", this::restore).requires(OPERATE));
   }
 
-  record BackupListJson(String bucket, List<BackupEntryJson> clusters, Optional<String> error) {}
+  record BackupListJson(
+      String bucket,
+      List<BackupEntryJson> clusters,
+      Optional<String> error,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<DeletedTopicJson> deletedTopics) {}
+
+  record DeletedTopicJson(String cluster, String name, Instant deletedAt) {}
 
   record BackupEntryJson(
       String name,
@@ -113,7 +119,11 @@ public final class BackupRoutes {
         new BackupListJson(
             listing.bucket(),
             listing.clusters().stream().map(BackupEntryJson::of).toList(),
-            listing.error()));
+            listing.error(),
+            services.backups().restorableTopics(listing).stream()
+                .map(
+                    topic -> new DeletedTopicJson(topic.cluster(), topic.name(), topic.deletedAt()))
+                .toList()));
   }
 
   /** {@code DELETE /backup/{name}}: deletes the backup of a cluster that no longer exists. */

@@ -105,6 +105,11 @@ public final class Backups {
     }
   }
 
+  /** Returns the deleted topics that the backups in a listing should still have. Does not block. */
+  public List<RestorableTopic> restorableTopics(BackupListing listing) {
+    return RestorableTopic.list(listing, deployment.onlineClusters());
+  }
+
   /**
    * Blocks until the configured bucket has everything that the cluster has acknowledged.
    *

@@ -2,6 +2,7 @@ package io.ottla.service.admin.backup;
 
 import static io.ottla.cluster.restore.RestoreRejectedException.valueOrThrow;
 
+import io.ottla.cluster.restore.LastRestorePoint;
 import io.ottla.cluster.restore.ReplayedCluster;
 import io.ottla.cluster.restore.RestorePointSummary;
 import io.ottla.cluster.restore.RestoreProgress;
@@ -145,7 +146,8 @@ public final class RestoreBackup {
 
   /**
    * Copies topics into a cluster, and blocks until they have become visible, all at once. A cluster
-   * that was created for a failed restore is kept, without topics.
+   * that was created for a failed restore is kept, without topics. Unless the selector has a time,
+   * named topics come from the last restore point that had them.
    */
   public ServiceResult<RestoreResult> restoreTopics(
       BackupSelector selector, RestoreRequest request, RestoreProgress progress) {
@@ -156,31 +158,38 @@ public final class RestoreBackup {
             .with("as", request.newName())
             .with("commits", request.includeCommits())
             .with("queues", request.replaysQueues() ? "replay" : "continue");
+    SelectedBackup.Operation<RestoreResult> restore =
+        point -> {
+          audit
+              .as(OperationType.TOPIC_RESTORE, point.summary().cluster())
+              .with("restore_point", point.summary().restorePoint());
+          return copyTopics(point, request, progress);
+        };
     ServiceResult<RestoreResult> result =
         run(
             selector,
-            point -> {
-              audit
-                  .as(OperationType.TOPIC_RESTORE, point.summary().cluster())
-                  .with("restore_point", point.summary().restorePoint());
-              checkTopicNames(point, request);
-              try (ReplayedCluster backup = deployment.restorer().replay(point, progress)) {
-                Cluster cluster =
-                    findOrCreateCluster(request, backup.view().identity().orElseThrow());
-                // A cluster without topics may stem from a restore that failed before this step.
-                if (cluster.view().topics().stream().allMatch(Topic::internal)) {
-                  var counters = point.unrecordedCounters(cluster.clock().millis(), new Random());
-                  var skip =
-                      new MetadataCommand.SkipIds(counters.consumers(), counters.producers());
-                  var _ = valueOrThrow(cluster.submit(skip, SUBMIT_TIMEOUT));
-                }
-                return new RestoreJob(cluster, backup, request, progress).run(coordinators);
-              }
-            });
+            selector.at().isPresent() || request.topics().isEmpty()
+                ? restore
+                : newest -> LastRestorePoint.use(newest, request.topics(), restore));
     result
         .toOptional()
         .ifPresent(restored -> audit.in(restored.cluster()).with("topics", restored.topics()));
     return audit.end(result);
+  }
+
+  private RestoreResult copyTopics(
+      SelectedBackup point, RestoreRequest request, RestoreProgress progress) throws IOException {
+    checkTopicNames(point, request);
+    try (ReplayedCluster backup = deployment.restorer().replay(point, progress)) {
+      Cluster cluster = findOrCreateCluster(request, backup.view().identity().orElseThrow());
+      // A cluster without topics may stem from a restore that failed before this step.
+      if (cluster.view().topics().stream().allMatch(Topic::internal)) {
+        var counters = point.unrecordedCounters(cluster.clock().millis(), new Random());
+        var skip = new MetadataCommand.SkipIds(counters.consumers(), counters.producers());
+        var _ = valueOrThrow(cluster.submit(skip, SUBMIT_TIMEOUT));
+      }
+      return new RestoreJob(cluster, backup, request, progress).run(coordinators);
+    }
   }
 
   /** Rejects the usual mistakes before the replay, which can take hours. */

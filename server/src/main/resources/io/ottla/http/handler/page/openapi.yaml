@@ -490,7 +490,7 @@ paths:
           schema: {type: string}
         - name: at
           in: query
-          description: 'Selects the last restore point at or before this ISO 8601 time, which must not be in the future. Default: the newest one.'
+          description: 'Selects the last restore point at or before this ISO 8601 time, which must not be in the future. Default: the newest one that has the `topics`.'
           schema: {type: string}
         - name: take_over
           in: query
@@ -546,7 +546,7 @@ paths:
         '404':
           description: |
             - `backup_not_found`: the bucket has no such cluster or restore point.
-            - `topic_not_found`: the restore point has no such topic.
+            - `topic_not_found`: the restore point has no such topic or, without `at`, none has.
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
@@ -5306,6 +5306,18 @@ components:
       required: [bucket, clusters, error]
       properties:
         bucket: {type: string}
+        deleted_topics:
+          description: |
+            The latest 100 topics of this deployment's clusters that were deleted after their oldest restore point, and have not been
+            recreated, newest first; absent if there are none. A topic that existed only between two restore points is listed, but cannot be restored.
+          type: array
+          items:
+            type: object
+            required: [cluster, name, deleted_at]
+            properties:
+              cluster: {type: string}
+              name: {type: string}
+              deleted_at: {type: string, format: date-time}
         error: {type: [string, 'null'], description: 'Why the bucket could not be read, in which case the list is incomplete'}
         clusters:
           type: array
