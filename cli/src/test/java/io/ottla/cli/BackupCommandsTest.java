@@ -72,11 +72,12 @@ class BackupCommandsTest {
         201,
         """
         {"cluster":"c1","time":"2026-01-31T10:00:00Z","topics":["t"],"scheduled_events":2,
-        "continued_queues":["a"],"replayed_queues":["b"],"missing_queues":["c"]}
+        "restored_queues":["r"],"continued_queues":["a"],"replayed_queues":["b"],"missing_queues":["c"]}
         """);
 
     assertThat(shell.run("restore", "--topic", "t").err())
         .contains(
+            "dead letters again: r\n",
             "not due yet: a\n",
             "including cancelled jobs: b\n",
             "unfinished jobs): c\n",

@@ -93,7 +93,7 @@ public final class RestoreCommand extends AdminCommand {
       names = "--replay-queues",
       description =
           "Deliver all restored events through the topics' existing queues and webhooks. By"
-              + " default, they deliver only the restored events that are not due yet.")
+              + " default, they continue with their progress at the restore point.")
   private boolean replayQueues;
 
   @Override
@@ -156,20 +156,24 @@ public final class RestoreCommand extends AdminCommand {
                     restored.cluster(),
                     restored.time()));
     printNames(
-        "these queues skip the restored events, except those that are not due yet",
+        "these queues have their unfinished jobs and dead letters again",
+        restored.restoredQueues());
+    printNames(
+        "the restore point has no progress for these queues, so they skip the restored events,"
+            + " except those that are not due yet",
         restored.continuedQueues());
     printNames(
         "these queues deliver all restored events, including cancelled jobs",
         restored.replayedQueues());
     printNames(
-        "a restore of topics does not include queues or webhooks. Recreate these queues (an early"
+        "a restore of topics does not recreate queues or webhooks. Recreate these (an early"
             + " start time redelivers completed jobs, a late one skips unfinished jobs)",
         restored.missingQueues());
     if (restored.scheduledEvents() > 0) {
       console()
           .printMessage(
-              ("warning: %s delayed jobs are due at their original times, even if they were"
-                      + " cancelled or rescheduled. Pause their queues, and repeat those changes")
+              ("warning: %s delayed jobs are due at their original times in queues without their"
+                   + " progress, even if they were cancelled or rescheduled. Repeat those changes")
                   .formatted(restored.scheduledEvents()));
     }
   }

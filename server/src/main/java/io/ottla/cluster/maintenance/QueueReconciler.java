@@ -70,14 +70,17 @@ final class QueueReconciler {
     ClusterView view = views.get();
     long opens = table.appliedOpens();
     Set<QueueKey> differing = keysToCompare(group, term, view, table, opens);
-    differing.removeIf(key -> table.matches(key, desired(view, group, key)));
+    differing.removeIf(
+        key -> isRestoring(view, key) || table.matches(key, desired(view, group, key)));
     boolean mayChange = differing.stream().anyMatch(table::contains) && readBarrier.getAsBoolean();
     ClusterView latestView = views.get();
     List<DataCommand> commands = new ArrayList<>();
     Map<QueueKey, Optional<QueueCommand.Open>> opened = new HashMap<>();
     for (QueueKey key : differing) {
       Optional<QueueCommand.Open> open = desired(latestView, group, key);
-      if (!table.matches(key, open) && (mayChange || !table.contains(key))) {
+      if (!isRestoring(latestView, key)
+          && !table.matches(key, open)
+          && (mayChange || !table.contains(key))) {
         commands.add(
             new DataCommand.OfQueue(key, open.isEmpty() ? new QueueCommand.Close() : open.get()));
         if (open.isPresent()) {
@@ -129,6 +132,11 @@ final class QueueReconciler {
     }
   }
 
+  /** A restore adds the states of its topics before they become visible. */
+  private static boolean isRestoring(ClusterView view, QueueKey key) {
+    return view.restoringTopic(key.topicId()).isPresent();
+  }
+
   /** Returns the command that opens a state, or empty if the group should not have it. */
   private static Optional<QueueCommand.Open> desired(ClusterView view, int group, QueueKey key) {
     Topic topic = view.topic(key.topicId()).orElse(null);
@@ -142,13 +150,6 @@ final class QueueReconciler {
     return queue.sources().stream()
         .filter(source -> source.id() == key.sourceId())
         .findFirst()
-        .map(
-            source ->
-                new QueueCommand.Open(
-                    source.startOffset(topic, key.partition()),
-                    false,
-                    source.scheduledAfterMs(),
-                    queue.owner().fingerprint(),
-                    queue.settings().scanRules()));
+        .map(source -> queue.openCommand(source, topic, key.partition()));
   }
 }

@@ -11,6 +11,7 @@ import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionRead;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.state.producer.IdWindow;
+import io.ottla.state.queue.QueueTable;
 import io.ottla.state.transaction.OpenTransactions.OpenTransaction;
 import io.ottla.state.transaction.TransactionCommand;
 import io.ottla.state.transaction.TransactionOutbox;
@@ -159,6 +160,11 @@ public final class ReplayedCluster implements LogBounds, AutoCloseable {
   /** Returns the ids with which a partition deduplicates events. */
   public List<IdWindow.Snapshot> eventIds(Topic topic, int partition) {
     return groupOf(topic, partition).eventIds(new PartitionId(topic.id(), partition));
+  }
+
+  /** Returns the table that has a partition's queue states and due times. */
+  public QueueTable queues(Topic topic, int partition) {
+    return groupOf(topic, partition).queues();
   }
 
   @Override

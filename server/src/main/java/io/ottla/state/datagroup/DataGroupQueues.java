@@ -1,13 +1,16 @@
 package io.ottla.state.datagroup;
 
 import io.ottla.state.datagroup.DataCommand.OfQueue;
+import io.ottla.state.limit.LimitExceeded;
 import io.ottla.state.limit.UsageReport;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.queue.QueueCommand;
 import io.ottla.state.queue.QueueTable;
 import io.ottla.state.queue.QueueTable.QueueKey;
+import io.ottla.state.queue.RestoreState;
 import io.ottla.state.queue.Scan;
 import java.io.IOException;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 
@@ -27,11 +30,14 @@ record DataGroupQueues(QueueTable table) implements StateComponent {
         queueCommand instanceof QueueCommand.Open open && !open.includesEarlierScheduled()
             ? replica.endOffset()
             : replica.lastStableOffset();
-    if (queueCommand instanceof QueueCommand.ChangeJob change) {
-      var exceeded = table.checkChange(key, change, endOffset);
-      if (exceeded.isPresent()) {
-        return new CommandResult.OverLimit(exceeded.get());
-      }
+    Optional<LimitExceeded> exceeded =
+        switch (queueCommand) {
+          case QueueCommand.ChangeJob change -> table.checkChange(key, change, endOffset);
+          case RestoreState restore -> table.checkRestore(key, restore);
+          default -> Optional.empty();
+        };
+    if (exceeded.isPresent()) {
+      return new CommandResult.OverLimit(exceeded.get());
     }
     var result = table.apply(key, queueCommand, replica.startOffset(), endOffset);
     if (queueCommand instanceof QueueCommand.Close) {
@@ -40,7 +46,9 @@ record DataGroupQueues(QueueTable table) implements StateComponent {
     if (queueCommand instanceof QueueCommand.Open) {
       group.listener().onAppend(key.topicId(), key.partition(), replica.endOffset());
     }
-    if (queueCommand instanceof QueueCommand.Open || queueCommand instanceof QueueCommand.Close) {
+    if (queueCommand instanceof QueueCommand.Open
+        || queueCommand instanceof QueueCommand.Close
+        || queueCommand instanceof RestoreState) {
       group.changes().afterDefinitionChange();
     }
     if (!(queueCommand instanceof Scan)) {

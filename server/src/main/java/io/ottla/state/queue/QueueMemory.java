@@ -177,6 +177,18 @@ final class QueueMemory {
         : Optional.empty();
   }
 
+  /**
+   * Returns why a state from a backup does not fit without evicting events, or empty if it does.
+   */
+  Optional<LimitExceeded> checkRestore(QueueKey key, long heapBytes) {
+    long usedBytes = usage.used() - historyBytes;
+    return heapBytes == 0 || usedBytes + heapBytes <= limitBytes
+        ? Optional.empty()
+        : Optional.of(
+            new LimitExceeded(
+                StateKind.QUEUE_STATE, holder(key), 0, usedBytes, heapBytes, limitBytes));
+  }
+
   /** Returns how large a state's history may become: an equal share, or more if there is space. */
   long maxHistoryBytes(QueueState state) {
     long held = state.history.heapBytes();

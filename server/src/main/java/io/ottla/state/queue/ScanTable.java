@@ -313,10 +313,7 @@ public final class ScanTable {
       return;
     }
     if (queue == null) {
-      PartitionScan partition =
-          partitions.computeIfAbsent(
-              key.withSource(0), _ -> new PartitionScan(key.topicId(), key.partition()));
-      queue = new QueueScan(state, partition, key.sourceId(), rules);
+      queue = new QueueScan(state, partitionOf(key), key.sourceId(), rules);
       queue.hasUnadmittedEvents = queue.pendingEvents() > 0;
       queue.rescan.addAll(state.cursor.takeAllSkipped(index));
       state.scan = queue;
@@ -329,6 +326,12 @@ public final class ScanTable {
       state.scan = null;
       state.applyRescheduled(index);
     }
+  }
+
+  /** Returns the shared state of a key's partition, and creates it if necessary. */
+  PartitionScan partitionOf(QueueKey key) {
+    return partitions.computeIfAbsent(
+        key.withSource(0), _ -> new PartitionScan(key.topicId(), key.partition()));
   }
 
   /** Forgets a queue whose state is about to be deleted. */

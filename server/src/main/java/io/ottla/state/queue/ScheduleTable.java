@@ -13,6 +13,7 @@ import io.ottla.storage.record.Delay;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
@@ -269,6 +270,20 @@ public final class ScheduleTable {
             addDueAfter(Long.MIN_VALUE, index, baseOffset, delays);
             index.retainedUntilMs = clock.getAsLong() + RESTORE_RETENTION_MS;
           });
+    }
+  }
+
+  /** Returns the indexed due times of a batch's records, including those that have elapsed. */
+  public List<Delay> delaysOf(UUID topicId, int partition, long baseOffset, long nextOffset) {
+    synchronized (lock) {
+      DueIndex index = indexOf(new QueueKey(topicId, partition, 0));
+      List<Delay> delays = new ArrayList<>();
+      for (Position entry = index.lowestAfter(Position.START, baseOffset, nextOffset);
+          entry != null;
+          entry = index.lowestAfter(Position.START, entry.offset() + 1, nextOffset)) {
+        Delay.addTo(delays, (int) (entry.offset() - baseOffset), entry.dueMs());
+      }
+      return delays;
     }
   }
 

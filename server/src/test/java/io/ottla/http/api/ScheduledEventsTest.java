@@ -208,8 +208,14 @@ class ScheduledEventsTest {
   }
 
   @Test
-  void existingQueueContinuesAfterRestoredEvents() throws IOException {
-    JsonNode restored = restore("", publishBackUpAndDelete()).ok(201);
+  void queueThatIsNewerThanTheBackupContinuesAfterRestoredEvents() throws IOException {
+    delete("/queue/");
+    publish("[{'value':1},{'value':2,'delay_ms':3600000},{'value':3}]").ok(201);
+    TestBackup backup = backUp();
+    createQueue();
+    delete("/topic/");
+
+    JsonNode restored = restore("", backup).ok(201);
     publish("{'value':4}").ok(201);
 
     assertThat(values(take())).containsExactly(4);

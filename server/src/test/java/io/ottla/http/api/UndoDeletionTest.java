@@ -1,6 +1,7 @@
 package io.ottla.http.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.nio.file.Path;
 import java.time.Duration;
@@ -103,6 +104,103 @@ class UndoDeletionTest {
 
     restore("topics=$&at=" + afterDeletion).problem(404, "topic_not_found");
     restore("topics=$-brief").problem(404, "topic_not_found");
+  }
+
+  @Test
+  void queueContinuesWithItsUnfinishedJobs() {
+    post("/queue", "{'name':'$','topics':['$'],'lease_ms':3600000}").ok(201);
+    publish("{'value':'scheduled','delay_ms':3600000}");
+    publish("{'value':'cancelled','id':'cancelled','delay_ms':3600000}");
+    publish("{'value':'overdue','id':'overdue','delay_ms':3600000}");
+    post("/queue/$/cancel", "{'id':'cancelled'}").ok(200);
+    post("/queue/$/ack", "{'accept':%s}".formatted(publishAndTake("accepted"))).ok(200);
+    post("/queue/$/ack", "{'reject':%s,'reason':'why'}".formatted(publishAndTake("dead"))).ok(200);
+    post("/queue/$/ack", "{'release':%s,'delay_ms':60000}".formatted(publishAndTake("retrying")))
+        .ok(200);
+    publishAndTake("in flight");
+    publish("{'value':'new'}");
+    post("/queue/$/reschedule", "{'id':'overdue','delay_ms':0}").ok(200);
+
+    JsonNode restored = backUpDeleteAndRestore();
+
+    assertThat(values(take(99))).containsExactlyInAnyOrder("overdue", "in flight", "new");
+    assertThat(values(get("/queue/$/jobs?state=scheduled"))).containsExactly("scheduled");
+    assertThat(values(get("/queue/$/jobs?state=retrying"))).containsExactly("retrying");
+    assertThat(values(get("/queue/$/dead"))).containsExactly("dead");
+    assertThat(get("/queue/$/dead").findValuesAsString("reason")).containsExactly("why");
+    assertThat(get("/queue/$").get("accepted").asInt()).isOne();
+    assertThat(restored.at("/restored_queues/0").asString()).isEqualTo(name);
+    assertThat(restored.propertyNames()).doesNotContain("continued_queues", "scheduled_events");
+  }
+
+  @Test
+  void queueThatIsOrderedByKeyKeepsItsOrderAndGetsItsCurrentFilter() {
+    post("/queue", "{'name':'$','topics':['$'],'ordered':'key','filter':'value != 0'}").ok(201);
+    publish("[{'key':'k','value':1},{'key':'k','value':0},{'key':'k','value':2}]");
+    await().until(() -> get("/queue/$").get("blocked").asInt() == 1);
+    backUp();
+    send("PATCH", "/queue/$", "{'filter':'value < 3'}").ok(200);
+    delete("/topic/$");
+
+    restore("topics=$").ok(201);
+
+    assertThat(acceptNext()).containsExactly("1");
+    assertThat(acceptNext()).containsExactly("2");
+    publish("[{'key':'k','value':3},{'key':'k','value':0}]");
+    assertThat(acceptNext()).containsExactly("0");
+  }
+
+  @Test
+  void webhookKeepsItsRetry() {
+    post(
+            "/webhook",
+            "{'name':'$','topics':['$'],'url':'http://127.0.0.1:9','retry_backoff_ms':600000}")
+        .ok(201);
+    publish("{'value':1}");
+    await().until(() -> get("/queue/$").get("retrying").asInt() == 1);
+
+    backUpDeleteAndRestore();
+
+    assertThat(get("/queue/$").get("retrying").asInt()).isOne();
+  }
+
+  @Test
+  void runningWebhookSendsItsRestoredEvents() {
+    post("/webhook", "{'name':'$','topics':['$'],'url':'http://127.0.0.1:9'}").ok(201);
+    send("PATCH", "/webhook/$", "{'paused':true}").ok(200);
+    publish("{'value':1}");
+    backUp();
+    delete("/topic/$");
+    send("PATCH", "/webhook/$", "{'paused':false}").ok(200);
+
+    restore("topics=$").ok(201);
+
+    await().until(() -> !get("/queue/$").get("recent_failures").isEmpty());
+  }
+
+  private JsonNode backUpDeleteAndRestore() {
+    backUp();
+    delete("/topic/$");
+    return restore("topics=$").ok(201);
+  }
+
+  /** Returns the lease. */
+  private JsonNode publishAndTake(String value) {
+    publish("{'value':'" + value + "'}");
+    JsonNode taken = take(1);
+    assertThat(values(taken)).containsExactly(value);
+    return taken.get("lease");
+  }
+
+  private List<String> acceptNext() {
+    JsonNode taken = take(99);
+    assertThat(taken.get("events")).isNotEmpty();
+    post("/queue/$/ack", "{'accept':%s}".formatted(taken.get("lease"))).ok(200);
+    return values(taken);
+  }
+
+  private JsonNode take(int maxEvents) {
+    return post("/queue/$/take", "{'max_events':%s,'wait_ms':30000}".formatted(maxEvents)).ok(200);
   }
 
   private void publish(String body) {

@@ -26,7 +26,7 @@ import java.util.stream.LongStream;
 
 /** One partition on two replicas, which must agree on the result of every command. */
 final class JobFixture {
-  final QueueTable table;
+  QueueTable table;
   QueueTable replica;
 
   /** The queue that the methods use. Its source id is also its owner. */
@@ -146,6 +146,30 @@ final class JobFixture {
 
   <T> T query(Function<QueueView, T> query) {
     return table.query(key, rules, nowMs, endOffset(), query).orElseThrow();
+  }
+
+  /**
+   * Replaces both replicas as the restore of a topic does. Each chunk is applied twice, and one
+   * replica is split after it.
+   */
+  void restoreTopic(int chunkBytes) {
+    ScanRules scanRules = query(view -> view.state.scanRules());
+    var open = new QueueCommand.Open(0, false, NEVER, key.sourceId(), scanRules);
+    List<RestoreState> chunks = table.export(key, open, 0, endOffset(), chunkBytes);
+    List<Delay> delays = table.schedules().delaysOf(key.topicId(), 0, 0, endOffset());
+    key = new QueueKey(new UUID(1, key.topicId().getLeastSignificantBits() + 1), 0, key.sourceId());
+    table = newTable();
+    replica = newTable();
+    advance(0);
+    List.of(table, replica)
+        .forEach(queues -> queues.schedules().scheduleRestored(key.topicId(), 0, 0, delays));
+    for (RestoreState chunk : chunks) {
+      assertThat(table.contains(key)).isFalse();
+      assertThat(table.checkRestore(key, chunk)).isEmpty();
+      apply(key, chunk);
+      apply(key, chunk);
+      splitReplica();
+    }
   }
 
   void restartReplica() {

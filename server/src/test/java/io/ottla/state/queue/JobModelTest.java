@@ -23,8 +23,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Cancels, reschedules and resends random jobs, and compares deliveries, listings and counts with a
- * model. A third of the runs is ordered by key. The others switch a filter and ordering on and off.
+ * Cancels, reschedules, resends and restores random jobs, and compares deliveries, listings and
+ * counts with a model. A third of the runs is ordered by key. The others switch a filter and
+ * ordering on and off.
  */
 class JobModelTest {
   private static final List<AckType> ACK_TYPES =
@@ -77,7 +78,7 @@ class JobModelTest {
 
     void run() {
       for (int step = 0; step < 400; step++) {
-        switch (random.nextInt(15)) {
+        switch (random.nextInt(16)) {
           case 0, 1, 2 -> publish();
           case 3 -> queue.advance(random.nextInt(random.nextInt(20) == 0 ? 2_000_000 : 2000));
           case 4, 5 -> take();
@@ -87,6 +88,7 @@ class JobModelTest {
           case 10, 11 -> change(randomDueMs());
           case 12 -> checkListing();
           case 13 -> resend();
+          case 14 -> restoreTopic();
           default -> reconfigure();
         }
       }
@@ -133,6 +135,15 @@ class JobModelTest {
         if (wasFinished) {
           resent.add(offset);
         }
+      }
+    }
+
+    /** Leased jobs are due at once. */
+    private void restoreTopic() {
+      if (random.nextInt(4) == 0) {
+        queue.restoreTopic(random.nextInt(100, 2000));
+        leases.keySet().forEach(offset -> dueTimes.put(offset, 0L));
+        leases.clear();
       }
     }
 

@@ -11,13 +11,15 @@ import java.util.List;
  * @param time the time of the restore point
  * @param topics the names of the restored topics
  * @param groups the number of consumer groups whose committed offsets were restored
- * @param continuedQueues the existing queues and webhooks that skip the restored events, except
- *     those that are not due yet
+ * @param restoredQueues the queues and webhooks whose progress was restored
+ * @param continuedQueues those for which the restore point has no progress. They skip the restored
+ *     events, except those that are not due yet
  * @param replayedQueues the existing queues and webhooks that deliver all restored events
  * @param missingQueues the queues and webhooks that existed at the time of the backup, but do not
  *     exist in the cluster
- * @param scheduledEvents the number of restored events that are not due yet. Queues deliver them at
- *     their original due times, even if they were cancelled or rescheduled
+ * @param scheduledEvents the number of restored events that are not due yet, or 0 if the progress
+ *     of all queues was restored. Other queues deliver them at their original due times, even if
+ *     they were cancelled or rescheduled
  * @param json the JSON returned by the server
  */
 public record RestoredBackup(
@@ -25,6 +27,7 @@ public record RestoredBackup(
     Instant time,
     List<String> topics,
     long groups,
+    List<String> restoredQueues,
     List<String> continuedQueues,
     List<String> replayedQueues,
     List<String> missingQueues,
@@ -37,6 +40,7 @@ public record RestoredBackup(
         fields.instant("time"),
         fields.texts("topics"),
         fields.count("groups"),
+        fields.texts("restored_queues"),
         fields.texts("continued_queues"),
         fields.texts("replayed_queues"),
         fields.texts("missing_queues"),

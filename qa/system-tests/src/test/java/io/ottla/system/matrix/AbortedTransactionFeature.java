@@ -40,7 +40,8 @@ final class AbortedTransactionFeature extends KafkaTransactionFeature {
       case COMPACTION -> List.of(this::abortedRecordsReplaceNoValue);
       case RECREATE_TOPIC ->
           List.of(this::abortedOffsetsAreReadableAgain, this::runsNewTransactions);
-      case RESTORE -> List.of(this::readersSkipRecords, this::runsNewTransactions);
+      case RESTORE ->
+          List.of(this::readersSkipRecords, this::queueSkipsRecords, this::runsNewTransactions);
       case RESTORE_CLUSTER ->
           List.of(
               producer::beginTransaction,

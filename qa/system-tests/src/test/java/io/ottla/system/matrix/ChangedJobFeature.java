@@ -33,6 +33,7 @@ final class ChangedJobFeature extends Feature {
       case RETENTION,
           COMPACTION,
           ADD_PARTITIONS,
+          RESTORE,
           RESTORE_CLUSTER,
           OFFLOAD,
           RESTART,
@@ -43,7 +44,6 @@ final class ChangedJobFeature extends Feature {
       case DELETE_RECORDS ->
           List.of(this::cancelledJobDoesNotExpire, this::jobsAreGone, this::changesNewJob);
       case RECREATE_TOPIC -> List.of(this::jobsAreGone, this::changesNewJob);
-      case RESTORE -> List.of(this::restoredJobCanBeCancelledAgain, this::changesNewJob);
       case SEARCH -> List.of(searchFinds("unchanged", "cancelled", "due"), this::keepsChanges);
       case STREAM -> List.of(streamDelivers("unchanged", "cancelled", "due"), this::keepsChanges);
       case FOREIGN_ACCESS -> List.of(this::othersCannotChangeJobs, this::keepsChanges);
@@ -68,11 +68,6 @@ final class ChangedJobFeature extends Feature {
 
   private void jobsAreGone() throws Exception {
     assertProblem(queue.caller().send(cancel("unchanged")), 404, "job_not_found");
-  }
-
-  private void restoredJobCanBeCancelledAgain() throws Exception {
-    queue.caller().ok(cancel("cancelled"));
-    assertThat(scheduled()).containsExactly("unchanged", "due");
   }
 
   private void othersCannotChangeJobs() throws Exception {

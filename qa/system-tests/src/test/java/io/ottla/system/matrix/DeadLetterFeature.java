@@ -31,10 +31,14 @@ final class DeadLetterFeature extends Feature {
       case RETENTION, DELETE_RECORDS ->
           List.of(() -> isGone(Map.of("expired", 1)), this::newDeadLettersBlockNothing);
       case COMPACTION -> List.of(this::compactionIsRejected, this::canBeRedriven);
-      // A topic is restored without the state of its queues.
-      case RECREATE_TOPIC, RESTORE ->
-          List.of(() -> isGone(Map.of()), this::newDeadLettersBlockNothing);
-      case ADD_PARTITIONS, RESTORE_CLUSTER, OFFLOAD, RESTART, CRASH_AND_REBUILD, STATE_LIMITS ->
+      case RECREATE_TOPIC -> List.of(() -> isGone(Map.of()), this::newDeadLettersBlockNothing);
+      case ADD_PARTITIONS,
+          RESTORE,
+          RESTORE_CLUSTER,
+          OFFLOAD,
+          RESTART,
+          CRASH_AND_REBUILD,
+          STATE_LIMITS ->
           List.of(this::canBeRedriven, this::newDeadLettersBlockNothing);
       case DISK_FULL -> List.of(this::canBeRedriven);
       case SEARCH -> List.of(searchFinds("dead"), this::canBeRedriven);

@@ -39,7 +39,7 @@ final class QueueFeature extends Feature {
       case RECREATE_TOPIC -> List.of(this::oldLeaseAcceptsNoNewEvent, this::deliversNewEvent);
       case ADD_PARTITIONS ->
           List.of(this::partitionsCountAgainstLimit, this::finishesEvents, this::deliversNewEvent);
-      case RESTORE -> List.of(this::skipsRestoredEvents, this::deliversNewEvent);
+      case RESTORE -> List.of(this::repeatsLeasedEvent, this::deliversNewEvent);
       case RESTORE_CLUSTER, OFFLOAD, RESTART, CRASH_AND_REBUILD, STATE_LIMITS ->
           List.of(this::finishesEvents, this::deliversNewEvent);
       case DISK_FULL -> List.of(this::finishesEvents);
@@ -84,12 +84,13 @@ final class QueueFeature extends Feature {
     assertProblem(topic.alter("{'partitions':%d}".formatted(partitions)), 429, "too_many_queues");
   }
 
-  private void skipsRestoredEvents() throws Exception {
+  private void repeatsLeasedEvent() throws Exception {
     JsonNode response = topic.lastChange().body();
-    assertThat(response.required("continued_queues").toString()).contains(queue.name());
+    assertThat(response.required("restored_queues").toString()).contains(queue.name());
     assertThat(response.path("missing_queues")).isEmpty();
     assertThat(topic.read()).containsExactly("accepted", "leased", "retrying", "new");
-    queue.assertCounts(Map.of());
+    queue.assertCounts(Map.of("accepted", 1, "retrying", 1, "new", 2));
+    queue.assertDelivers("leased", "retrying", "new");
   }
 
   private void othersCannotUseQueue() throws Exception {

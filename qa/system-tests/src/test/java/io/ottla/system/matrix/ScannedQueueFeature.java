@@ -31,7 +31,9 @@ final class ScannedQueueFeature extends Feature {
     return switch (operation) {
       case RETENTION, DELETE_RECORDS -> List.of(this::matchesExpired, this::filtersNewEvents);
       case COMPACTION -> List.of(this::compactionIsRejected, this::continuesInOrder);
-      case RECREATE_TOPIC, RESTORE -> List.of(this::filtersNewEvents);
+      case RECREATE_TOPIC -> List.of(this::filtersNewEvents);
+      case RESTORE ->
+          List.of(this::repeatsLeasedEvent, this::continuesInOrder, this::filtersNewEvents);
       case ADD_PARTITIONS, RESTORE_CLUSTER, OFFLOAD, RESTART, CRASH_AND_REBUILD, STATE_LIMITS ->
           List.of(this::continuesInOrder, this::filtersNewEvents);
       case DISK_FULL -> List.of(this::clearsAndRedrivesKey, this::continuesInOrder);
@@ -40,6 +42,10 @@ final class ScannedQueueFeature extends Feature {
           List.of(streamDelivers("x", "leased", "second", "third"), this::continuesInOrder);
       case FOREIGN_ACCESS -> List.of(this::othersCannotChangeQueue, this::continuesInOrder);
     };
+  }
+
+  private void repeatsLeasedEvent() throws Exception {
+    lease = queue.take("leased");
   }
 
   private void continuesInOrder() throws Exception {

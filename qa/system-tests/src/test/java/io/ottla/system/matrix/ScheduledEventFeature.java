@@ -41,8 +41,13 @@ final class ScheduledEventFeature extends Feature {
           List.of(this::compactionIsRejected, this::keepsSchedule, this::schedulesNewEvents);
       case DELETE_RECORDS -> List.of(this::scheduledEventsExpired, this::schedulesNewEvents);
       case RECREATE_TOPIC -> List.of(this::deliversNewEvent, this::schedulesNewEvents);
-      case RESTORE -> List.of(this::keepsOnlyFutureEvent, this::schedulesNewEvents);
-      case ADD_PARTITIONS, RESTORE_CLUSTER, OFFLOAD, RESTART, CRASH_AND_REBUILD, STATE_LIMITS ->
+      case ADD_PARTITIONS,
+          RESTORE,
+          RESTORE_CLUSTER,
+          OFFLOAD,
+          RESTART,
+          CRASH_AND_REBUILD,
+          STATE_LIMITS ->
           List.of(this::keepsSchedule, this::schedulesNewEvents);
       case DISK_FULL -> List.of(this::keepsSchedule);
       case SEARCH ->
@@ -59,12 +64,6 @@ final class ScheduledEventFeature extends Feature {
     assertThat(topic.events().getFirst().required("due_at_ms").asLong()).isEqualTo(dueAtMs);
     queue.assertDelivers("due");
     queue.assertCounts(Map.of("scheduled", 1, "accepted", 2));
-  }
-
-  private void keepsOnlyFutureEvent() throws Exception {
-    assertThat(topic.events().getFirst().required("due_at_ms").asLong()).isEqualTo(dueAtMs);
-    queue.assertDelivers();
-    queue.assertCounts(Map.of("scheduled", 1));
   }
 
   private void schedulesNewEvents() throws Exception {

@@ -53,7 +53,11 @@ final class WebhookFeature extends Feature {
           List.of(this::pendingEventExpired, this::postsOnlyNewEvents);
       case COMPACTION -> List.of(this::compactionIsRejected, this::postsPendingEvent);
       case RECREATE_TOPIC -> List.of(this::postsOnlyNewEvents);
-      case RESTORE -> List.of(this::postsOnlyNewEvents, this::replaysOnlyOnRequest);
+      case RESTORE ->
+          List.of(
+              this::postsPendingEventWithoutItsLog,
+              this::postsNewEvent,
+              this::replaysOnlyOnRequest);
       case ADD_PARTITIONS, RESTORE_CLUSTER, OFFLOAD, RESTART, CRASH_AND_REBUILD, STATE_LIMITS ->
           List.of(this::postsPendingEvent, this::postsNewEvent, this::resendsDeliveredEvent);
       case DISK_FULL -> List.of(this::postsPendingEvent);
@@ -67,6 +71,13 @@ final class WebhookFeature extends Feature {
   private void postsPendingEvent() throws Exception {
     queue.assertCounts(Map.of("accepted", 1, "new", 1));
     assertThat(loggedOffsets()).containsExactly("1");
+    setPaused(false);
+    assertHasPosted("delivered", "pending");
+  }
+
+  private void postsPendingEventWithoutItsLog() throws Exception {
+    queue.assertCounts(Map.of("accepted", 1, "new", 1));
+    assertThat(loggedOffsets()).isEmpty();
     setPaused(false);
     assertHasPosted("delivered", "pending");
   }
@@ -111,7 +122,7 @@ final class WebhookFeature extends Feature {
     assertHasPosted();
 
     topic.backUpAndRestore("&queues=replay");
-    assertHasPosted("older", "delivered", "pending", "next", "delivered");
+    assertHasPosted("older", "delivered", "pending", "next");
     assertThat(deliveries).containsAll(originals);
   }
 

@@ -224,6 +224,7 @@ public final class BackupRoutes {
       Instant time,
       List<String> topics,
       long groups,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> restoredQueues,
       @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> continuedQueues,
       @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> replayedQueues,
       @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> missingQueues,
@@ -258,8 +259,9 @@ public final class BackupRoutes {
             restored.source().time(),
             restored.topics(),
             restored.groups(),
-            request.replaysQueues() ? List.of() : restored.existingQueues(),
-            request.replaysQueues() ? restored.existingQueues() : List.of(),
+            restored.restoredQueues(),
+            request.replaysQueues() ? List.of() : restored.otherQueues(),
+            request.replaysQueues() ? restored.otherQueues() : List.of(),
             restored.missingQueues(),
             restored.scheduledEvents()));
   }

@@ -63,7 +63,7 @@ public final class RestoreBackup {
    * @param includeCommits whether to restore the committed offsets of consumer groups; defaults to
    *     true unless the topic is renamed
    * @param replaysQueues whether existing queues and webhooks deliver all restored events of their
-   *     topics, instead of only those that are not due yet
+   *     topics, instead of continuing with their progress in the backup
    */
   public record RestoreRequest(
       Optional<String> cluster,
@@ -89,16 +89,19 @@ public final class RestoreBackup {
    *
    * @param topics the names of the restored topics
    * @param groups the number of groups whose committed offsets were restored
-   * @param existingQueues the queues and webhooks in the cluster that consume the restored topics
+   * @param restoredQueues the queues and webhooks whose progress was restored
+   * @param otherQueues those that consume a restored topic without its progress
    * @param missingQueues the queues and webhooks named in the backup that do not exist in the
    *     cluster; they are not restored
-   * @param scheduledEvents the number of restored events that are not due yet
+   * @param scheduledEvents the number of restored events that are not due yet, or 0 if the progress
+   *     of all queues was restored
    */
   public record RestoreResult(
       String cluster,
       List<String> topics,
       long groups,
-      List<String> existingQueues,
+      List<String> restoredQueues,
+      List<String> otherQueues,
       List<String> missingQueues,
       long scheduledEvents,
       RestorePointSummary source) {}

@@ -27,6 +27,7 @@ import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.PartitionConfig;
 import io.ottla.state.producer.IdWindow;
+import io.ottla.state.queue.ScheduleTable;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.Delay;
 import io.ottla.storage.record.RecordBatch;
@@ -40,6 +41,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -69,6 +71,12 @@ final class RestoreJob {
   private final RestoreProgress progress;
   private final RestoreWriter writer;
   private final Set<TopicPartition> createdPartitions = new HashSet<>();
+
+  /** The queues whose progress was restored. */
+  private final Set<String> restoredQueues = new TreeSet<>();
+
+  /** The other queues of the restored topics. One with several topics can be in both sets. */
+  private final Set<String> otherQueues = new TreeSet<>();
 
   /** The number of restored events that are not due yet. */
   private long scheduledEvents;
@@ -112,6 +120,9 @@ final class RestoreJob {
         }
       }
       schemas.restore();
+      for (RestorePlan.TopicCopy copy : plan.topics()) {
+        restoreQueues(copy);
+      }
       OffsetRestorer offsets = new OffsetRestorer(cluster, coordinators, plan);
       if (request.restoresCommits()) {
         for (Group group : backup.namedGroups()) {
@@ -144,7 +155,7 @@ final class RestoreJob {
         offset = batch.nextOffset();
       }
       copiedBytes += batches.remaining();
-      append(topic, partition, batches, range.startOffset());
+      append(copy, partition, batches, range.startOffset());
       progress.report("copying events", Math.min(copiedBytes, totalBytes), totalBytes);
     }
     createPartitionIfAbsent(topic, partition, range.startOffset());
@@ -154,6 +165,17 @@ final class RestoreJob {
             topic.groupOfPartition().get(partition),
             List.of(new RestoreIds(topic.id(), partition, chunk)));
       }
+    }
+  }
+
+  private void restoreQueues(RestorePlan.TopicCopy copy) throws IOException {
+    ClusterView view = cluster.view();
+    Set<String> restored =
+        request.replaysQueues()
+            ? Set.of()
+            : new QueueRestorer(view, backup, writer, copy).restore();
+    for (Queue queue : view.queuesOf(copy.target().name())) {
+      (restored.contains(queue.name()) ? restoredQueues : otherQueues).add(queue.name());
     }
   }
 
@@ -167,9 +189,15 @@ final class RestoreJob {
     }
   }
 
-  /** Appends batches at their original offsets. The first may begin below the start offset. */
-  private void append(Topic topic, int partition, ByteBuffer batches, long startOffset)
+  /**
+   * Appends batches at their original offsets. The first may begin below the start offset. They get
+   * exactly the due times of the backup's index, because the states of queues refer to it.
+   */
+  private void append(
+      RestorePlan.TopicCopy copy, int partition, ByteBuffer batches, long startOffset)
       throws IOException {
+    Topic topic = copy.target();
+    ScheduleTable schedules = backup.queues(copy.source(), partition).schedules();
     int group = topic.groupOfPartition().get(partition);
     boolean isNewPartition =
         createPartitionIfAbsent(topic, partition, batches.getLong(batches.position()));
@@ -182,8 +210,9 @@ final class RestoreJob {
               partition,
               batch.baseOffset(),
               batch.bytes(),
-              pendingDelays(topic, batch));
-      for (Delay delay : append.delays()) {
+              schedules.delaysOf(
+                  copy.source().id(), partition, batch.baseOffset(), batch.nextOffset()));
+      for (Delay delay : pendingDelays(topic, batch)) {
         scheduledEvents += delay.end() - delay.first();
       }
       int appendBytes = DataEntryCodec.sizeBytes(append);
@@ -262,25 +291,6 @@ final class RestoreJob {
   private RestoreBackup.RestoreResult reportCompletion(RestorePlan plan, long groups) {
     List<String> topicNames = plan.restoredTopics().stream().map(Topic::name).toList();
     ClusterView view = cluster.view();
-    List<String> existingQueues =
-        view.queues().stream()
-            .filter(queue -> queue.topics().stream().anyMatch(topicNames::contains))
-            .map(Queue::name)
-            .toList();
-    LOG.info(
-        "restore completed: cluster={} topics={} groups={} queues={} replay={}",
-        cluster.name(),
-        topicNames.size(),
-        groups,
-        existingQueues.size(),
-        request.replaysQueues());
-    if (scheduledEvents > 0) {
-      LOG.warn(
-          "restored jobs are due at their original times, even if they were cancelled or"
-              + " rescheduled: cluster={} events={}",
-          cluster.name(),
-          scheduledEvents);
-    }
     List<String> missingQueues =
         plan.topics().stream()
             .flatMap(copy -> backup.view().queuesOf(copy.source().name()).stream())
@@ -289,13 +299,31 @@ final class RestoreJob {
             .distinct()
             .sorted()
             .toList();
+    LOG.info(
+        "restore completed: cluster={} topics={} groups={} restoredQueues={} otherQueues={}"
+            + " replay={}",
+        cluster.name(),
+        topicNames.size(),
+        groups,
+        restoredQueues.size(),
+        otherQueues.size(),
+        request.replaysQueues());
+    long unchangedJobs = otherQueues.isEmpty() && missingQueues.isEmpty() ? 0 : scheduledEvents;
+    if (unchangedJobs > 0) {
+      LOG.warn(
+          "in queues whose progress was not restored, jobs are due at their original times, even if"
+              + " they were cancelled or rescheduled: cluster={} events={}",
+          cluster.name(),
+          unchangedJobs);
+    }
     return new RestoreBackup.RestoreResult(
         cluster.name(),
         topicNames,
         groups,
-        existingQueues,
+        List.copyOf(restoredQueues),
+        List.copyOf(otherQueues),
         missingQueues,
-        scheduledEvents,
+        unchangedJobs,
         backup.summary());
   }
 

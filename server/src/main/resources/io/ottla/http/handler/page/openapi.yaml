@@ -519,8 +519,8 @@ paths:
         - name: queues
           in: query
           description: |
-            What existing queues and webhooks do with the restored events of their topics. With `continue`, they deliver only those that
-            are not due yet. With `replay`, they deliver all of them.
+            What existing queues and webhooks do with the restored events of their topics. With `continue`, they get their progress from the
+            restore point, including unfinished jobs, retries and dead letters. With `replay`, they deliver all events again.
           schema: {type: string, enum: [continue, replay], default: continue}
       responses:
         '201':
@@ -536,10 +536,11 @@ paths:
                   time: {type: string, format: date-time, description: The restore point has everything that was acknowledged before this time}
                   topics: {type: array, items: {type: string}}
                   groups: {type: integer, description: The number of consumer groups whose committed offsets were restored}
-                  continued_queues: {type: array, items: {type: string}, description: 'With `queues=continue`: the existing queues of the restored topics'}
+                  restored_queues: {type: array, items: {type: string}, description: 'With `queues=continue`: the queues and webhooks whose progress was restored'}
+                  continued_queues: {type: array, items: {type: string}, description: 'With `queues=continue`: those for which the restore point has no progress. They deliver only the restored events that are not due yet.'}
                   replayed_queues: {type: array, items: {type: string}, description: 'With `queues=replay`: the existing queues of the restored topics'}
-                  missing_queues: {type: array, items: {type: string}, description: 'Queues that existed at the time of the backup, but do not exist in the cluster. A restore of topics does not include queues.'}
-                  scheduled_events: {type: integer, format: int64, description: 'The number of restored events that are not due yet, if any. They have their original due times, even if they were cancelled or rescheduled.'}
+                  missing_queues: {type: array, items: {type: string}, description: 'Queues that existed at the time of the backup, but do not exist in the cluster. A restore of topics does not recreate them.'}
+                  scheduled_events: {type: integer, format: int64, description: 'The number of restored events that are not due yet, unless the progress of all queues was restored. In the other queues they have their original due times, even if they were cancelled or rescheduled.'}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}

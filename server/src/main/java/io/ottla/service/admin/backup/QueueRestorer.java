@@ -1,0 +1,102 @@
+package io.ottla.service.admin.backup;
+
+import io.ottla.cluster.restore.ReplayedCluster;
+import io.ottla.state.datagroup.DataCommand.OfQueue;
+import io.ottla.state.group.decision.LogBounds;
+import io.ottla.state.metadata.ClusterView;
+import io.ottla.state.metadata.Queue;
+import io.ottla.state.metadata.Queue.QueueSource;
+import io.ottla.state.metadata.Topic;
+import io.ottla.state.queue.QueueTable.QueueKey;
+import io.ottla.state.queue.RestoreState;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Restores the progress of queues and webhooks in a topic whose events have been copied. Like a
+ * consumer group, a queue is identified by its name. Not thread-safe.
+ */
+final class QueueRestorer {
+  private static final int MAX_COMMANDS_PER_ENTRY = 500;
+
+  private final ReplayedCluster backup;
+  private final RestoreWriter writer;
+  private final RestorePlan.TopicCopy copy;
+  private final List<Match> matches = new ArrayList<>();
+
+  /**
+   * A queue that consumes the topic both in the backup and in the cluster.
+   *
+   * @param sourceId the id of its source in the cluster
+   */
+  private record Match(Queue saved, QueueSource savedSource, long sourceId) {}
+
+  QueueRestorer(
+      ClusterView view, ReplayedCluster backup, RestoreWriter writer, RestorePlan.TopicCopy copy) {
+    this.backup = backup;
+    this.writer = writer;
+    this.copy = copy;
+    view.queuesOf(copy.target().name()).forEach(queue -> match(queue).ifPresent(matches::add));
+  }
+
+  /** A state cannot gain or lose order by key. The reconciler applies any other change. */
+  private Optional<Match> match(Queue current) {
+    long sourceId = current.source(copy.target().name()).orElseThrow().id();
+    return backup
+        .view()
+        .queue(current.name())
+        .filter(saved -> saved.settings().orderedByKey() == current.settings().orderedByKey())
+        .flatMap(
+            saved ->
+                saved
+                    .source(copy.source().name())
+                    .map(source -> new Match(saved, source, sourceId)));
+  }
+
+  /** Blocks until the states are replicated, and returns the names of their queues. */
+  Set<String> restore() throws IOException {
+    for (int partition = 0; partition < copy.ranges().size(); partition++) {
+      restore(partition);
+    }
+    return matches.stream().map(match -> match.saved().name()).collect(Collectors.toSet());
+  }
+
+  private void restore(int partition) throws IOException {
+    int group = copy.target().groupOfPartition().get(partition);
+    List<OfQueue> commands = new ArrayList<>();
+    int entryBytes = 0;
+    for (Match match : matches) {
+      QueueKey key = new QueueKey(copy.target().id(), partition, match.sourceId());
+      for (RestoreState chunk : export(match, partition)) {
+        commands.add(new OfQueue(key, chunk));
+        entryBytes += chunk.chunk().remaining();
+        if (entryBytes >= RestoreState.MAX_CHUNK_BYTES
+            || commands.size() == MAX_COMMANDS_PER_ENTRY) {
+          writer.apply(group, commands);
+          commands = new ArrayList<>();
+          entryBytes = 0;
+        }
+      }
+    }
+    if (!commands.isEmpty()) {
+      writer.apply(group, commands);
+    }
+  }
+
+  private List<RestoreState> export(Match match, int partition) {
+    Topic topic = copy.source();
+    LogBounds.Bounds range = copy.ranges().get(partition);
+    return backup
+        .queues(topic, partition)
+        .export(
+            new QueueKey(topic.id(), partition, match.savedSource().id()),
+            match.saved().openCommand(match.savedSource(), topic, partition),
+            range.startOffset(),
+            range.endOffset(),
+            RestoreState.MAX_CHUNK_BYTES);
+  }
+}
