@@ -376,6 +376,14 @@ public final class RaftBroker implements AutoCloseable {
     }
   }
 
+  /** Tries to make a group that this broker leads start a new term. Blocks for the attempt. */
+  public void endTerm(int group) {
+    HostedReplica hosted = replicas.get(group);
+    if (hosted != null) {
+      requireServer().transfer().endTerm(hosted.replica());
+    }
+  }
+
   /**
    * Tries to transfer the leadership of all groups to other brokers and waits for the attempts to
    * finish. Marks this broker as stopping, so that leadership is not transferred back.

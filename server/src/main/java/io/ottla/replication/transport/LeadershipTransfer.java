@@ -13,6 +13,7 @@ import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.TransferLeadershipRequest;
 import org.apache.ratis.server.RaftServer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,8 +38,10 @@ public final class LeadershipTransfer {
   /**
    * Transfers leadership to a member and returns whether it succeeded. Blocks for at most the
    * timeout plus one second.
+   *
+   * @param target null to step down, and leave the choice to an election
    */
-  boolean transfer(GroupReplica replica, RaftPeerId target, long timeoutMs) {
+  boolean transfer(GroupReplica replica, @Nullable RaftPeerId target, long timeoutMs) {
     try {
       return server
           .transferLeadershipAsync(
@@ -67,6 +70,18 @@ public final class LeadershipTransfer {
   public void transferTo(GroupReplica replica, int brokerId) {
     if (replica.status().leaderReady()) {
       transfer(replica, network.peerId(brokerId), TRANSFER_TIMEOUT_MS);
+    }
+  }
+
+  /**
+   * Tries to end the term of a leader, and blocks for a few seconds at most. It steps down only if
+   * no other member takes over, because an election takes much longer than a transfer.
+   */
+  public void endTerm(GroupReplica replica) {
+    long term = replica.status().term();
+    transferToAny(replica);
+    if (replica.isLeader() && replica.status().term() == term) {
+      transfer(replica, null, TRANSFER_TIMEOUT_MS);
     }
   }
 

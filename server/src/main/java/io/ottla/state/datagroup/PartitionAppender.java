@@ -236,8 +236,9 @@ final class PartitionAppender {
     if (replica == null) {
       return CommandResult.NO_SUCH_PARTITION;
     }
+    RecordBatch batch;
     try {
-      var _ = RecordBatch.wrap(append.batch());
+      batch = RecordBatch.wrap(append.batch());
     } catch (CorruptBatchException e) {
       return CommandResult.INVALID_BATCH;
     }
@@ -251,7 +252,9 @@ final class PartitionAppender {
         return overLimit.get();
       }
       state.changes().beforeChange(replica.metadata().id());
-      replica.log().append(append.batch(), (int) entry.term(), entry.appendTimeMs());
+      replica
+          .log()
+          .append(append.batch(), restoredEpoch(batch, replica, entry), entry.appendTimeMs());
       state
           .queues()
           .schedules()
@@ -260,6 +263,17 @@ final class PartitionAppender {
       listener.onAppend(append.topicId(), append.partition(), replica.endOffset());
     }
     return new CommandResult.Appended(append.baseOffset());
+  }
+
+  /**
+   * Keeps a batch's leader epoch, so that a reader of the original topic finds where the two logs
+   * diverge. The epoch of another cluster may be ahead of this group's term.
+   */
+  private static int restoredEpoch(RecordBatch batch, PartitionReplica replica, Entry entry) {
+    int term = (int) entry.term();
+    return batch.leaderEpoch() <= 0
+        ? term
+        : Math.clamp(batch.leaderEpoch(), replica.log().latestEpoch(), term);
   }
 
   CommandResult restoreIds(RestoreIds restore, Entry entry) {

@@ -115,13 +115,22 @@ public final class ConsumerCoordinator {
       rebalances.invalidate(request.group());
       return rejected(KafkaGroupError.GROUP_FULL);
     }
-    Member rebalanced = draft.group().member(member.id()).orElseThrow();
-    Membership membership = Membership.of(draft.group().generation(), rebalanced);
+    Member rebalanced = draft.group().member(member.id()).orElse(null);
+    if (rebalanced == null) {
+      removeSession(request.group(), member.id());
+      return grant(draft, KafkaGroupReply.rejected(KafkaGroupError.UNKNOWN_MEMBER));
+    }
+    return grantAssignment(
+        draft, rebalanced, session, isJoining || request.owned().isPresent(), nowMs);
+  }
+
+  private Decision<KafkaGroupReply<ConsumerHeartbeatResult>> grantAssignment(
+      GroupDraft draft, Member member, ConsumerSession session, boolean forceSend, long nowMs) {
+    Membership membership = Membership.of(draft.group().generation(), member);
     session.updateStableTime(membership.revoking().isEmpty(), nowMs);
-    boolean forceSend = isJoining || request.owned().isPresent();
     Optional<Set<TopicPartition>> assigned =
         session.prepareAssignment(new TreeSet<>(membership.assigned().keySet()), forceSend);
-    session.trimReport(rebalanced);
+    session.trimReport(member);
     return grant(
         draft, new Ready<>(new ConsumerHeartbeatResult(membership.generation(), assigned)));
   }

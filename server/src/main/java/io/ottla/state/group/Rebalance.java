@@ -35,7 +35,8 @@ import java.util.UUID;
  *   <li>An inactive member keeps a partition until it is assigned to another member.
  *   <li>An HTTP member immediately loses the partitions of topics it no longer subscribes to. A
  *       member using the Kafka consumer protocol must release them first, because it may still be
- *       reading them.
+ *       reading them. This includes the partitions of deleted topics. If it has not released those
+ *       when their topic's name is reused, the member is removed.
  * </ul>
  */
 final class Rebalance {
@@ -72,6 +73,13 @@ final class Rebalance {
    */
   static void run(GroupDraft draft, ExistingTopics topics) {
     if (draft.group().header().isPresent()) {
+      draft.addAll(
+          draft.group().members().values().stream()
+              .filter(member -> member.protocol().equals(GroupHeader.CONSUMER))
+              .filter(member -> Memberships.ownsReplacedPartition(member, topics))
+              .<GroupRecord>map(
+                  member -> new GroupRecord.MemberRemoved(draft.group().name(), member.id()))
+              .toList());
       Set<String> previouslySubscribed = new HashSet<>();
       draft.original().members().values().stream()
           .map(member -> member.subscription().topics())
@@ -233,7 +241,7 @@ final class Rebalance {
         .forEach(
             (partition, ownership) -> {
               GroupTopic topic = subscribed.get(partition.topicId());
-              if (topic == null && mustRelease(member, partition)) {
+              if (topic == null && mustRelease(member)) {
                 owned.put(partition, ownership.withRevoking(true));
                 return;
               }
@@ -254,13 +262,11 @@ final class Rebalance {
   }
 
   /**
-   * Returns whether the member must explicitly release a partition of a topic it no longer
-   * subscribes to.
+   * Returns whether the member must explicitly release a partition of a topic that was deleted, or
+   * that it no longer subscribes to.
    */
-  private boolean mustRelease(Member member, TopicPartition partition) {
-    return member.active()
-        && member.protocol().equals(GroupHeader.CONSUMER)
-        && groupTopics.containsKey(partition.topicId());
+  private static boolean mustRelease(Member member) {
+    return member.active() && member.protocol().equals(GroupHeader.CONSUMER);
   }
 
   /** Returns the partitions that cannot be reassigned until their active owner releases them. */
@@ -272,8 +278,7 @@ final class Rebalance {
         member.owned().keySet().stream()
             .filter(
                 partition ->
-                    subscribedTopicIds.contains(partition.topicId())
-                        || mustRelease(member, partition))
+                    subscribedTopicIds.contains(partition.topicId()) || mustRelease(member))
             .forEach(held::add);
       }
     }

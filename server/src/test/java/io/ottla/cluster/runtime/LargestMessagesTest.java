@@ -104,6 +104,7 @@ class LargestMessagesTest {
     // Each group's full journal in objects of 4 MiB, few of which span two groups.
     add(MessageShape.of(128L * ClusterIdentity.MAX_BROKERS, 2), "backup_upload_wal backup_now");
     add(MessageShape.of(1), "backup_progress");
+    add(MessageShape.of(), "end_term");
     // The pools for metadata are a ninth of the heap. The cached entries have 1 MiB in all.
     long metadataBytes = HEAP_BYTES / 9 + LIMITS.of(StateKind.SCHEMAS);
     add(MessageShape.of(256).withText(4096).withBuffers(metadataBytes), "metadata_changes");

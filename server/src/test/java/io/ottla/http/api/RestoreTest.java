@@ -16,6 +16,7 @@ import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.TestDeployment;
+import io.ottla.http.server.StableLeaders;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationSettings;
@@ -502,6 +503,44 @@ class RestoreTest {
             .containsExactly("5");
       }
     }
+  }
+
+  @Test
+  void deletedTopicReturnsWithItsJobsAndNewLeaderEpochsOnEveryNode() throws Exception {
+    InstantSource clock = InstantSource.system();
+    BrokerSettings settings =
+        EmbeddedNodes.settingsWith(StableLeaders.settings())
+            .withBucket(BucketSettings.of(new MemoryStore()));
+    try (var nodes =
+        EmbeddedNodes.bootstrap(directory, settings, Build.CURRENT, clock, clock, clock)) {
+      nodes.createCluster("c");
+      Deployment controller = nodes.deployment(nodes.controllerId());
+      Api api = nodes.api(nodes.controllerId() % 3 + 1);
+      post(api, "/topic", "{'name':'t','partitions':3}").ok(201);
+      post(api, "/queue", "{'name':'q','topics':['t']}").ok(201);
+      for (int partition = 0; partition < 3; partition++) {
+        post(api, "/events", "{'topic':'t','value':1,'partition':" + partition + "}").ok(201);
+      }
+      eventually(() -> backUpNow(controller));
+      api.delete("/topic/t").ok(204);
+      eventually(() -> backUpNow(controller));
+      List<Long> terms = await().until(() -> terms(controller), known -> known.size() == 3);
+
+      post(api, "/restore", "{'topics':'t'}").ok(201);
+
+      eventually(() -> assertThat(api.get("/queue/q").ok(200).get("new").asInt()).isEqualTo(3));
+      eventually(
+          () ->
+              assertThat(terms(controller))
+                  .zipSatisfy(terms, (after, before) -> assertThat(after).isGreaterThan(before)));
+    }
+  }
+
+  private static List<Long> terms(Deployment deployment) {
+    return cluster(deployment).dataGroups().stream()
+        .flatMap(group -> group.leader().stream())
+        .map(leader -> leader.term())
+        .toList();
   }
 
   @Test

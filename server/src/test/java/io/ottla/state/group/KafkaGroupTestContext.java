@@ -26,7 +26,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.stream.Stream;
 
 /**
  * Test environment for the coordinators of the Kafka group protocols: two topics, a manual clock,
@@ -39,6 +38,8 @@ final class KafkaGroupTestContext implements ExistingTopics {
 
   private final List<PendingDecision> pending = new ArrayList<>();
   private long lastId;
+  private List<TopicLayout> topics = List.of(TOPIC, OTHER_TOPIC);
+  private long version = 1;
 
   GroupTable table = new GroupTable();
   Coordinators coordinators =
@@ -55,19 +56,25 @@ final class KafkaGroupTestContext implements ExistingTopics {
   /** A decision that is not committed yet, and the callback to run once it is applied. */
   private record PendingDecision(List<GroupRecord> records, long sequence, Runnable onApplied) {}
 
+  /** Replaces the existing topics. */
+  void setTopics(TopicLayout... newTopics) {
+    topics = List.of(newTopics);
+    version++;
+  }
+
   @Override
   public Optional<TopicLayout> findByName(String name) {
-    return Stream.of(TOPIC, OTHER_TOPIC).filter(topic -> topic.name().equals(name)).findAny();
+    return topics.stream().filter(topic -> topic.name().equals(name)).findAny();
   }
 
   @Override
   public Optional<TopicLayout> findById(UUID id) {
-    return Stream.of(TOPIC, OTHER_TOPIC).filter(topic -> topic.id().equals(id)).findAny();
+    return topics.stream().filter(topic -> topic.id().equals(id)).findAny();
   }
 
   @Override
   public long version() {
-    return 1;
+    return version;
   }
 
   @Override

@@ -12,6 +12,7 @@ import io.ottla.cluster.restore.SelectedBackup;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.ClusterRestorer;
 import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.runtime.LeaderEpochFence;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -45,12 +46,14 @@ public final class RestoreBackup {
   private final Deployment deployment;
   private final GroupCoordinators coordinators;
   private final InstantSource clock;
+  private final LeaderEpochFence fence;
   private final AtomicBoolean running = new AtomicBoolean();
 
   public RestoreBackup(Deployment deployment, GroupCoordinators coordinators, InstantSource clock) {
     this.deployment = deployment;
     this.coordinators = coordinators;
     this.clock = clock;
+    this.fence = LeaderEpochFence.register(deployment);
   }
 
   /**
@@ -191,7 +194,7 @@ public final class RestoreBackup {
         var skip = new MetadataCommand.SkipIds(counters.consumers(), counters.producers());
         var _ = valueOrThrow(cluster.submit(skip, SUBMIT_TIMEOUT));
       }
-      return new RestoreJob(cluster, backup, request, progress).run(coordinators);
+      return new RestoreJob(cluster, backup, request, progress).run(coordinators, fence);
     }
   }
 

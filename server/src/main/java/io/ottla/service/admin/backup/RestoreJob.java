@@ -8,6 +8,7 @@ import io.ottla.cluster.restore.ReplayedCluster;
 import io.ottla.cluster.restore.RestoreProgress;
 import io.ottla.cluster.restore.RestoreRejectedException;
 import io.ottla.cluster.runtime.Cluster;
+import io.ottla.cluster.runtime.LeaderEpochFence;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -101,7 +102,8 @@ final class RestoreJob {
    *
    * @throws IOException if the restore fails. The reconciler then abandons it
    */
-  RestoreBackup.RestoreResult run(GroupCoordinators coordinators) throws IOException {
+  RestoreBackup.RestoreResult run(GroupCoordinators coordinators, LeaderEpochFence fence)
+      throws IOException {
     RestorePlan plan = RestorePlan.of(cluster, backup, request);
     totalBytes = plan.topics().stream().mapToLong(copy -> backup.sizeBytes(copy.source())).sum();
     boolean includesAllTopics = request.topics().isEmpty() && request.newName().isEmpty();
@@ -133,6 +135,7 @@ final class RestoreJob {
         writer.requireInProgress(topic.id());
       }
       long groups = offsets.finish();
+      fence.raise(cluster, groupsOfReusedNames(plan));
       if (!plan.topics().isEmpty()) {
         publish(finishCommand(plan));
       }
@@ -140,6 +143,15 @@ final class RestoreJob {
     } finally {
       cluster.setRestoreRunning(false);
     }
+  }
+
+  /** Returns the data groups of the topics that take the name of a deleted one. */
+  private List<Integer> groupsOfReusedNames(RestorePlan plan) {
+    return plan.restoredTopics().stream()
+        .filter(topic -> cluster.view().deletedTopic(topic.name()).isPresent())
+        .flatMap(topic -> topic.groupOfPartition().stream())
+        .distinct()
+        .toList();
   }
 
   private void copyPartition(RestorePlan.TopicCopy copy, int partition, SchemaRestorer schemas)

@@ -77,8 +77,7 @@ public final class ClassicCoordinator {
     if (isUsedByOtherProtocol(draft.group())) {
       return rejected(KafkaGroupError.INCONSISTENT_PROTOCOL);
     }
-    ClassicGroup group = loadGroup(draft.group(), nowMs);
-    group.processTimeouts(nowMs);
+    ClassicGroup group = loadAndExpire(draft.group(), topics, nowMs);
     Optional<KafkaGroupError> error =
         ClassicLimits.validateJoin(request, group, draft).or(() -> group.validateJoin(request));
     KafkaGroupReply<JoinResult> reply =
@@ -90,8 +89,7 @@ public final class ClassicCoordinator {
   public Decision<KafkaGroupReply<JoinResult>> pollJoin(
       Ticket ticket, ExistingTopics topics, long nowMs) {
     GroupDraft draft = groups.draft(ticket.group());
-    ClassicGroup group = loadGroup(draft.group(), nowMs);
-    group.processTimeouts(nowMs);
+    ClassicGroup group = loadAndExpire(draft.group(), topics, nowMs);
     return decide(draft, group, topics, nowMs, group.pollJoin(ticket));
   }
 
@@ -102,8 +100,7 @@ public final class ClassicCoordinator {
   public Decision<KafkaGroupReply<SyncResult>> sync(
       ClassicRequest.Sync request, ExistingTopics topics, long nowMs) {
     GroupDraft draft = groups.draft(request.group());
-    ClassicGroup group = loadGroup(draft.group(), nowMs);
-    group.processTimeouts(nowMs);
+    ClassicGroup group = loadAndExpire(draft.group(), topics, nowMs);
     boolean isFirstSync = group.phase() == Phase.SYNCING;
     KafkaGroupReply<SyncResult> reply =
         ClassicLimits.trimToFit(request.assignments(), group)
@@ -139,8 +136,7 @@ public final class ClassicCoordinator {
   public Decision<KafkaGroupReply<SyncResult>> pollSync(
       Ticket ticket, ExistingTopics topics, long nowMs) {
     GroupDraft draft = groups.draft(ticket.group());
-    ClassicGroup group = loadGroup(draft.group(), nowMs);
-    group.processTimeouts(nowMs);
+    ClassicGroup group = loadAndExpire(draft.group(), topics, nowMs);
     return decide(draft, group, topics, nowMs, group.pollSync(ticket));
   }
 
@@ -148,8 +144,7 @@ public final class ClassicCoordinator {
   public Decision<KafkaGroupReply<Acknowledged>> heartbeat(
       ClassicRequest.Heartbeat request, ExistingTopics topics, long nowMs) {
     GroupDraft draft = groups.draft(request.group());
-    ClassicGroup group = loadGroup(draft.group(), nowMs);
-    group.processTimeouts(nowMs);
+    ClassicGroup group = loadAndExpire(draft.group(), topics, nowMs);
     return decide(draft, group, topics, nowMs, group.heartbeat(request, nowMs));
   }
 
@@ -157,8 +152,7 @@ public final class ClassicCoordinator {
   public Decision<KafkaGroupReply<LeaveResult>> leave(
       ClassicRequest.Leave request, ExistingTopics topics, long nowMs) {
     GroupDraft draft = groups.draft(request.group());
-    ClassicGroup group = loadGroup(draft.group(), nowMs);
-    group.processTimeouts(nowMs);
+    ClassicGroup group = loadAndExpire(draft.group(), topics, nowMs);
     List<Optional<KafkaGroupError>> results = new ArrayList<>();
     request.members().forEach(requester -> results.add(group.leave(requester, nowMs)));
     return decide(draft, group, topics, nowMs, new Ready<>(new LeaveResult(results)));
@@ -172,8 +166,7 @@ public final class ClassicCoordinator {
   public Decision<KafkaGroupReply<Acknowledged>> commit(
       ClassicRequest.Commit request, ExistingTopics topics, long nowMs) {
     GroupDraft draft = groups.draft(request.group());
-    ClassicGroup group = loadGroup(draft.group(), nowMs);
-    group.processTimeouts(nowMs);
+    ClassicGroup group = loadAndExpire(draft.group(), topics, nowMs);
     boolean isStandaloneCommit = request.generation() < 0 && !isActive(draft.group(), group);
     Optional<KafkaGroupError> error;
     if (isStandaloneCommit) {
@@ -334,8 +327,7 @@ public final class ClassicCoordinator {
     }
     for (String name : names) {
       GroupDraft draft = groups.draft(name);
-      ClassicGroup group = loadGroup(draft.group(), nowMs);
-      group.processTimeouts(nowMs);
+      ClassicGroup group = loadAndExpire(draft.group(), topics, nowMs);
       if (sweepDue) {
         GroupExpiration.expire(draft, group.isUnused(), topics, nowMs, ageMs);
       }
@@ -370,6 +362,19 @@ public final class ClassicCoordinator {
   public void unloadAll() {
     List.copyOf(loadedGroups.keySet()).forEach(this::unload);
     lastSweepMs = Long.MIN_VALUE;
+  }
+
+  /** Loads a group, and removes the members that have timed out or own a replaced partition. */
+  private ClassicGroup loadAndExpire(Group stored, ExistingTopics topics, long nowMs) {
+    ClassicGroup group = loadGroup(stored, nowMs);
+    if (group.updateTopicsVersion(topics.version())) {
+      stored.members().values().stream()
+          .filter(member -> group.member(member.id()).isPresent())
+          .filter(member -> Memberships.ownsReplacedPartition(member, topics))
+          .forEach(member -> group.remove(member.id(), nowMs));
+    }
+    group.processTimeouts(nowMs);
+    return group;
   }
 
   /** Returns the loaded group, or rebuilds it from its stored state. */

@@ -49,6 +49,7 @@ final class ClassicGroup {
   private String protocolType = "";
   private String protocolName = "";
   private String leaderId = "";
+  private long topicsVersion = Long.MIN_VALUE;
 
   /** The time at which members that have not joined or synced are removed. */
   private long phaseDeadlineMs;
@@ -158,6 +159,13 @@ final class ClassicGroup {
     boolean wasDirty = dirty;
     dirty = false;
     return wasDirty;
+  }
+
+  /** Records the version of the topic metadata, and returns whether it has changed. */
+  boolean updateTopicsVersion(long version) {
+    boolean hasChanged = version != topicsVersion;
+    topicsVersion = version;
+    return hasChanged;
   }
 
   /** Returns and clears the tickets of waiting requests whose reply has changed. */
@@ -485,7 +493,8 @@ final class ClassicGroup {
         : error;
   }
 
-  private void remove(String memberId, long nowMs) {
+  /** Removes a member, and starts a rebalance. */
+  void remove(String memberId, long nowMs) {
     ClassicMember member = members.remove(memberId);
     dirty = true;
     if (member != null) {

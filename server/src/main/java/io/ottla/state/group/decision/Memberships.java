@@ -29,6 +29,22 @@ public final class Memberships {
     }
   }
 
+  /**
+   * Returns whether the member owns a partition of a deleted topic whose name now belongs to a
+   * restored or recreated one. Kafka clients keep their positions by name, so such a member would
+   * skip the new events below its position. It must be removed, and then resumes from the group's
+   * committed offsets. See decision 117.
+   */
+  public static boolean ownsReplacedPartition(Member member, ExistingTopics topics) {
+    return member.owned().entrySet().stream()
+        .anyMatch(
+            owned ->
+                topics
+                    .findByName(owned.getValue().topic())
+                    .filter(topic -> !topic.id().equals(owned.getKey().topicId()))
+                    .isPresent());
+  }
+
   /** Returns a copy of the member that does not own the given partitions. */
   public static Member withoutPartitions(Member member, Iterable<TopicPartition> partitions) {
     Map<TopicPartition, Ownership> owned = new HashMap<>(member.owned());
