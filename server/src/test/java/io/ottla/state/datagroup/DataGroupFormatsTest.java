@@ -36,8 +36,10 @@ import io.ottla.state.queue.QueueCommand.AckAndTake;
 import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.QueueRules;
 import io.ottla.state.queue.QueueCommand.TakeMode;
+import io.ottla.state.queue.QueueTable;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.state.queue.Resend;
+import io.ottla.state.queue.RestoreState;
 import io.ottla.state.queue.RetryPolicy;
 import io.ottla.state.queue.Scan;
 import io.ottla.state.queue.ScanRules;
@@ -198,6 +200,21 @@ class DataGroupFormatsTest {
   @Test
   void webhookAttemptsMatchGoldenFile() throws IOException {
     verify(Golden.named("webhook-attempts"), commandsWithAttempts());
+  }
+
+  /** One state is complete, and the checkpoint has the first chunk of another. */
+  @Test
+  void restoredQueuesMatchGoldenFile() throws IOException {
+    QueueKey key = new QueueKey(ORDERS, 0, 9);
+    List<RestoreState> chunks =
+        new QueueTable(() -> StateLimits.UNLIMITED, () -> 1)
+            .export(key, new QueueCommand.Open(0, false, 1), 0, 0, 100);
+    List<DataCommand> commands = new ArrayList<>();
+    commands.add(new CreatePartition(ORDERS, "orders", 0, WITH_RETENTION));
+    chunks.forEach(chunk -> commands.add(new DataCommand.OfQueue(key, chunk)));
+    commands.add(new DataCommand.OfQueue(key.withSource(10), chunks.getFirst()));
+
+    verify(Golden.named("restored-queues"), commands);
   }
 
   @Test
