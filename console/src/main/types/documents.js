@@ -16,6 +16,27 @@ var QuarantinedDirectory;
  */
 var ClusterDocument;
 
+/**
+ * @typedef {{name: string, id: string, state: string, oldest_restore_point: ?string, newest_restore_point: ?string, lag_ms: ?number,
+ *   error: ?string}}
+ */
+var BackupEntry;
+
+/** @typedef {{cluster: string, name: string, deleted_at: string}} */
+var DeletedTopic;
+
+/** @typedef {{bucket: string, error: ?string, clusters: !Array<!BackupEntry>, deleted_topics: (!Array<!DeletedTopic>|undefined)}} */
+var BackupListing;
+
+/** @typedef {{state: string, phase: string, done_bytes: number, total_bytes: number, error: ?string}} */
+var RestoreStatusDocument;
+
+/**
+ * @typedef {{time: string, topics: !Array<string>, groups: number, restored_queues: (!Array<string>|undefined),
+ *   continued_queues: (!Array<string>|undefined), missing_queues: (!Array<string>|undefined)}}
+ */
+var RestoredTopics;
+
 /** @typedef {{log_directory: string, name: (string|undefined), state: string, reason: (string|undefined)}} */
 var OfflineCluster;
 

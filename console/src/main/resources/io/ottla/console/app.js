@@ -2,6 +2,7 @@
 
 import { Access } from './access.js';
 import { isSignedIn, onUnauthorized, signIn } from './api.js';
+import { Backups } from './backups.js';
 import { Cluster } from './cluster.js';
 import { Group } from './group.js';
 import { Groups } from './groups.js';
@@ -27,6 +28,7 @@ const SECTIONS = [
   ['queues', 'Queues'],
   ['webhooks', 'Webhooks'],
   ['schemas', 'Schemas'],
+  ['backups', 'Backups'],
   ['access', 'Access'],
   ['api', 'API'],
 ];
@@ -61,6 +63,8 @@ function viewOf([section = '', ...names]) {
       return h(Schemas, { key });
     case 'schema':
       return h(Subject, { key, cluster: names[0], name: names[1] });
+    case 'backups':
+      return h(Backups, { key });
     case 'access':
       return h(Access, { key: section, tab: names[0] });
     case 'api':

@@ -2,6 +2,7 @@
 
 import { Alerts } from './alerts.js';
 import { get, pathOf, sendJson } from './api.js';
+import { MAX_BACKUP_LAG_MS } from './backups.js';
 import { DeleteSection } from './delete.js';
 import { number } from './format.js';
 import { Limits } from './limits.js';
@@ -18,9 +19,6 @@ const MAX_TOPICS = 200;
 
 /** The maximum number of partitions shown per topic and broker. */
 const MAX_PARTITIONS = 50;
-
-/** The backup lag above which a warning is shown. Matches the Prometheus alert rule. */
-const MAX_BACKUP_LAG_MS = 300_000;
 
 /** A cluster as a tree: its brokers, their topics, and the partitions with their leaders and followers. */
 export function Cluster({ name }) {
@@ -55,8 +53,8 @@ export function Durability({ cluster }) {
       h(
         Notice,
         { tone: 'warning' },
-        `The backup of cluster ${cluster.name} ${problem}. For details, run `,
-        h('code', null, 'ottla backup status'),
+        `The backup of cluster ${cluster.name} ${problem}. For details, open the `,
+        h('a', { href: link(['backups']) }, 'Backups page'),
         '.',
       ),
     h('p', { class: 'hint' }, h('a', { href: link(['cluster', cluster.name]) }, `Cluster ${cluster.name}`), ` ${cluster.durability}.`),

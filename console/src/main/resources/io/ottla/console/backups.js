@@ -1,0 +1,214 @@
+/** The backups in the server's bucket: their state and restore points, and the restore of topics. */
+
+import { get, pathOf, sendJson } from './api.js';
+import { AS_LIST, useCommands } from './commands.js';
+import { age, bytes, capitalize, msSince, parseTime, pluralize, timeToSecond, timeZoneHint } from './format.js';
+import { useLive } from './live.js';
+import { canOperate } from './permissions.js';
+import { h } from './preact.js';
+import { Rows } from './table.js';
+import { HealthStatus, Loaded, Notice, RelativeTime, Section, Stats, View } from './ui.js';
+
+/** Each listing makes requests to the bucket. */
+const LISTING_INTERVAL_MS = 15_000;
+
+/** The backup lag above which a warning is shown. Matches the Prometheus alert rule. */
+export const MAX_BACKUP_LAG_MS = 300_000;
+
+/** The tone and the description of each state. */
+const STATES = {
+  starting: ['idle', 'The first restore point is being uploaded.'],
+  active: ['good', 'Restore points are being written.'],
+  failing: ['error', 'The backup is failing, and is being retried.'],
+  fenced: ['error', 'The bucket does not match this cluster, so nothing is written.'],
+  drill: ['idle', 'The cluster is a test restore, and is not backed up.'],
+  detached: ['warning', 'The cluster runs elsewhere, or was lost.'],
+  deleted: ['idle', 'The cluster was deleted.'],
+  standalone: ['idle', 'This is a one-off backup or a copy.'],
+  incomplete: ['warning', 'There is no restore point.'],
+  damaged: ['error', 'The newest restore point is damaged.'],
+  unsupported: ['warning', 'Another version of Ottla wrote this backup.'],
+};
+
+/** The messages for errors that only mean that there is nothing to show. */
+const EMPTY_BY_CODE = {
+  no_bucket: 'This server has no backup. Start it with --bucket to back up every cluster continuously.',
+  forbidden: 'Operator access is required.',
+};
+
+/** Lists the backups, those of this deployment's clusters first. */
+export function Backups() {
+  const live = useLive((signal) => get('/backup', {}, signal), [], LISTING_INTERVAL_MS);
+  const commands = useCommands(live.reload);
+  const empty = EMPTY_BY_CODE[live.problem?.code];
+  return h(
+    View,
+    { title: 'Backups' },
+    commands.output,
+    empty ? h('p', { class: 'empty' }, empty) : h(Loaded, { live }, (listing) => h(Listing, { listing, commands })),
+  );
+}
+
+/** @param {{listing: !BackupListing, commands: ?}} properties */
+function Listing({ listing, commands }) {
+  const allDeleted = listing.deleted_topics ?? [];
+  const backups = [...listing.clusters].sort((left, right) => Number(isLocal(right)) - Number(isLocal(left)));
+  return [
+    h('p', { class: 'hint' }, 'Bucket ', h('code', null, listing.bucket)),
+    listing.error && h(Notice, { tone: 'error' }, `${capitalize(listing.error)}. This list may be incomplete.`),
+    h(RestoreStatus),
+    backups.length === 0 && !listing.error && h('p', { class: 'empty' }, 'The bucket has no backups yet.'),
+    backups.map((backup) => {
+      const deletedTopics = isLocal(backup) ? allDeleted.filter((topic) => topic.cluster === backup.name) : [];
+      return h(Backup, { key: backup.id, backup, deletedTopics, commands });
+    }),
+  ];
+}
+
+/** Returns whether this deployment writes the backup. */
+function isLocal(backup) {
+  return backup.lag_ms !== null;
+}
+
+/** Returns the name that selects a backup even if several clusters have had its name. */
+function uniqueName(backup) {
+  return `${backup.name}-${backup.id}`;
+}
+
+/** Shows the progress of a restore, which continues on the server when the page is left. */
+function RestoreStatus() {
+  const status = useLive((signal) => get('/restore', {}, signal), [], 2000).value;
+  if (status?.state === 'failed') {
+    return h('p', { class: 'hint' }, `The last restore failed: ${status.error}.`);
+  }
+  const { state, phase, done_bytes: done, total_bytes: total } = status ?? {};
+  return (
+    state === 'running' &&
+    h(
+      'p',
+      { class: 'progress', role: 'status' },
+      h('progress', { 'aria-label': 'Restore progress', ...(total > 0 && { value: done, max: total }) }),
+      `A restore is running: ${phase}${total > 0 ? `, ${bytes(done)} of ${bytes(total)}` : ''}.`,
+    )
+  );
+}
+
+/** @param {{backup: !BackupEntry, deletedTopics: !Array<!DeletedTopic>, commands: ?}} properties */
+function Backup({ backup, deletedTopics, commands }) {
+  const [tone, description] = healthOf(backup);
+  const hasPoints = backup.oldest_restore_point !== null;
+  const actions = isLocal(backup) &&
+    canOperate() && [
+      hasPoints && commands.button('Restore a topic', restoreCommand(backup)),
+      commands.button('Back up now', backUpCommand(backup), { class: 'main' }),
+    ];
+  const stats = [
+    ['Newest restore point', h(RelativeTime, { at: backup.newest_restore_point })],
+    ['Oldest restore point', h(RelativeTime, { at: backup.oldest_restore_point })],
+    isLocal(backup) && ['Lag', age(backup.lag_ms)],
+  ];
+  return h(
+    Section,
+    { title: isLocal(backup) ? `Cluster ${backup.name}` : `Backup ${uniqueName(backup)}`, actions },
+    h(HealthStatus, { tone }, description),
+    backup.error && h(Notice, { tone: 'error' }, `${capitalize(backup.error)}.`),
+    backup.newest_restore_point && h(Stats, { stats: stats.filter(Boolean) }),
+    hasPoints && h(RestorePoints, { backup, deletedTopics }),
+    deletedTopics.length > 0 && h(DeletedTopics, { backup, deletedTopics, commands }),
+    hasPoints &&
+      !isLocal(backup) &&
+      h('p', { class: 'hint' }, 'To restore the cluster, run ', h('code', null, `ottla restore ${uniqueName(backup)}`)),
+  );
+}
+
+function healthOf(backup) {
+  if (backup.state === 'active' && backup.error) {
+    return ['error', 'The backup needs attention.'];
+  }
+  if (backup.state === 'active' && backup.lag_ms > MAX_BACKUP_LAG_MS) {
+    return ['warning', `The backup is ${age(backup.lag_ms)} behind.`];
+  }
+  return STATES[backup.state] ?? ['warning', `The backup is ${backup.state}.`];
+}
+
+/** A time line from the oldest restore point until now, with the range that has restore points, and a mark for each deletion. */
+function RestorePoints({ backup, deletedTopics }) {
+  const { oldest_restore_point: oldest, newest_restore_point: newest } = backup;
+  const spanMs = Math.max(1, msSince(oldest));
+  const positionOf = (at) => `${Math.min(100, Math.max(0, 100 * (1 - msSince(at) / spanMs)))}%`;
+  const label = `Restore points from ${timeToSecond(oldest)} to ${timeToSecond(newest)}`;
+  return h(
+    'div',
+    { class: 'card restore-points' },
+    h(
+      'p',
+      { class: 'legend' },
+      h('span', { class: 'covered' }, 'Restore points'),
+      deletedTopics.length > 0 && h('span', { class: 'deletion' }, 'Deleted topics'),
+    ),
+    h(
+      'div',
+      { class: 'track', role: 'img', 'aria-label': label },
+      h('span', { class: 'covered', title: label, style: { width: positionOf(newest) } }),
+      deletedTopics.map(({ name, deleted_at: at }) =>
+        h('span', { key: name, class: 'deletion', title: `${name}, deleted ${timeToSecond(at)}`, style: { left: positionOf(at) } }),
+      ),
+    ),
+    h('p', { class: 'axis' }, h('span', null, timeToSecond(oldest)), h('span', null, 'now')),
+  );
+}
+
+function DeletedTopics({ backup, deletedTopics, commands }) {
+  const restoreButton = ({ name }) =>
+    commands.button('Restore', { perform: () => restore(backup, { topics: [name] }) }, { 'aria-label': `Restore ${name}` });
+  const columns = [
+    { name: 'deleted topic', value: (topic) => topic.name },
+    { name: 'deleted', show: (topic) => h(RelativeTime, { at: topic.deleted_at }) },
+    { name: 'actions', isActions: true, show: (topic) => canOperate() && restoreButton(topic) },
+  ];
+  return h(Rows, { label: `Deleted topics of ${backup.name}`, columns, rows: deletedTopics, keyOf: (topic) => topic.name, isShort: true });
+}
+
+function backUpCommand(backup) {
+  return {
+    perform: async () => {
+      const point = await sendJson('POST', pathOf('cluster', backup.name, 'backup'), {});
+      return `Cluster ${backup.name} is backed up as of ${timeToSecond(point.time)}.`;
+    },
+  };
+}
+
+function restoreCommand(backup) {
+  return {
+    title: `Restore a topic of ${backup.name}`,
+    text: 'An existing topic is never replaced. Under its own name, a topic also gets its committed offsets and the progress of its queues.',
+    submitLabel: 'Restore',
+    fields: [
+      { name: 'topics', label: 'Topic', ...AS_LIST, input: { required: true } },
+      {
+        name: 'at',
+        label: 'Time',
+        parse: (text) => new Date(parseTime(text)).toISOString(),
+        input: {
+          type: 'datetime-local',
+          step: 1,
+          hint: `${timeZoneHint()} If it is empty, the last restore point with the topic is used.`,
+        },
+      },
+      { name: 'as', label: 'New name', input: { hint: 'Required if the topic exists.' } },
+    ],
+    perform: (options) => restore(backup, options),
+  };
+}
+
+/** Restores topics, and returns a description of the result. */
+async function restore(backup, options) {
+  const restored = await sendJson('POST', '/restore', { cluster: uniqueName(backup), ...options });
+  const sentence = (names, text) => (names ? ` ${text}: ${names.join(', ')}.` : '');
+  return (
+    `Restored ${restored.topics.join(', ')} as of ${timeToSecond(restored.time)}, with the offsets of ${pluralize(restored.groups, 'group')}.` +
+    sentence(restored.restored_queues, 'These queues and webhooks have their progress back') +
+    sentence(restored.continued_queues, 'These are newer than the restore point, and skip its events unless they are not due yet') +
+    sentence(restored.missing_queues, 'These were deleted, and are not recreated')
+  );
+}

@@ -1,0 +1,154 @@
+package io.ottla.browser;
+
+import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.microsoft.playwright.Page;
+import com.microsoft.playwright.Route;
+import com.microsoft.playwright.options.ColorScheme;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Locale;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Tests the Backups page. Saves screenshots to {@code target/screenshots}. */
+class BackupsPageIT {
+  @RegisterExtension
+  static final ConsoleExtension console =
+      ConsoleExtension.of(() -> ConsoleServer.start(List.of(), "--bucket", "bucket"));
+
+  @BeforeAll
+  static void createCluster() throws IOException, InterruptedException {
+    console.page().navigate("about:blank"); // The overview's polls fail while a cluster starts.
+    console.post("/cluster", "{'name':'c1','num_brokers':1}", 201);
+  }
+
+  @AfterEach
+  void leavePage() {
+    console.open("nowhere");
+    console.page().unrouteAll();
+  }
+
+  @Test
+  void oneButtonUndoesTheDeletionOfATopic() throws IOException, InterruptedException {
+    console.createTopic("orders");
+    console.post("/queue", "{'name':'billing','topics':['orders']}", 201);
+    console.post("/events", "{'topic':'orders','value':1}", 201);
+    console.open("backups");
+    console.click("Back up now");
+    assertThat(console.text("Cluster c1 is backed up as of")).isVisible();
+    console.open("nowhere");
+    console.api().delete("/topic/orders").expect(204);
+    console.post("/cluster/c1/backup", "{}", 200);
+    console.open("backups");
+
+    console.click("Restore orders");
+
+    assertThat(console.text("have their progress back: billing.")).isVisible();
+    assertThat(console.button("Restore orders")).hasCount(0);
+    assertThat(console.api().get("/queue/billing").expect(200).required("new").asInt()).isOne();
+  }
+
+  @Test
+  void dialogRestoresATopicUnderANewNameAndShowsErrorsAtTheirFields()
+      throws IOException, InterruptedException {
+    console.allowFailedRequests();
+    console.createTopic("likes");
+    console.post("/cluster/c1/backup", "{}", 200);
+    console.open("backups");
+    console.click("Restore a topic");
+    console.field("Topic").fill("likes");
+    console.field("New name").fill("likes-copy");
+    console.field("Time").fill("2999-01-01T05:30");
+
+    console.click("Restore");
+
+    assertThat(console.dialog()).containsText("The time 2999-01-01T00:00:00Z is in the future");
+    assertThat(console.field("Time")).hasAttribute("aria-invalid", "true");
+    assertAccessible("dialog-restore-a-topic");
+
+    console.field("Time").fill("");
+    console.click("Restore");
+
+    assertThat(console.text("Restored likes-copy as of")).isVisible();
+    console.api().get("/topic/likes-copy").expect(200);
+  }
+
+  @Test
+  void statesAreAccessibleInBothColorSchemesAndFitOnAPhone() {
+    stub("**/backup", 200, listing());
+    stub(
+        "**/restore",
+        200,
+        "{'state':'running','phase':'copying events','done_bytes':3000000,'total_bytes':9000000}");
+    Page page = console.page();
+    console.open("backups");
+    assertThat(console.text("A restore is running: copying events, 2.9 MiB of 8.6 MiB."))
+        .isVisible();
+    assertThat(console.text("Restore points are being written.")).isVisible();
+    assertThat(console.text("Access was denied.")).isVisible();
+    assertThat(console.text("ottla restore archive-3")).isVisible();
+    assertThat(console.button("Back up now")).hasCount(2);
+
+    for (ColorScheme scheme : List.of(ColorScheme.DARK, ColorScheme.LIGHT)) {
+      page.emulateMedia(new Page.EmulateMediaOptions().setColorScheme(scheme));
+      assertAccessible("backups-" + scheme.name().toLowerCase(Locale.ROOT));
+    }
+    page.setViewportSize(360, 900);
+    assertAccessible("backups-360");
+    assertThat((Integer) page.evaluate("document.documentElement.scrollWidth - innerWidth"))
+        .isLessThanOrEqualTo(0);
+    page.setViewportSize(1400, 900);
+  }
+
+  @Test
+  void serverWithoutABucketExplainsHowToGetOne() {
+    console.allowFailedRequests();
+    stub("**/backup", 409, "{'code':'no_bucket'}");
+
+    console.open("backups");
+
+    assertThat(console.text("Start it with --bucket")).isVisible();
+  }
+
+  private static String listing() {
+    return """
+    {'bucket':'s3://example-backups/ottla','error':null,'clusters':[
+      {'name':'archive','id':'3','state':'deleted','lag_ms':null,'error':null,
+       'oldest_restore_point':'%1$s','newest_restore_point':'%2$s'},
+      {'name':'main','id':'1','state':'active','lag_ms':2000,'error':null,
+       'oldest_restore_point':'%1$s','newest_restore_point':'%4$s'},
+      {'name':'staging','id':'2','state':'failing','lag_ms':18000000,'error':'access was denied',
+       'oldest_restore_point':'%1$s','newest_restore_point':'%3$s'}],
+     'deleted_topics':[{'cluster':'main','name':'orders','deleted_at':'%3$s'},
+      {'cluster':'main','name':'page-views','deleted_at':'%2$s'}]}
+    """
+        .formatted(hoursAgo(72), hoursAgo(40), hoursAgo(5), Instant.now());
+  }
+
+  private static Instant hoursAgo(int hours) {
+    return Instant.now().minus(Duration.ofHours(hours));
+  }
+
+  /** Answers matching requests with JSON that is written with single quotes. */
+  private static void stub(String urlPattern, int status, String json) {
+    var response =
+        new Route.FulfillOptions()
+            .setStatus(status)
+            .setContentType("application/json")
+            .setBody(json.replace('\'', '"'));
+    console.page().route(urlPattern, route -> route.fulfill(response));
+  }
+
+  private static void assertAccessible(String screenshot) {
+    Path file = Path.of("target", "screenshots", screenshot + ".png");
+    console.page().screenshot(new Page.ScreenshotOptions().setFullPage(true).setPath(file));
+    assertThat(console.axe().analyze().getViolations()).as(screenshot).isEmpty();
+  }
+}
