@@ -18,9 +18,12 @@ var ClusterDocument;
 
 /**
  * @typedef {{name: string, id: string, state: string, oldest_restore_point: ?string, newest_restore_point: ?string, lag_ms: ?number,
- *   error: ?string}}
+ *   error: ?string, checked_at: ?string, damage: !Array<!DamagedObject>}}
  */
 var BackupEntry;
+
+/** @typedef {{object: string, topic: ?string, partition: ?number, first_offset: ?number, last_offset: ?number, reason: string}} */
+var DamagedObject;
 
 /** @typedef {{cluster: string, name: string, deleted_at: string}} */
 var DeletedTopic;

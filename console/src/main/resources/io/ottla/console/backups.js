@@ -2,12 +2,12 @@
 
 import { get, pathOf, sendJson } from './api.js';
 import { AS_LIST, useCommands } from './commands.js';
-import { age, bytes, capitalize, msSince, parseTime, pluralize, timeToSecond, timeZoneHint } from './format.js';
+import { age, bytes, capitalize, msSince, number, parseTime, pluralize, timeToSecond, timeZoneHint } from './format.js';
 import { useLive } from './live.js';
 import { canOperate } from './permissions.js';
 import { h } from './preact.js';
 import { Rows } from './table.js';
-import { HealthStatus, Loaded, Notice, RelativeTime, Section, Stats, View } from './ui.js';
+import { Badge, HealthStatus, Loaded, Notice, RelativeTime, Section, Stats, View } from './ui.js';
 
 /** Each listing makes requests to the bucket. */
 const LISTING_INTERVAL_MS = 15_000;
@@ -106,6 +106,7 @@ function Backup({ backup, deletedTopics, commands }) {
     ['Newest restore point', h(RelativeTime, { at: backup.newest_restore_point })],
     ['Oldest restore point', h(RelativeTime, { at: backup.oldest_restore_point })],
     isLocal(backup) && ['Lag', age(backup.lag_ms)],
+    isLocal(backup) && ['Last complete check', backup.checked_at ? h(RelativeTime, { at: backup.checked_at }) : 'none yet'],
   ];
   return h(
     Section,
@@ -113,6 +114,7 @@ function Backup({ backup, deletedTopics, commands }) {
     h(HealthStatus, { tone }, description),
     backup.error && h(Notice, { tone: 'error' }, `${capitalize(backup.error)}.`),
     backup.newest_restore_point && h(Stats, { stats: stats.filter(Boolean) }),
+    backup.damage?.length > 0 && h(Damage, { backup }),
     hasPoints && h(RestorePoints, { backup, deletedTopics }),
     deletedTopics.length > 0 && h(DeletedTopics, { backup, deletedTopics, commands }),
     hasPoints &&
@@ -122,13 +124,29 @@ function Backup({ backup, deletedTopics, commands }) {
 }
 
 function healthOf(backup) {
-  if (backup.state === 'active' && backup.error) {
+  if (backup.state === 'active' && (backup.error || backup.damage?.length > 0)) {
     return ['error', 'The backup needs attention.'];
   }
   if (backup.state === 'active' && backup.lag_ms > MAX_BACKUP_LAG_MS) {
     return ['warning', `The backup is ${age(backup.lag_ms)} behind.`];
   }
   return STATES[backup.state] ?? ['warning', `The backup is ${backup.state}.`];
+}
+
+/** Lists the objects that are known to be damaged, with the events of which they held the only copy. */
+function Damage({ backup }) {
+  const eventsOf = ({ topic, partition, first_offset: first, last_offset: last }) =>
+    first === null ? '–' : `${topic}, partition ${partition}, offsets ${number(first)} to ${number(last)}`;
+  const columns = [
+    { name: 'damaged object', show: ({ object }) => h('code', null, object) },
+    { name: 'reason', show: ({ reason }) => h(Badge, { tone: 'error', text: capitalize(reason) }) },
+    { name: 'unavailable events', show: eventsOf },
+  ];
+  return h(
+    'div',
+    { class: 'damage' },
+    h(Rows, { label: `Damaged objects of ${backup.name}`, columns, rows: backup.damage, keyOf: ({ object }) => object, isShort: true }),
+  );
 }
 
 /** A time line from the oldest restore point until now, with the range that has restore points, and a mark for each deletion. */
@@ -181,7 +199,7 @@ function backUpCommand(backup) {
 function restoreCommand(backup) {
   return {
     title: `Restore a topic of ${backup.name}`,
-    text: 'An existing topic is never replaced. Under its own name, a topic also gets its committed offsets and the progress of its queues.',
+    text: 'An existing topic is never replaced. Under its own name, a topic also gets its offsets and the progress of its queues.',
     submitLabel: 'Restore',
     fields: [
       { name: 'topics', label: 'Topic', ...AS_LIST, input: { required: true } },
@@ -206,7 +224,8 @@ async function restore(backup, options) {
   const restored = await sendJson('POST', '/restore', { cluster: uniqueName(backup), ...options });
   const sentence = (names, text) => (names ? ` ${text}: ${names.join(', ')}.` : '');
   return (
-    `Restored ${restored.topics.join(', ')} as of ${timeToSecond(restored.time)}, with the offsets of ${pluralize(restored.groups, 'group')}.` +
+    `Restored ${restored.topics.join(', ')} as of ${timeToSecond(restored.time)}` +
+    (restored.groups > 0 ? `, with the offsets of ${pluralize(restored.groups, 'group')}.` : '.') +
     sentence(restored.restored_queues, 'These queues and webhooks have their progress back') +
     sentence(restored.continued_queues, 'These are newer than the restore point, and skip its events unless they are not due yet') +
     sentence(restored.missing_queues, 'These were deleted, and are not recreated')

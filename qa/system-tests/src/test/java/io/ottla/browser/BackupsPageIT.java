@@ -94,6 +94,9 @@ class BackupsPageIT {
     assertThat(console.text("Restore points are being written.")).isVisible();
     assertThat(console.text("Access was denied.")).isVisible();
     assertThat(console.text("ottla restore archive-3")).isVisible();
+    assertThat(console.rows("Damaged objects of staging"))
+        .containsText(new String[] {"clicks, partition 2, offsets 12,000 to 47,999", "Missing"});
+    assertThat(console.stat("Last complete check")).hasText(new String[] {"none yet", "40 h ago"});
     assertThat(console.button("Back up now")).hasCount(2);
 
     for (ColorScheme scheme : List.of(ColorScheme.DARK, ColorScheme.LIGHT)) {
@@ -125,6 +128,11 @@ class BackupsPageIT {
       {'name':'main','id':'1','state':'active','lag_ms':2000,'error':null,
        'oldest_restore_point':'%1$s','newest_restore_point':'%4$s'},
       {'name':'staging','id':'2','state':'failing','lag_ms':18000000,'error':'access was denied',
+           'checked_at':'%2$s','damage':[
+             {'object':'segments/0000000042-7c1e5b0a','topic':'clicks','partition':2,
+              'first_offset':12000,'last_offset':47999,'reason':'corrupt'},
+             {'object':'wal/0000000977-19d2f4e6','topic':null,'partition':null,
+              'first_offset':null,'last_offset':null,'reason':'missing'}],
        'oldest_restore_point':'%1$s','newest_restore_point':'%3$s'}],
      'deleted_topics':[{'cluster':'main','name':'orders','deleted_at':'%3$s'},
       {'cluster':'main','name':'page-views','deleted_at':'%2$s'}]}
