@@ -156,6 +156,7 @@ final class OpenTransactionFeature extends KafkaTransactionFeature {
     assertReadable("old", "stable", "blocked");
     commit();
     assertReadable("old", "stable", "blocked");
+    queue.assertDelivers("blocked");
   }
 
   private void isAborted() throws Exception {
