@@ -24,12 +24,13 @@ class BackupCommandsTest {
         200,
         """
         {"bucket":"/b","error":null,"clusters":[{"name":"c1","id":"old","state":"deleted"},
-        {"name":"c1","id":"new","state":"failing","lag_ms":1500,"error":"access was denied"}]}
+        {"name":"c1","id":"new","state":"failing","lag_ms":1500,"error":"access was denied"}],
+        "deleted_topics":[{"cluster":"c1","name":"orders","deleted_at":"2026-01-31T10:00:00Z"}]}
         """);
 
     Result result = shell.run("backup", "status");
 
-    assertThat(result.out()).contains("c1-old", "c1-new", "1.5 s");
+    assertThat(result.out()).contains("c1-old", "c1-new", "1.5 s", "DELETED TOPIC", "orders");
     assertThat(result.err()).contains("c1: access was denied");
     assertThat(result.exitCode()).isEqualTo(1);
   }
@@ -117,15 +118,25 @@ class BackupCommandsTest {
         201,
         """
         {"cluster":"c1","time":"2026-01-31T10:00:00Z","topics":["t"],"scheduled_events":2,
-        "continued_queues":["a"],"replayed_queues":["b"],"missing_queues":["c"]}
+        "restored_queues":["r"],"continued_queues":["a"],"replayed_queues":["b"],"missing_queues":["c"]}
         """);
 
     assertThat(shell.run("restore", "--topic", "t").err())
         .contains(
+            "dead letters again: r\n",
             "not due yet: a\n",
             "including cancelled jobs: b\n",
             "unfinished jobs): c\n",
             "warning: 2 delayed jobs");
+  }
+
+  @Test
+  void restoreTimeMustBeUnambiguousAndInThePast() {
+    assertThat(shell.run("restore", "--at", "2026-01-31").err()).contains("a time of day");
+    assertThat(shell.run("restore", "--at", "2026-01-31T12:00").err()).contains("no zone offset");
+    assertThat(shell.run("backup", "verify", "saved", "--at", "9999-01-31T12:00Z").err())
+        .contains("is in the future");
+    assertThat(shell.server.requests()).isEmpty();
   }
 
   @Test

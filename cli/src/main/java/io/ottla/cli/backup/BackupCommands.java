@@ -130,6 +130,14 @@ public final class BackupCommands {
                           range == null ? "" : ", and has " + describe(range)));
         }
       }
+      if (!listing.deletedTopics().isEmpty()) {
+        Table deleted = new Table("CLUSTER", "DELETED TOPIC", "DELETED AT");
+        listing
+            .deletedTopics()
+            .forEach(topic -> deleted.addRow(topic.cluster(), topic.name(), topic.deletedAt()));
+        console().printLine("");
+        deleted.print(console());
+      }
     }
   }
 

@@ -4,7 +4,6 @@ import io.ottla.cli.backup.ProgressReporter.Step;
 import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
-import io.ottla.cli.terminal.TimestampConverter;
 import io.ottla.client.OttlaException;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.client.admin.RestoreStatus;
@@ -43,11 +42,10 @@ public final class RestoreCommand extends AdminCommand {
   @Option(
       names = "--at",
       paramLabel = "TIME",
-      converter = TimestampConverter.class,
+      converter = RestoreTimeConverter.class,
       description =
-          "Use the last restore point at or before this time, which is in UTC unless it has an"
-              + " offset. Default: the newest one.")
-  private @Nullable Long atMs;
+          RestoreTimeConverter.DESCRIPTION + " Default: the newest one that has the topics.")
+  private @Nullable Instant at;
 
   @Option(
       names = "--take-over",
@@ -70,7 +68,9 @@ public final class RestoreCommand extends AdminCommand {
   @Option(
       names = "--topic",
       paramLabel = "TOPIC",
-      description = "Restore only this topic, into a running cluster. Can be repeated.")
+      description =
+          "Restore only this topic, into a running cluster. This undoes its deletion. Can be"
+              + " repeated.")
   private @Nullable List<String> topics;
 
   @Option(
@@ -98,7 +98,7 @@ public final class RestoreCommand extends AdminCommand {
       names = "--replay-queues",
       description =
           "Deliver all restored events through the topics' existing queues and webhooks. By"
-              + " default, they deliver only the restored events that are not due yet.")
+              + " default, they continue with their progress at the restore point.")
   private boolean replayQueues;
 
   @Override
@@ -137,7 +137,7 @@ public final class RestoreCommand extends AdminCommand {
     return Settings.NONE
         .with("cluster", cluster)
         .with("from", from == null ? null : from.toString())
-        .with("at", atMs == null ? null : Instant.ofEpochMilli(atMs).toString())
+        .with("at", at == null ? null : at.toString())
         .with("take_over", takesOver)
         .with("drill", isDrill)
         .with("accept_loss", acceptsLoss)
@@ -169,20 +169,24 @@ public final class RestoreCommand extends AdminCommand {
                     restored.cluster(),
                     restored.time()));
     printNames(
-        "these queues skip the restored events, except those that are not due yet",
+        "these queues have their unfinished jobs and dead letters again",
+        restored.restoredQueues());
+    printNames(
+        "the restore point has no progress for these queues, so they skip the restored events,"
+            + " except those that are not due yet",
         restored.continuedQueues());
     printNames(
         "these queues deliver all restored events, including cancelled jobs",
         restored.replayedQueues());
     printNames(
-        "a restore of topics does not include queues or webhooks. Recreate these queues (an early"
+        "a restore of topics does not recreate queues or webhooks. Recreate these (an early"
             + " start time redelivers completed jobs, a late one skips unfinished jobs)",
         restored.missingQueues());
     if (restored.scheduledEvents() > 0) {
       console()
           .printMessage(
-              ("warning: %s delayed jobs are due at their original times, even if they were"
-                      + " cancelled or rescheduled. Pause their queues, and repeat those changes")
+              ("warning: %s delayed jobs are due at their original times in queues without their"
+                   + " progress, even if they were cancelled or rescheduled. Repeat those changes")
                   .formatted(restored.scheduledEvents()));
     }
   }

@@ -72,7 +72,13 @@ public final class BackupRoutes {
         Route.of("POST", "/restore", this::restore).requires(OPERATE));
   }
 
-  record BackupListJson(String bucket, List<BackupEntryJson> clusters, Optional<String> error) {}
+  record BackupListJson(
+      String bucket,
+      List<BackupEntryJson> clusters,
+      Optional<String> error,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<DeletedTopicJson> deletedTopics) {}
+
+  record DeletedTopicJson(String cluster, String name, Instant deletedAt) {}
 
   record BackupEntryJson(
       String name,
@@ -142,7 +148,11 @@ public final class BackupRoutes {
         new BackupListJson(
             listing.bucket(),
             listing.clusters().stream().map(BackupEntryJson::of).toList(),
-            listing.error()));
+            listing.error(),
+            services.backups().restorableTopics(listing).stream()
+                .map(
+                    topic -> new DeletedTopicJson(topic.cluster(), topic.name(), topic.deletedAt()))
+                .toList()));
   }
 
   /** {@code POST /backup/init}: makes the configured location a bucket. */
@@ -291,6 +301,7 @@ public final class BackupRoutes {
       List<String> topics,
       long groups,
       @JsonInclude(JsonInclude.Include.NON_EMPTY) List<EventRange> lost,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> restoredQueues,
       @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> continuedQueues,
       @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> replayedQueues,
       @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> missingQueues,
@@ -326,8 +337,9 @@ public final class BackupRoutes {
             restored.topics(),
             restored.groups(),
             restored.source().lost(),
-            request.replaysQueues() ? List.of() : restored.existingQueues(),
-            request.replaysQueues() ? restored.existingQueues() : List.of(),
+            restored.restoredQueues(),
+            request.replaysQueues() ? List.of() : restored.otherQueues(),
+            request.replaysQueues() ? restored.otherQueues() : List.of(),
             restored.missingQueues(),
             restored.scheduledEvents()));
   }

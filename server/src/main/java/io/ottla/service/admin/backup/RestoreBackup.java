@@ -2,15 +2,18 @@ package io.ottla.service.admin.backup;
 
 import static io.ottla.cluster.restore.RestoreRejectedException.valueOrThrow;
 
+import io.ottla.cluster.restore.LastRestorePoint;
 import io.ottla.cluster.restore.ReplayedCluster;
 import io.ottla.cluster.restore.RestorePointSummary;
 import io.ottla.cluster.restore.RestoreProgress;
 import io.ottla.cluster.restore.RestoreRejectedException;
 import io.ottla.cluster.restore.RestoreScope;
+import io.ottla.cluster.restore.RestoreTime;
 import io.ottla.cluster.restore.SelectedBackup;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.ClusterRestorer;
 import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.runtime.LeaderEpochFence;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -26,6 +29,7 @@ import io.ottla.storage.bucket.BucketUrl;
 import io.ottla.storage.bucket.ObjectStore;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalDouble;
@@ -43,11 +47,15 @@ public final class RestoreBackup {
 
   private final Deployment deployment;
   private final GroupCoordinators coordinators;
+  private final InstantSource clock;
+  private final LeaderEpochFence fence;
   private final AtomicBoolean running = new AtomicBoolean();
 
-  public RestoreBackup(Deployment deployment, GroupCoordinators coordinators) {
+  public RestoreBackup(Deployment deployment, GroupCoordinators coordinators, InstantSource clock) {
     this.deployment = deployment;
     this.coordinators = coordinators;
+    this.clock = clock;
+    this.fence = LeaderEpochFence.register(deployment);
   }
 
   /**
@@ -60,7 +68,7 @@ public final class RestoreBackup {
    * @param includeCommits whether to restore the committed offsets of consumer groups; defaults to
    *     true unless the topic is renamed
    * @param replaysQueues whether existing queues and webhooks deliver all restored events of their
-   *     topics, instead of only those that are not due yet
+   *     topics, instead of continuing with their progress in the backup
    */
   public record RestoreRequest(
       Optional<String> cluster,
@@ -86,16 +94,19 @@ public final class RestoreBackup {
    *
    * @param topics the names of the restored topics
    * @param groups the number of groups whose committed offsets were restored
-   * @param existingQueues the queues and webhooks in the cluster that consume the restored topics
+   * @param restoredQueues the queues and webhooks whose progress was restored
+   * @param otherQueues those that consume a restored topic without its progress
    * @param missingQueues the queues and webhooks named in the backup that do not exist in the
    *     cluster; they are not restored
-   * @param scheduledEvents the number of restored events that are not due yet
+   * @param scheduledEvents the number of restored events that are not due yet, or 0 if the progress
+   *     of all queues was restored
    */
   public record RestoreResult(
       String cluster,
       List<String> topics,
       long groups,
-      List<String> existingQueues,
+      List<String> restoredQueues,
+      List<String> otherQueues,
       List<String> missingQueues,
       long scheduledEvents,
       RestorePointSummary source) {}
@@ -146,7 +157,8 @@ public final class RestoreBackup {
 
   /**
    * Copies topics into a cluster, and blocks until they have become visible, all at once. A cluster
-   * that was created for a failed restore is kept, without topics.
+   * that was created for a failed restore is kept, without topics. Unless the selector has a time,
+   * named topics come from the last restore point that had them.
    */
   public ServiceResult<RestoreResult> restoreTopics(
       BackupSelector selector, RestoreRequest request, RestoreProgress progress) {
@@ -157,32 +169,43 @@ public final class RestoreBackup {
             .with("as", request.newName())
             .with("commits", request.includeCommits())
             .with("queues", request.replaysQueues() ? "replay" : "continue");
+    SelectedBackup.Operation<RestoreResult> restore =
+        point -> {
+          audit
+              .as(OperationType.TOPIC_RESTORE, point.summary().cluster())
+              .with("restore_point", point.summary().restorePoint());
+          return copyTopics(point, selector, request, progress);
+        };
     ServiceResult<RestoreResult> result =
         run(
             selector,
-            point -> {
-              audit
-                  .as(OperationType.TOPIC_RESTORE, point.summary().cluster())
-                  .with("restore_point", point.summary().restorePoint());
-              checkTopicNames(point, request);
-              try (ReplayedCluster backup = replay(point, selector, request, progress)) {
-                Cluster cluster =
-                    findOrCreateCluster(request, backup.view().identity().orElseThrow());
-                // A cluster without topics may stem from a restore that failed before this step.
-                if (cluster.view().topics().stream().allMatch(Topic::internal)) {
-                  var counters = point.unrecordedCounters(cluster.clock().millis(), new Random());
-                  var skip =
-                      new MetadataCommand.SkipIds(counters.consumers(), counters.producers());
-                  var _ = valueOrThrow(cluster.submit(skip, SUBMIT_TIMEOUT));
-                }
-                requireSpace(cluster, backup, request);
-                return new RestoreJob(cluster, backup, request, progress).run(coordinators);
-              }
-            });
+            selector.at().isPresent() || request.topics().isEmpty()
+                ? restore
+                : newest -> LastRestorePoint.use(newest, request.topics(), restore));
     result
         .toOptional()
         .ifPresent(restored -> audit.in(restored.cluster()).with("topics", restored.topics()));
     return audit.end(result);
+  }
+
+  private RestoreResult copyTopics(
+      SelectedBackup point,
+      BackupSelector selector,
+      RestoreRequest request,
+      RestoreProgress progress)
+      throws IOException {
+    checkTopicNames(point, request);
+    try (ReplayedCluster backup = replay(point, selector, request, progress)) {
+      Cluster cluster = findOrCreateCluster(request, backup.view().identity().orElseThrow());
+      // A cluster without topics may stem from a restore that failed before this step.
+      if (cluster.view().topics().stream().allMatch(Topic::internal)) {
+        var counters = point.unrecordedCounters(cluster.clock().millis(), new Random());
+        var skip = new MetadataCommand.SkipIds(counters.consumers(), counters.producers());
+        var _ = valueOrThrow(cluster.submit(skip, SUBMIT_TIMEOUT));
+      }
+      requireSpace(cluster, backup, request);
+      return new RestoreJob(cluster, backup, request, progress).run(coordinators, fence);
+    }
   }
 
   /** Replays a backup without the segments of the topics that are not requested. */
@@ -217,6 +240,10 @@ public final class RestoreBackup {
   }
 
   private <T> ServiceResult<T> run(BackupSelector selector, SelectedBackup.Operation<T> operation) {
+    Optional<ServiceError> invalid = RestoreTime.check(selector.at(), clock.instant());
+    if (invalid.isPresent()) {
+      return ServiceResult.rejected(invalid.get());
+    }
     if (!running.compareAndSet(false, true)) {
       return ServiceResult.rejected(
           ErrorCode.BACKUP_RUNNING, "a restore is already running; only one can run at a time");

@@ -8,6 +8,7 @@ import io.ottla.cluster.restore.ReplayedCluster;
 import io.ottla.cluster.restore.RestoreProgress;
 import io.ottla.cluster.restore.RestoreRejectedException;
 import io.ottla.cluster.runtime.Cluster;
+import io.ottla.cluster.runtime.LeaderEpochFence;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -27,6 +28,7 @@ import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.PartitionConfig;
 import io.ottla.state.producer.IdWindow;
+import io.ottla.state.queue.ScheduleTable;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.Delay;
 import io.ottla.storage.record.RecordBatch;
@@ -40,6 +42,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -70,6 +73,12 @@ final class RestoreJob {
   private final RestoreWriter writer;
   private final Set<TopicPartition> createdPartitions = new HashSet<>();
 
+  /** The queues whose progress was restored. */
+  private final Set<String> restoredQueues = new TreeSet<>();
+
+  /** The other queues of the restored topics. One with several topics can be in both sets. */
+  private final Set<String> otherQueues = new TreeSet<>();
+
   /** The number of restored events that are not due yet. */
   private long scheduledEvents;
 
@@ -93,7 +102,8 @@ final class RestoreJob {
    *
    * @throws IOException if the restore fails. The reconciler then abandons it
    */
-  RestoreBackup.RestoreResult run(GroupCoordinators coordinators) throws IOException {
+  RestoreBackup.RestoreResult run(GroupCoordinators coordinators, LeaderEpochFence fence)
+      throws IOException {
     RestorePlan plan = RestorePlan.of(cluster, backup, request);
     totalBytes = plan.topics().stream().mapToLong(copy -> backup.sizeBytes(copy.source())).sum();
     boolean includesAllTopics = request.topics().isEmpty() && request.newName().isEmpty();
@@ -112,6 +122,9 @@ final class RestoreJob {
         }
       }
       schemas.restore();
+      for (RestorePlan.TopicCopy copy : plan.topics()) {
+        restoreQueues(copy);
+      }
       OffsetRestorer offsets = new OffsetRestorer(cluster, coordinators, plan);
       if (request.restoresCommits()) {
         for (Group group : backup.namedGroups()) {
@@ -122,6 +135,7 @@ final class RestoreJob {
         writer.requireInProgress(topic.id());
       }
       long groups = offsets.finish();
+      fence.raise(cluster, groupsOfReusedNames(plan));
       if (!plan.topics().isEmpty()) {
         publish(finishCommand(plan));
       }
@@ -129,6 +143,15 @@ final class RestoreJob {
     } finally {
       cluster.setRestoreRunning(false);
     }
+  }
+
+  /** Returns the data groups of the topics that take the name of a deleted one. */
+  private List<Integer> groupsOfReusedNames(RestorePlan plan) {
+    return plan.restoredTopics().stream()
+        .filter(topic -> cluster.view().deletedTopic(topic.name()).isPresent())
+        .flatMap(topic -> topic.groupOfPartition().stream())
+        .distinct()
+        .toList();
   }
 
   private void copyPartition(RestorePlan.TopicCopy copy, int partition, SchemaRestorer schemas)
@@ -144,7 +167,7 @@ final class RestoreJob {
         offset = batch.nextOffset();
       }
       copiedBytes += batches.remaining();
-      append(topic, partition, batches, range.startOffset());
+      append(copy, partition, batches, range.startOffset());
       progress.report("copying events", Math.min(copiedBytes, totalBytes), totalBytes);
     }
     createPartitionIfAbsent(topic, partition, range.startOffset());
@@ -154,6 +177,17 @@ final class RestoreJob {
             topic.groupOfPartition().get(partition),
             List.of(new RestoreIds(topic.id(), partition, chunk)));
       }
+    }
+  }
+
+  private void restoreQueues(RestorePlan.TopicCopy copy) throws IOException {
+    ClusterView view = cluster.view();
+    Set<String> restored =
+        request.replaysQueues()
+            ? Set.of()
+            : new QueueRestorer(view, backup, writer, copy).restore();
+    for (Queue queue : view.queuesOf(copy.target().name())) {
+      (restored.contains(queue.name()) ? restoredQueues : otherQueues).add(queue.name());
     }
   }
 
@@ -167,9 +201,15 @@ final class RestoreJob {
     }
   }
 
-  /** Appends batches at their original offsets. The first may begin below the start offset. */
-  private void append(Topic topic, int partition, ByteBuffer batches, long startOffset)
+  /**
+   * Appends batches at their original offsets. The first may begin below the start offset. They get
+   * exactly the due times of the backup's index, because the states of queues refer to it.
+   */
+  private void append(
+      RestorePlan.TopicCopy copy, int partition, ByteBuffer batches, long startOffset)
       throws IOException {
+    Topic topic = copy.target();
+    ScheduleTable schedules = backup.queues(copy.source(), partition).schedules();
     int group = topic.groupOfPartition().get(partition);
     boolean isNewPartition =
         createPartitionIfAbsent(topic, partition, batches.getLong(batches.position()));
@@ -182,8 +222,9 @@ final class RestoreJob {
               partition,
               batch.baseOffset(),
               batch.bytes(),
-              pendingDelays(topic, batch));
-      for (Delay delay : append.delays()) {
+              schedules.delaysOf(
+                  copy.source().id(), partition, batch.baseOffset(), batch.nextOffset()));
+      for (Delay delay : pendingDelays(topic, batch)) {
         scheduledEvents += delay.end() - delay.first();
       }
       int appendBytes = DataEntryCodec.sizeBytes(append);
@@ -262,25 +303,6 @@ final class RestoreJob {
   private RestoreBackup.RestoreResult reportCompletion(RestorePlan plan, long groups) {
     List<String> topicNames = plan.restoredTopics().stream().map(Topic::name).toList();
     ClusterView view = cluster.view();
-    List<String> existingQueues =
-        view.queues().stream()
-            .filter(queue -> queue.topics().stream().anyMatch(topicNames::contains))
-            .map(Queue::name)
-            .toList();
-    LOG.info(
-        "restore completed: cluster={} topics={} groups={} queues={} replay={}",
-        cluster.name(),
-        topicNames.size(),
-        groups,
-        existingQueues.size(),
-        request.replaysQueues());
-    if (scheduledEvents > 0) {
-      LOG.warn(
-          "restored jobs are due at their original times, even if they were cancelled or"
-              + " rescheduled: cluster={} events={}",
-          cluster.name(),
-          scheduledEvents);
-    }
     List<String> missingQueues =
         plan.topics().stream()
             .flatMap(copy -> backup.view().queuesOf(copy.source().name()).stream())
@@ -289,13 +311,31 @@ final class RestoreJob {
             .distinct()
             .sorted()
             .toList();
+    LOG.info(
+        "restore completed: cluster={} topics={} groups={} restoredQueues={} otherQueues={}"
+            + " replay={}",
+        cluster.name(),
+        topicNames.size(),
+        groups,
+        restoredQueues.size(),
+        otherQueues.size(),
+        request.replaysQueues());
+    long unchangedJobs = otherQueues.isEmpty() && missingQueues.isEmpty() ? 0 : scheduledEvents;
+    if (unchangedJobs > 0) {
+      LOG.warn(
+          "in queues whose progress was not restored, jobs are due at their original times, even if"
+              + " they were cancelled or rescheduled: cluster={} events={}",
+          cluster.name(),
+          unchangedJobs);
+    }
     return new RestoreBackup.RestoreResult(
         cluster.name(),
         topicNames,
         groups,
-        existingQueues,
+        List.copyOf(restoredQueues),
+        List.copyOf(otherQueues),
         missingQueues,
-        scheduledEvents,
+        unchangedJobs,
         backup.summary());
   }
 

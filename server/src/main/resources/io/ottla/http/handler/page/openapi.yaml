@@ -622,7 +622,7 @@ paths:
           schema: {type: string}
         - name: at
           in: query
-          description: 'Selects the last restore point at or before this ISO 8601 time. Default: the newest one.'
+          description: 'Selects the last restore point at or before this ISO 8601 time, which must not be in the future. Default: the newest one that has the `topics`.'
           schema: {type: string}
         - name: take_over
           in: query
@@ -655,8 +655,8 @@ paths:
         - name: queues
           in: query
           description: |
-            What existing queues and webhooks do with the restored events of their topics. With `continue`, they deliver only those that
-            are not due yet. With `replay`, they deliver all of them.
+            What existing queues and webhooks do with the restored events of their topics. With `continue`, they get their progress from the
+            restore point, including unfinished jobs, retries and dead letters. With `replay`, they deliver all events again.
           schema: {type: string, enum: [continue, replay], default: continue}
       responses:
         '201':
@@ -673,17 +673,18 @@ paths:
                   topics: {type: array, items: {type: string}}
                   lost: {$ref: '#/components/schemas/LostEvents'}
                   groups: {type: integer, description: The number of consumer groups whose committed offsets were restored}
-                  continued_queues: {type: array, items: {type: string}, description: 'With `queues=continue`: the existing queues of the restored topics'}
+                  restored_queues: {type: array, items: {type: string}, description: 'With `queues=continue`: the queues and webhooks whose progress was restored'}
+                  continued_queues: {type: array, items: {type: string}, description: 'With `queues=continue`: those for which the restore point has no progress. They deliver only the restored events that are not due yet.'}
                   replayed_queues: {type: array, items: {type: string}, description: 'With `queues=replay`: the existing queues of the restored topics'}
-                  missing_queues: {type: array, items: {type: string}, description: 'Queues that existed at the time of the backup, but do not exist in the cluster. A restore of topics does not include queues.'}
-                  scheduled_events: {type: integer, format: int64, description: 'The number of restored events that are not due yet, if any. They have their original due times, even if they were cancelled or rescheduled.'}
+                  missing_queues: {type: array, items: {type: string}, description: 'Queues that existed at the time of the backup, but do not exist in the cluster. A restore of topics does not recreate them.'}
+                  scheduled_events: {type: integer, format: int64, description: 'The number of restored events that are not due yet, unless the progress of all queues was restored. In the other queues they have their original due times, even if they were cancelled or rescheduled.'}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404':
           description: |
             - `backup_not_found`: the bucket has no such cluster or restore point.
-            - `topic_not_found`: the restore point has no such topic.
+            - `topic_not_found`: the restore point has no such topic or, without `at`, none has.
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
@@ -5454,6 +5455,18 @@ components:
       required: [bucket, clusters, error]
       properties:
         bucket: {type: string}
+        deleted_topics:
+          description: |
+            The latest 100 topics of this deployment's clusters that were deleted after their oldest restore point, and have not been
+            recreated, newest first; absent if there are none. A topic that existed only between two restore points is listed, but cannot be restored.
+          type: array
+          items:
+            type: object
+            required: [cluster, name, deleted_at]
+            properties:
+              cluster: {type: string}
+              name: {type: string}
+              deleted_at: {type: string, format: date-time}
         error: {type: [string, 'null'], description: 'Why the bucket could not be read, in which case the list is incomplete'}
         clusters:
           type: array
