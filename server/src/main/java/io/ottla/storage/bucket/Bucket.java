@@ -183,8 +183,7 @@ public final class Bucket implements ObjectStore {
 
   private void require(boolean isSuitable, String defect) throws BucketException {
     if (!isSuitable) {
-      throw new UnsuitableStoreException(
-          "bucket %s cannot be used, because the service %s".formatted(location(), defect));
+      throw new UnsuitableStoreException(location(), defect);
     }
   }
 
@@ -267,14 +266,6 @@ public final class Bucket implements ObjectStore {
         counters.get(operation).errors.increment();
       }
       throw e;
-    }
-  }
-
-  private static final class UnsuitableStoreException extends BucketException {
-    private static final long serialVersionUID = 1L;
-
-    UnsuitableStoreException(String message) {
-      super(message);
     }
   }
 

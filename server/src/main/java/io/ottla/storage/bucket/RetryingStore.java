@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A request is attempted three times, and then for as long as the operation had run before that
  * request failed, up to ten minutes. A wrong setting thus fails at once, while hours of work
- * outlast an outage. A missing object is no failure of the store, and is not retried.
+ * outlast an outage. A missing object and an unsuitable store are not retried.
  */
 public final class RetryingStore implements ObjectStore {
   private static final int IMMEDIATE_ATTEMPTS = 3;
@@ -65,6 +65,7 @@ public final class RetryingStore implements ObjectStore {
         }
         boolean mustWait = attempt >= IMMEDIATE_ATTEMPTS;
         if (e instanceof NoSuchObjectException
+            || e instanceof UnsuitableStoreException
             || isCancelled.getAsBoolean()
             || (mustWait && deadlineNanos - nowNanos < RETRY_INTERVAL.toNanos())) {
           throw e;

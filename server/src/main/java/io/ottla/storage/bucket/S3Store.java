@@ -183,9 +183,8 @@ final class S3Store implements ObjectStore {
                             body, content.sizeBytes(), "application/octet-stream"));
             if (url.kmsKey().isPresent()
                 && response.serverSideEncryption() != ServerSideEncryption.AWS_KMS) {
-              throw failure(
-                  "write " + key,
-                  new IOException("the service did not encrypt it with the KMS key"));
+              throw new UnsuitableStoreException(
+                  location(), "did not encrypt " + key + " with the KMS key");
             }
             return true;
           } catch (S3Exception e) {
@@ -284,10 +283,10 @@ final class S3Store implements ObjectStore {
     String previous = startAfter;
     for (ObjectInfo object : objects) {
       if (object.key().compareTo(previous) <= 0) {
-        throw new BucketException(
-            ("bucket %s cannot be used, because the service does not list objects in the order of"
-                    + " their keys: %s follows %s")
-                .formatted(url, object.key(), previous));
+        throw new UnsuitableStoreException(
+            location(),
+            "does not list objects in the order of their keys: %s follows %s"
+                .formatted(object.key(), previous));
       }
       previous = object.key();
     }

@@ -153,6 +153,29 @@ class S3StoreTest {
     assertThat(service.keys()).isEmpty();
   }
 
+  @ParameterizedTest
+  @MethodSource("servicesWithUnusableListings")
+  void nothingIsDeletedFromAServiceWithUnusableListings(FakeS3 service) throws IOException {
+    server.createContext("/", service);
+    store.create("a", new byte[1]);
+
+    assertThatThrownBy(() -> new Bucket(store).delete("a"))
+        .isInstanceOf(UnsuitableStoreException.class);
+    assertThat(service.keys()).hasSize(1);
+  }
+
+  /** A second attempt would find the unencrypted object, and take that for success. */
+  @Test
+  void writeThatWasNotEncryptedIsNotRetried() {
+    server.createContext(
+        "/", new FakeS3(Comparator.naturalOrder(), /* supportsStartAfter= */ true));
+
+    try (S3Store encrypted = open("&kms_key=alias/a", HangTimeout.DURATION)) {
+      assertThatThrownBy(() -> new RetryingStore(encrypted, () -> false).create("a", new byte[1]))
+          .hasMessageContaining("did not encrypt");
+    }
+  }
+
   @Test
   void probeOfSuitableServiceLeavesNoObjects() throws IOException {
     var service = new FakeS3(Comparator.naturalOrder(), /* supportsStartAfter= */ true);
@@ -184,7 +207,7 @@ class S3StoreTest {
     store.create("b", new byte[1]);
 
     assertThatThrownBy(() -> store.list("", "", 1))
-        .isExactlyInstanceOf(BucketException.class)
+        .isExactlyInstanceOf(UnsuitableStoreException.class)
         .hasMessageContaining("does not list objects in the order");
   }
 
