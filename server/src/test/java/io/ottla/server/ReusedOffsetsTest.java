@@ -3,6 +3,7 @@ package io.ottla.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.testkit.BucketDirectories;
 import io.ottla.testkit.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -34,6 +35,7 @@ class ReusedOffsetsTest {
 
   @BeforeAll
   static void start(@TempDir Path directory) throws Exception {
+    BucketDirectories.initialize(directory.resolve("bucket"));
     server =
         InProcessServer.start(
             directory.resolve("data"),

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.ottla.testkit.Api;
 import io.ottla.testkit.HangTimeout;
+import io.ottla.testkit.BucketDirectories;
 import io.ottla.testkit.MachineNetwork;
 import io.ottla.torture.nodes.Machine;
 import io.ottla.torture.nodes.NodeUnderTest;
@@ -68,6 +69,7 @@ class OneWayLinkIT {
   void start(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory)
       throws IOException, InterruptedException {
     assumeTrue(MachineNetwork.isSupported(), "a network namespace for each node requires root");
+    BucketDirectories.initialize(directory.resolve("bucket"));
     network = MachineNetwork.create(NODES.size());
     for (int id : NODES) {
       var node =
