@@ -183,7 +183,7 @@ class ClockJumpTest {
 
   private void restoreAfterHalfAYear(Deployment deployment, Path directory) {
     var location = new BucketUrl.Directory(directory);
-    value(new Backups(deployment).backUpTo("c1", location));
+    value(new Backups(deployment, time).backUpTo("c1", location));
     value(deployment.deleteCluster("c1"));
     elapsedMs.addAndGet(YEAR_MS / 2);
     var selector = new BackupSelector(Optional.of(location), Optional.empty(), Optional.empty());
