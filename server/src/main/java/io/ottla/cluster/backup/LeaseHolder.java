@@ -83,8 +83,12 @@ final class LeaseHolder {
     }
   }
 
-  /** Deletes the leases from the time before a take-over, when this cluster was fenced. */
+  /**
+   * Deletes the leases from the time before a take-over, when this cluster was fenced. Makes a
+   * renewal due, because the bucket may have lost the current lease.
+   */
   void onTakeOver() throws IOException {
+    renewedAtMs = host.clock().millis() - RENEWAL_INTERVAL.toMillis();
     leases.delete(listOwn(true));
   }
 

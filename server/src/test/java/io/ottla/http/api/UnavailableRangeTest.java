@@ -47,6 +47,12 @@ class UnavailableRangeTest {
     server.close();
   }
 
+  /** First ends the pending round, whose manifest could otherwise arrive after the deletions. */
+  private void emptyBucket() throws IOException {
+    backUp(api, "").ok(200);
+    bucket.empty();
+  }
+
   private void createQueue(String moreSettings) {
     api.post(
             "/queue",
@@ -146,9 +152,20 @@ class UnavailableRangeTest {
     topic.awaitReadableFrom(0);
   }
 
+  /** Without a lease, another server could restore the running cluster without force. */
+  @Test
+  void takeOverOfAnEmptiedBucketCreatesTheLeaseAgain() throws IOException {
+    emptyBucket();
+    backUp(api, "").problem(409, "backup_fenced");
+
+    backUp(api, "\"take_over\":true,\"accept_loss\":true").ok(200);
+
+    assertThat(api.get("/backup/c1/owners").ok(200).required("owners")).hasSize(1);
+  }
+
   @Test
   void eventsThatSurviveTheLossOfTheBucketAreBackedUpAgain() throws IOException {
-    bucket.empty();
+    emptyBucket();
     backUp(api, "\"accept_loss\":true").problem(409, "backup_fenced");
     assertThat(topic.sizes("remote_bytes")).allMatch(bytes -> bytes > 3000);
     assertThat(backUp(api, "\"take_over\":true").text()).contains("--accept-loss");
