@@ -1,21 +1,26 @@
 package io.ottla.browser;
 
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static java.util.Comparator.naturalOrder;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.Route;
 import com.microsoft.playwright.options.ColorScheme;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import tools.jackson.databind.JsonNode;
 
 /** Tests the Backups page. Saves screenshots to {@code target/screenshots}. */
 class BackupsPageIT {
@@ -79,6 +84,48 @@ class BackupsPageIT {
 
     assertThat(console.text("Restored likes-copy as of")).isVisible();
     console.api().get("/topic/likes-copy").expect(200);
+  }
+
+  @Test
+  void showsTheEventsOfAMissingObject() throws IOException, InterruptedException {
+    Path segment = offloadSegment();
+    Path moved = Files.move(segment, console.server().directory().resolve("moved"));
+    console.post("/cluster/c1/backup", "{}", 422);
+
+    console.open("backups");
+
+    assertThat(console.text("The newest restore point is damaged.")).isVisible();
+    assertThat(console.rows("Damaged objects of c1"))
+        .containsText("old, partition 0, offsets 0 to");
+    assertThat(console.stat("Last complete check")).hasText("none yet");
+
+    Files.move(moved, segment);
+    console.click("Back up now");
+
+    assertThat(console.text("Restore points are being written.")).isVisible();
+    assertThat(console.rows("Damaged objects of c1")).hasCount(0);
+  }
+
+  /** Creates a topic, and returns the object that is the only copy of its first segment. */
+  private static Path offloadSegment() throws IOException, InterruptedException {
+    String topic =
+        """
+        {'name':'old','partitions':1,'segment_bytes':1500,'compression':'none',
+         'configs':{'remote.storage.enable':true,'local.retention.ms':0}}
+        """;
+    console.post("/topic", topic, 201);
+    for (int i = 0; i < 2; i++) {
+      console.post("/events", "{'topic':'old','value':'%s'}".formatted("x".repeat(1000)), 201);
+    }
+    await().until(() -> describeTopic().findValue("remote_bytes").asLong() > 0);
+    String name = "%s/0/%020d.log".formatted(describeTopic().required("topic_id").asString(), 0);
+    try (Stream<Path> files = Files.walk(console.server().directory().resolve("bucket"))) {
+      return files.filter(file -> file.toString().contains(name)).max(naturalOrder()).orElseThrow();
+    }
+  }
+
+  private static JsonNode describeTopic() throws IOException, InterruptedException {
+    return console.api().get("/topic/old").expect(200);
   }
 
   @Test
