@@ -300,11 +300,7 @@ final class Wiring {
             nodes ->
                 securitySetup.replicateTokens(nodes, configuration.get(Settings.MAX_VIEW_AGE)));
 
-    // Load the native codecs in the background. Only requests that need a codec wait for it.
-    Thread.ofPlatform()
-        .daemon()
-        .name("codecs")
-        .start(() -> LOG.debug("available codecs: {}", Compression.available()));
+    preloadCodecs();
     KafkaServerSetup kafka =
         KafkaServerSetup.start(
             kafkaConfig,
@@ -320,6 +316,14 @@ final class Wiring {
     http.serve(services);
     deployment.nodes().ifPresent(nodes -> nodes.setServing(true));
     return new Wiring(deployment, services, http, kafka, securitySetup, settings.bucket());
+  }
+
+  /** Loads the native codecs in the background. Only requests that need a codec wait for it. */
+  private static void preloadCodecs() {
+    Thread.ofPlatform()
+        .daemon()
+        .name("codecs")
+        .start(() -> LOG.debug("available codecs: {}", Compression.available()));
   }
 
   int port() {
