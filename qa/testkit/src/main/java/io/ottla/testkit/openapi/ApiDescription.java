@@ -15,6 +15,9 @@ public final class ApiDescription {
   /** The ids of the operations whose examples fail on a single server without a bucket. */
   public static final Set<String> NEED_BUCKET_OR_NODES =
       Set.of(
+          "initializeBucket",
+          "listBackupOwners",
+          "retireBackupOwner",
           "listBackups",
           "backUpCluster",
           "restoreBackup",
