@@ -70,8 +70,9 @@ final class Http2Connections extends HTTP2ServerConnectionFactory {
 
   /**
    * Closes the connection of a client that keeps sending frames while it does not read. Jetty
-   * continues to parse, and queues each window update and each reply until its write completes. The
-   * data of open streams is left to {@link MeteredFlowControl}. Thread-safe.
+   * continues to parse as long as it has input, and queues each window update and each reply until
+   * its write completes. The data of open streams is left to {@link MeteredFlowControl}.
+   * Thread-safe.
    */
   private static final class BlockedWriteLimit implements HTTP2Session.FrameListener {
     private final AbstractEndPoint endPoint;

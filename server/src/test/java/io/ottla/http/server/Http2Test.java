@@ -36,6 +36,7 @@ import io.ottla.testkit.HangTimeout;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -372,7 +373,7 @@ class Http2Test {
   }
 
   @Test
-  void disconnectsClientThatSendsFramesButDoesNotRead() throws IOException {
+  void disconnectsClientThatKeepsSendingFramesWhileAWriteIsBlocked() throws IOException {
     try (RawHttp2 http = connect()) {
       http.send(RawHttp2.windowUpdate(0, 1 << 30));
       for (int stream = 1; stream < 20; stream += 2) {
@@ -381,7 +382,28 @@ class Http2Test {
       }
 
       // Each of these stays in the heap until the server can write again.
-      await().until(() -> !http.send(windowUpdates(1_000)));
+      Thread.startVirtualThread(
+          () -> {
+            boolean isOpen = true;
+            while (isOpen) {
+              isOpen = http.send(windowUpdates(1_000));
+            }
+          });
+
+      // If Jetty runs out of input during a blocked write, it reads no more until that write ends.
+      // So the client reads slowly, which ends each write and lets the next one block.
+      await().until(() -> isClosedAfterOneFrame(http));
+    }
+  }
+
+  private static boolean isClosedAfterOneFrame(RawHttp2 http) throws IOException {
+    try {
+      assertThat(http.read(_ -> true).type()).isNotEqualTo(GOAWAY);
+      return false;
+    } catch (SocketTimeoutException e) {
+      throw e;
+    } catch (IOException e) {
+      return true;
     }
   }
 
