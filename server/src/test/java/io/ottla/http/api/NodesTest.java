@@ -184,7 +184,10 @@ class NodesTest {
             "changed offset.reset",
             "changed group.delete",
             "changed topic.delete");
-    assertThat(appender.list)
+    // The servers of other tests in this process write to the same logger.
+    assertThat(List.copyOf(appender.list))
+        .filteredOn(
+            line -> line.getKeyValuePairs().stream().anyMatch(pair -> "audited".equals(pair.value)))
         .map(line -> line.getMessage() + " " + line.getKeyValuePairs().getFirst().value)
         .containsExactlyElementsOf(NODE_IDS.stream().flatMap(_ -> expected.stream()).toList());
   }
