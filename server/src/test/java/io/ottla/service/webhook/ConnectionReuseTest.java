@@ -130,11 +130,13 @@ class ConnectionReuseTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "HTTP/1.1 408 Timeout|Content-Length: 0||"})
-  void connectionThatTheEndpointClosedWhileIdleFailsNoAttempt(String lastBytes) throws IOException {
+  void connectionThatTheEndpointClosedWhileIdleFailsNoAttempt(String lastBytes)
+      throws IOException, InterruptedException {
     post(webhook);
     try (Socket idle = endpoint.connections.getFirst()) {
       ScriptedEndpoint.write(idle, lastBytes);
     }
+    endpoint.awaitEnd(0);
 
     assertThat(post(webhook).status()).isEqualTo(204);
     assertThat(endpoint.connectionsOfRequests()).containsExactly(0, 1);

@@ -31,6 +31,7 @@ final class ScriptedEndpoint implements AutoCloseable {
   final List<Socket> connections = new CopyOnWriteArrayList<>();
   final List<Request> requests = new CopyOnWriteArrayList<>();
   private final Queue<String> responses = new ConcurrentLinkedQueue<>();
+  private final List<Thread> readers = new CopyOnWriteArrayList<>();
   private final ServerSocket server;
 
   /**
@@ -69,6 +70,11 @@ final class ScriptedEndpoint implements AutoCloseable {
     return requests.stream().map(Request::connection).toList();
   }
 
+  /** Blocks until a connection has ended. A closed socket stays open while a thread reads it. */
+  void awaitEnd(int connection) throws InterruptedException {
+    readers.get(connection).join();
+  }
+
   static void write(Socket socket, String text) throws IOException {
     socket.getOutputStream().write(text.replace("|", "\r\n").getBytes(ISO_8859_1));
   }
@@ -79,7 +85,9 @@ final class ScriptedEndpoint implements AutoCloseable {
         Socket socket = server.accept();
         int number = connections.size();
         connections.add(socket);
-        Thread.startVirtualThread(() -> serve(socket, number));
+        Thread reader = Thread.ofVirtual().unstarted(() -> serve(socket, number));
+        readers.add(reader);
+        reader.start();
       }
     } catch (IOException e) {
       // The test has closed the endpoint.
