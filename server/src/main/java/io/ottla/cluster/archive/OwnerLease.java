@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
  * A cluster's statement that it uses a backup (decision 115). It is an empty object. Immutable.
  *
  * <pre>{@code
- * owner/<owner>-<generation>-<expiresAtMs>[-fenced]
+ * owner/<owner>-<generation>-<expiresAtMs>-<writer, or "fenced">
  * }</pre>
  *
  * <p>Expiry shows only that the owner may have stopped. The lease protects the owner's segments
@@ -18,15 +18,15 @@ import java.util.regex.Pattern;
  * @param owner the internal id of the cluster, which a restore changes and a clone keeps
  * @param generation the owner's offloaded segments have at most this generation
  * @param expiresAtMs by the owner's wall clock, in epoch milliseconds
- * @param isFenced whether the owner only reads the backup, because another cluster writes it
+ * @param writer the {@link BackupManifest#writer} of the owner's next manifest. Empty if the owner
+ *     only reads the backup, because another cluster writes it
  */
-public record OwnerLease(UUID owner, long generation, long expiresAtMs, boolean isFenced) {
+public record OwnerLease(UUID owner, long generation, long expiresAtMs, Optional<UUID> writer) {
   static final String PREFIX = "owner/";
 
+  private static final String ID = "([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})";
   private static final Pattern KEY =
-      Pattern.compile(
-          PREFIX
-              + "([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})-(\\d{1,13})-(\\d{1,15})(-fenced)?");
+      Pattern.compile(PREFIX + ID + "-(\\d{1,13})-(\\d{1,15})-(?:" + ID + "|fenced)");
 
   /** Returns the lease that a key stands for, or empty for any other key. */
   static Optional<OwnerLease> parse(String key) {
@@ -37,12 +37,17 @@ public record OwnerLease(UUID owner, long generation, long expiresAtMs, boolean 
                 UUID.fromString(match.group(1)),
                 Long.parseLong(match.group(2)),
                 Long.parseLong(match.group(3)),
-                match.group(4) != null))
+                Optional.ofNullable(match.group(4)).map(UUID::fromString)))
         : Optional.empty();
   }
 
   String key() {
-    return PREFIX + owner + "-" + generation + "-" + expiresAtMs + (isFenced ? "-fenced" : "");
+    String suffix = writer.map(UUID::toString).orElse("fenced");
+    return PREFIX + owner + "-" + generation + "-" + expiresAtMs + "-" + suffix;
+  }
+
+  public boolean isFenced() {
+    return writer.isEmpty();
   }
 
   public boolean isValidAt(long nowMs) {
@@ -51,7 +56,7 @@ public record OwnerLease(UUID owner, long generation, long expiresAtMs, boolean 
 
   /** Returns whether the cluster with this id wrote the lease while it wrote the backup. */
   public boolean isOfWriter(UUID clusterId) {
-    return owner.equals(clusterId) && !isFenced;
+    return owner.equals(clusterId) && !isFenced();
   }
 
   /** Returns whether the object with this key may be an offloaded segment of the owner. */

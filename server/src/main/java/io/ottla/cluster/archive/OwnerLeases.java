@@ -8,6 +8,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 
 /** Reads and writes the {@link OwnerLease}s of a backup. Thread-safe. */
 public record OwnerLeases(ClusterArchive archive) {
@@ -42,6 +43,19 @@ public record OwnerLeases(ClusterArchive archive) {
         .max(
             Comparator.comparingLong(OwnerLease::generation)
                 .thenComparingLong(OwnerLease::expiresAtMs));
+  }
+
+  /**
+   * Returns the writers that can have created the newest manifest: those of the leases with the
+   * highest generation. Empty if no writer has a lease.
+   */
+  public List<UUID> lastWriters() throws IOException {
+    List<OwnerLease> leases = list();
+    long generation = ofLastWriter(leases).map(OwnerLease::generation).orElse(0L);
+    return leases.stream()
+        .filter(lease -> lease.generation() == generation)
+        .flatMap(lease -> lease.writer().stream())
+        .toList();
   }
 
   /** Creates a lease, unless it exists. */

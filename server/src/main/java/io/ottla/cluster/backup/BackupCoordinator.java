@@ -230,7 +230,7 @@ final class BackupCoordinator {
     }
     checkedWhileFailingAtMs = nowMs;
     BackupManifest newest = current.writer().base().orElse(null);
-    if (newest != null) {
+    if (newest != null && !current.writer().isNewestCorrupt()) {
       long mark = lowWaterMarkAfter(retryInterval, newest, current).orElse(0);
       if (mark > newest.lowWaterMark()) {
         recollectAtMs = 0; // Set first, because the manifest may be committed by a later round.

@@ -74,6 +74,9 @@ final class BackupSession {
     this.reserve = new SpaceReserve(writer.archive());
     this.cuts = new ConsistentCuts(participants);
     continuedCut().forEach(cut -> groups.add(new GroupBackup(cut.group(), Optional.of(cut))));
+    if (writer.isNewestCorrupt()) {
+      restartFromSnapshots(); // Segments may be offloaded to objects that only that manifest lists.
+    }
   }
 
   ManifestWriter writer() {

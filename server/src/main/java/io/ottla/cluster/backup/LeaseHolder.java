@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  * manifest is still the writer's, creates the next lease, and deletes the previous one. Confined to
  * the coordinator's thread.
  *
- * <p>Invariants: the cluster always has a lease from before its first manifest on, and the lease
+ * <p>Invariants: a writer has a lease with its id from before its first manifest on, and the lease
  * covers the generations of a snapshot before a manifest references it.
  */
 final class LeaseHolder {
@@ -45,8 +45,8 @@ final class LeaseHolder {
             * Math.max(RENEWAL_INTERVAL.toMillis(), settings.backupInterval().toMillis());
   }
 
-  private boolean isDue(boolean isFenced) {
-    return current.filter(lease -> lease.isFenced() == isFenced).isEmpty()
+  private boolean isDue(Optional<UUID> writer) {
+    return current.filter(lease -> lease.writer().equals(writer)).isEmpty()
         || host.clock().millis() - renewedAtMs >= RENEWAL_INTERVAL.toMillis();
   }
 
@@ -54,9 +54,9 @@ final class LeaseHolder {
    * Renews the lease if that is due. Ends the writer instead if the backup is no longer its own.
    */
   void renewIfDue(ManifestWriter writer) throws IOException {
-    if (isDue(false)) {
+    if (isDue(Optional.of(writer.id()))) {
       writer.requireNoOtherWriter();
-      replace(writer.newestNumber(), false, durationMs);
+      replace(writer.newestNumber(), Optional.of(writer.id()), durationMs);
     }
   }
 
@@ -64,7 +64,7 @@ final class LeaseHolder {
   void coverUploads(ManifestWriter writer) throws IOException {
     if (current.filter(lease -> lease.generation() >= writer.newestNumber()).isEmpty()) {
       writer.requireNoOtherWriter();
-      replace(writer.newestNumber(), false, durationMs);
+      replace(writer.newestNumber(), Optional.of(writer.id()), durationMs);
     }
   }
 
@@ -75,8 +75,10 @@ final class LeaseHolder {
   void renewWhileFenced() {
     long knownManifest = host.view().backupWriters().knownManifest();
     try {
-      if (isDue(true) && knownManifest > 0 && leases.archive().newestNumber() >= knownManifest) {
-        replace(knownManifest, true, durationMs);
+      if (isDue(Optional.empty())
+          && knownManifest > 0
+          && leases.archive().newestNumber() >= knownManifest) {
+        replace(knownManifest, Optional.empty(), durationMs);
       }
     } catch (IOException e) {
       LOG.debug("failed to renew the lease: cluster={}", host.identity().name(), e);
@@ -97,14 +99,15 @@ final class LeaseHolder {
     OwnerLease lease = current.orElse(null);
     try {
       if (lease != null && leases.archive().newestNumber() > 0) {
-        replace(lease.generation(), lease.isFenced(), 0);
+        replace(lease.generation(), lease.writer(), 0);
       }
     } catch (IOException e) {
       LOG.debug("failed to release the lease: cluster={}", host.identity().name(), e);
     }
   }
 
-  private void replace(long generation, boolean isFenced, long validityMs) throws IOException {
+  private void replace(long generation, Optional<UUID> writer, long validityMs) throws IOException {
+    boolean isFenced = writer.isEmpty();
     Optional<OwnerLease> known =
         current.filter(lease -> isOnlyLease && lease.isFenced() == isFenced);
     List<OwnerLease> previous = known.isPresent() ? List.of(known.get()) : listOwn(isFenced);
@@ -113,7 +116,7 @@ final class LeaseHolder {
             host.identity().clusterId(),
             previous.stream().mapToLong(OwnerLease::generation).reduce(generation, Math::max),
             host.clock().wallMs() + validityMs,
-            isFenced);
+            writer);
     isOnlyLease = false;
     leases.create(next);
     current = Optional.of(next);

@@ -5,6 +5,7 @@ import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.DamagedArchiveException;
 import io.ottla.cluster.archive.GroupCut;
 import io.ottla.cluster.archive.ObjectKeys;
+import io.ottla.cluster.archive.OwnerLeases;
 import io.ottla.cluster.archive.SnapshotRef;
 import io.ottla.cluster.archive.WalObject;
 import io.ottla.replication.api.LeaderJournal;
@@ -27,6 +28,7 @@ import java.util.UUID;
  *
  * A writer id is committed to the metadata before it is used, and a cluster continues only a backup
  * whose newest writer it knows. A restore or a clone uses an id that this cluster has never seen.
+ * If the newest manifest is corrupt, the leases say who has written it.
  */
 final class ManifestWriter {
   /** Bounds the metadata if many writers in a row fail before their first manifest. */
@@ -53,6 +55,9 @@ final class ManifestWriter {
    * Whether an operator has taken over, so that {@link #newest} is not of this cluster's history.
    */
   private boolean isForeign;
+
+  /** Whether {@link #newest} precedes a corrupt manifest, and its own writer is unknown. */
+  private boolean hasUnknownBase;
 
   /** A manifest that may or may not have been created. It is repeated before any other. */
   private Optional<BackupManifest> inDoubt = Optional.empty();
@@ -118,31 +123,46 @@ final class ManifestWriter {
       throw writer.fenced(objection.get());
     }
     writer.isForeign = objection.isPresent();
+    writer.hasUnknownBase = writer.hasUnknownWriter(known);
     writer.register(known);
     return writer;
   }
 
-  private Optional<String> findObjection(BackupWriters known) {
+  private Optional<String> findObjection(BackupWriters known) throws IOException {
     if (newestNumber < known.knownManifest()) {
       return Optional.of(
           "it lacks restore points that this cluster wrote, so it may be the wrong bucket, an"
               + " outdated copy or an unmounted directory");
     }
-    if (newest.map(BackupManifest::number).orElse(0L) != newestNumber) {
-      return Optional.of(
-          "its newest manifest, " + ObjectKeys.manifest(newestNumber) + ", is corrupt");
+    if (isNewestCorrupt()) {
+      return hasWrittenNewest(known)
+          ? Optional.empty()
+          : Optional.of(
+              "its newest manifest, %s, is corrupt, and may be that of another server"
+                  .formatted(ObjectKeys.manifest(newestNumber)));
     }
     if (newest.filter(manifest -> manifest.kind() == BackupManifest.Kind.STANDALONE).isPresent()) {
       return Optional.of(
           "it has one-off backups or copies, which would then expire. To keep them, set bucket to"
               + " another location");
     }
-    return newest
-        .filter(manifest -> !known.ids().contains(manifest.writer()))
-        .map(
-            _ ->
-                "it has changes that this cluster lacks, as after a restore elsewhere, a recovery,"
-                    + " or a start from a copied data directory");
+    return hasUnknownWriter(known)
+        ? Optional.of(
+            "it has changes that this cluster lacks, as after a restore elsewhere, a recovery, or a"
+                + " start from a copied data directory")
+        : Optional.empty();
+  }
+
+  private boolean hasUnknownWriter(BackupWriters known) {
+    return newest.filter(manifest -> !known.ids().contains(manifest.writer())).isPresent();
+  }
+
+  /** Decides without reading the manifest. No writer leaves a gap, so a key after one is stray. */
+  private boolean hasWrittenNewest(BackupWriters known) throws IOException {
+    List<UUID> writers = new OwnerLeases(archive).lastWriters();
+    return !writers.isEmpty()
+        && known.ids().containsAll(writers)
+        && archive.lastNumberUpTo(newestNumber - 1) == newestNumber - 1;
   }
 
   private static void requireLeadership(BackupHost host, long term) throws IOException {
@@ -210,6 +230,11 @@ final class ManifestWriter {
     return newestNumber;
   }
 
+  /** Returns whether a corrupt manifest follows {@link #newest}. */
+  boolean isNewestCorrupt() {
+    return newest.map(BackupManifest::number).orElse(0L) != newestNumber;
+  }
+
   /** Returns the newest intact manifest, whoever wrote it. */
   Optional<BackupManifest> newest() {
     return newest;
@@ -217,7 +242,7 @@ final class ManifestWriter {
 
   /** Returns the newest manifest if it is an earlier state of this cluster. */
   Optional<BackupManifest> base() {
-    return isForeign ? Optional.empty() : newest;
+    return isForeign || hasUnknownBase ? Optional.empty() : newest;
   }
 
   /** Returns the newest manifest if this writer wrote it. */
@@ -323,6 +348,7 @@ final class ManifestWriter {
     newestNumber = manifest.number();
     newest = inDoubt;
     isForeign = false;
+    hasUnknownBase = false;
     inDoubt = Optional.empty();
     return newest;
   }

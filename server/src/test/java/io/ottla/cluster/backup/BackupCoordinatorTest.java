@@ -44,6 +44,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -504,6 +505,62 @@ class BackupCoordinatorTest {
     cluster.failOver();
     cluster.participant(1).recordDeletion();
     await().until(() -> !archive.newest().orElseThrow().isLive());
+  }
+
+  private void corruptNewestManifest() throws IOException {
+    String key = archive.directory() + "/" + ObjectKeys.manifest(archive.newestNumber());
+    byte[] bytes = objects.get(key);
+    bytes[bytes.length / 2] ^= 1;
+    objects.overwrite(key, bytes);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+  void ownCorruptManifestIsFollowedBySnapshots(boolean isFirstOfWriter, boolean failsOver)
+      throws IOException {
+    if (isFirstOfWriter) {
+      cluster.failOver();
+      cluster.participant(1).requestSnapshot(1);
+    }
+    cluster.writeAndBackUp();
+    corruptNewestManifest();
+    if (failsOver) {
+      cluster.failOver();
+    } else {
+      cluster.writeToAll();
+      assertThat(cluster.tryRound()).isEmpty();
+    }
+
+    BackupManifest next = cluster.writeAndBackUp();
+
+    assertThat(next.groups()).allMatch(cut -> cut.snapshot().index() == cut.index());
+    assertThat(cluster.coordinator().status().state()).isEqualTo(State.ACTIVE);
+    assertBackedUp(cluster);
+  }
+
+  @Test
+  void corruptManifestOfACloneFencesTheOriginal() throws IOException {
+    cluster.copy(store).writeAndBackUp();
+
+    corruptNewestManifest();
+
+    assertFenced(cluster);
+  }
+
+  @Test
+  void cloneThatAppearsAfterACorruptManifestFencesTheOriginal() throws IOException {
+    corruptNewestManifest();
+    SimulatedCluster clone = cluster.copy(store);
+    List<Runnable> uploads = new ArrayList<>();
+    cluster.executor = uploads::add;
+    cluster.failOver();
+    assertThat(cluster.round()).isEmpty();
+
+    clone.coordinator().runRound(true, true);
+    uploads.forEach(Runnable::run);
+
+    assertFenced(cluster);
+    assertBackedUp(clone);
   }
 
   @Test

@@ -7,16 +7,32 @@ import static io.ottla.http.api.TieredTopic.eventually;
 import static io.ottla.http.api.TieredTopic.range;
 import static io.ottla.http.api.TieredTopic.valuesOf;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.archive.BackupManifest;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.ObjectKeys;
 import io.ottla.cluster.archive.ObjectRef;
 import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.cluster.archive.Snapshot;
+import io.ottla.cluster.backup.ClusterArchiver;
 import io.ottla.cluster.restore.BackupVerifier;
 import io.ottla.cluster.restore.RestoreProgress;
 import io.ottla.http.api.DamagedBucket.Damage;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.authorization.Owner;
+import io.ottla.security.authorization.Permissions;
+import io.ottla.service.transaction.KafkaTransactions;
+import io.ottla.state.datagroup.CommandResult;
+import io.ottla.state.datagroup.CommandResult.TransactionOutcome;
+import io.ottla.state.datagroup.DataCommand;
+import io.ottla.state.datagroup.KafkaBatches;
+import io.ottla.state.metadata.Topic;
+import io.ottla.state.producer.DedupToken;
+import io.ottla.state.transaction.TransactionStep.AddParticipants;
+import io.ottla.state.transaction.TransactionStep.InitProducer;
+import io.ottla.state.transaction.TransactionalId;
 import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -25,6 +41,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
@@ -40,6 +59,7 @@ import tools.jackson.databind.JsonNode;
 @Tag("merge")
 class BucketDamageModelTest {
   private static final int EVENTS = TieredTopic.EVENTS + 2;
+  private static final String ABORT_INDEX = "%020d.abortindex".formatted(TieredTopic.CLOSED_EVENTS);
 
   /** What the damaged object is to the newest restore point. */
   enum Target {
@@ -54,7 +74,15 @@ class BucketDamageModelTest {
     DUE_SEGMENT,
     /** A segment that the snapshot has as a file, and that the WAL offloads. */
     JUST_OFFLOADED_SEGMENT,
-    OFFLOADED_SEGMENT;
+    OFFLOADED_SEGMENT,
+    ABORT_INDEX_OF_ACTIVE_SEGMENT,
+    ABORT_INDEX_OF_CLOSED_SEGMENT,
+    /** An abort index stays on the disks when its segment is offloaded. */
+    ABORT_INDEX_OF_OFFLOADED_SEGMENT;
+
+    boolean isAbortIndex() {
+      return compareTo(ABORT_INDEX_OF_ACTIVE_SEGMENT) >= 0;
+    }
 
     boolean isOnlyCopy() {
       return this == JUST_OFFLOADED_SEGMENT || this == OFFLOADED_SEGMENT;
@@ -81,7 +109,8 @@ class BucketDamageModelTest {
     var random = new Random(seed + 31L * target.name().hashCode() + damage.name().hashCode());
     String topicId = writeHistory(target);
     int baseOffset = target == Target.ACTIVE_SEGMENT ? 30 : 10 * random.nextInt(3);
-    String key = chooseObject(target, "%s/0/%020d.log".formatted(topicId, baseOffset), random);
+    String segment = "%s/0/%020d.log".formatted(topicId, baseOffset);
+    String key = chooseObject(target, target.isAbortIndex() ? ABORT_INDEX : segment, random);
     bucket.damage(damage, key, random.nextInt(bucket.objects.get(key).length));
 
     var settings = bucket.settings().withScrubInterval(Duration.ofMillis(200));
@@ -133,6 +162,9 @@ class BucketDamageModelTest {
               assertThat(valuesOf(new TieredTopic(api, "t").read("offset=0")))
                   .isEqualTo(surviving));
       assertRestorable(api, "t", surviving);
+      if (target.isAbortIndex()) {
+        assertRestorable(api, "other", range(0, TieredTopic.EVENTS));
+      }
     }
   }
 
@@ -141,14 +173,13 @@ class BucketDamageModelTest {
     try (var server = DamagedBucket.create(directory, bucket.settings())) {
       Api api = server.api();
       TieredTopic.create(api, "other");
+      if (target.isAbortIndex()) {
+        writeAbortIndex(server, target);
+      }
       TieredTopic topic = TieredTopic.create(api, "t");
       awaitSnapshot(server, topic, 4);
       if (target.isOnlyCopy()) {
-        api.send(
-                "PATCH",
-                "/topic/t",
-                "{\"configs\":{\"remote.storage.enable\":true,\"local.retention.ms\":0}}")
-            .ok(200);
+        enableOffloading(api, "t");
         topic.awaitOffloaded();
       }
       if (target == Target.OFFLOADED_SEGMENT) {
@@ -162,7 +193,70 @@ class BucketDamageModelTest {
     }
   }
 
-  private String chooseObject(Target target, String segmentName, Random random) throws IOException {
+  private static void enableOffloading(Api api, String topic) {
+    api.send(
+            "PATCH",
+            "/topic/" + topic,
+            "{\"configs\":{\"remote.storage.enable\":true,\"local.retention.ms\":0}}")
+        .ok(200);
+  }
+
+  /** Aborts a transaction in the last segment of the other topic, and waits for its snapshot. */
+  private static void writeAbortIndex(EmbeddedDeployment server, Target target) {
+    abortTransaction(server, "-1");
+    if (target != Target.ABORT_INDEX_OF_ACTIVE_SEGMENT) {
+      abortTransaction(server, "\"%s\"".formatted("x".repeat(1000))); // Begins a new segment.
+    }
+    boolean isOffloaded = target == Target.ABORT_INDEX_OF_OFFLOADED_SEGMENT;
+    if (isOffloaded) {
+      enableOffloading(server.api(), "other");
+    }
+    ClusterArchiver archiver = DamagedBucket.archiverOf(server);
+    eventually(
+        () -> {
+          archiver.requestSnapshot(1);
+          List<String> names =
+              archiver.committedSnapshot(1).stream()
+                  .flatMap(snapshot -> snapshot.partitions().stream())
+                  .flatMap(partition -> partition.files().stream())
+                  .map(Snapshot.StoredFile::name)
+                  .toList();
+          assertThat(names).contains(ABORT_INDEX);
+          assertThat(names.contains("%020d.log".formatted(TieredTopic.CLOSED_EVENTS)))
+              .isEqualTo(!isOffloaded);
+        });
+  }
+
+  /** Writes one event to the other topic in a Kafka transaction, which a new producer aborts. */
+  private static void abortTransaction(EmbeddedDeployment server, String value) {
+    ServingCluster cluster = server.deployment().onlineClusters().getFirst();
+    KafkaTransactions transactions = server.services().kafkaTransactions(Permissions.ALL);
+    Topic topic = cluster.view().topic("other").orElseThrow();
+    var init =
+        new InitProducer(Owner.ANONYMOUS, Optional.empty(), KafkaTransactions.MAX_TIMEOUT_MS);
+    TransactionalId created = awaitId(() -> transactions.initProducer(cluster, "id", init));
+    var begin = new AddParticipants(created.producer(), new TreeSet<>(Set.of(1)), true);
+    TransactionalId id = awaitId(() -> transactions.addParticipants(cluster, "id", begin));
+    var append =
+        new DataCommand.Append(
+            topic.id(),
+            0,
+            KafkaBatches.transactional(id.producer().producerId(), id.producer().epoch(), 0, value),
+            Optional.of(new DedupToken.OfBatch(false, id.transactionNumber(), Owner.ANONYMOUS)));
+    assertThat(cluster.dataGroup(topic, 0).accumulator().submitAndAwait(List.of(append)))
+        .isEqualTo(CommandResult.DONE);
+    var _ = awaitId(() -> transactions.initProducer(cluster, "id", init));
+  }
+
+  /** Repeats a request while the previous transaction is still ending. */
+  private static TransactionalId awaitId(Supplier<ServiceResult<TransactionOutcome>> request) {
+    return await()
+        .until(
+            () -> request.get().toOptional().flatMap(TransactionOutcome::id), Optional::isPresent)
+        .orElseThrow();
+  }
+
+  private String chooseObject(Target target, String fileName, Random random) throws IOException {
     ClusterArchive archive = ClusterArchive.list(bucket.objects).getFirst();
     BackupManifest newest = archive.newest().orElseThrow();
     try (RestorePoint point = RestorePoint.load(archive, newest)) {
@@ -174,26 +268,19 @@ class BucketDamageModelTest {
                 case WAL -> objects.filter(key -> key.startsWith("wal/"));
                 case SNAPSHOT -> objects.filter(ObjectKeys::isDocument);
                 case CHECKPOINT -> objects.filter(key -> key.contains(".checkpoint-"));
-                default -> objects.filter(key -> key.contains(segmentName));
+                default -> objects.filter(key -> key.contains(fileName));
               })
               .toList();
       return archive.directory() + "/" + keys.get(random.nextInt(keys.size()));
     }
   }
 
-  /**
-   * Returns the status once a scrub has ended, and all that can be repaired is. A corrupt newest
-   * manifest could be another server's, so it fences the backup until an operator takes over.
-   */
+  /** Returns the status once a scrub has ended, and all that can be repaired is. */
   private static JsonNode awaitScrubAndRepair(Api api) {
     eventually(
         () -> {
           JsonNode status = status(api);
-          if (status.required("state").asString().equals("fenced")) {
-            assertThat(status.required("error").asString()).contains("manifest", "--take-over");
-            backUp(api, "\"take_over\":true").ok(200);
-          }
-          assertThat(status.required("checked_at").isNull()).isFalse();
+          assertThat(status.required("checked_at").isNull()).as("%s", status).isFalse();
         });
     eventually(
         () -> {
