@@ -180,7 +180,10 @@ public record RestorePoint(
     return groups.contains(group) && index > manifest.groups().get(group).snapshot().index();
   }
 
-  /** Reads the snapshots, and returns all objects of this restore point except the manifests. */
+  /**
+   * Reads the snapshots, and returns all objects of this restore point except the manifests, always
+   * in the same order.
+   */
   public List<ObjectRef> objects() throws IOException {
     Set<ObjectRef> objects = new LinkedHashSet<>();
     for (GroupCut group : manifest.groups()) {

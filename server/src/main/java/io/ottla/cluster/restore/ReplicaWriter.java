@@ -28,7 +28,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 
@@ -77,7 +76,7 @@ final class ReplicaWriter {
                 request.counters().term(),
                 ReplayMemory.of(freeStateBytes, replicasPerGroup))) {
       requireSpace(point, groups);
-      var scope = new RestoreScope(Optional.empty(), Set.copyOf(request.damagedKeys()), List.of());
+      var scope = RestoreScope.ofDamagedBits(request.damagedBits(), point);
       replay.load(
           groups.stream().map(GroupSpec::number).collect(Collectors.toSet()), scope, progress);
       replay.fenceTransactionalIds();

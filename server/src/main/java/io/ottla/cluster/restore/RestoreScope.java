@@ -4,20 +4,22 @@ import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.EventRange;
 import io.ottla.cluster.archive.GroupCut;
 import io.ottla.cluster.archive.ObjectRef;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.Snapshot;
 import io.ottla.cluster.restore.SnapshotFiles.StoredSegment;
-import io.ottla.platform.result.ErrorCode;
 import io.ottla.state.datagroup.CheckpointedLog;
-import io.ottla.state.metadata.BackupDamage;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.storage.segment.SegmentSalvage;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Collectors;
 
 /**
  * The segments that a restore takes from a backup; see decision 114. Immutable.
@@ -34,6 +36,28 @@ public record RestoreScope(
   /** Returns a scope that requires the segments of only these topics. */
   public static RestoreScope of(Set<UUID> topics) {
     return new RestoreScope(Optional.of(topics), Set.of(), List.of());
+  }
+
+  /** Returns the scope with all topics, and with the result of {@link #damagedBits}. */
+  static RestoreScope ofDamagedBits(List<Long> words, RestorePoint point) throws IOException {
+    List<ObjectRef> objects = words.isEmpty() ? List.of() : point.objects();
+    Set<String> keys =
+        BitSet.valueOf(words.stream().mapToLong(Long::longValue).toArray()).stream()
+            .mapToObj(index -> objects.get(index).key())
+            .collect(Collectors.toSet());
+    return new RestoreScope(Optional.empty(), keys, List.of());
+  }
+
+  /**
+   * Returns the damaged keys in a form that fits into a request: the words of a {@link BitSet}
+   * whose bit i stands for element i of {@link RestorePoint#objects}.
+   */
+  public List<Long> damagedBits(SelectedBackup backup) {
+    BitSet bits = new BitSet();
+    for (int i = 0; i < backup.objects().size(); i++) {
+      bits.set(i, damagedKeys.contains(backup.objects().get(i).key()));
+    }
+    return Arrays.stream(bits.toLongArray()).boxed().toList();
   }
 
   boolean includes(UUID topicId) {
@@ -75,12 +99,6 @@ public record RestoreScope(
           examined.add(object.sizeBytes());
         }
       }
-    }
-    if (keys.size() > BackupDamage.MAX_OBJECTS) {
-      throw new RestoreRejectedException(
-          ErrorCode.DAMAGED_BACKUP,
-          "%s segments are damaged, and a restore accepts at most %s: restore fewer topics at a time"
-              .formatted(keys.size(), BackupDamage.MAX_OBJECTS));
     }
     return new RestoreScope(topics, keys, EventRange.merge(ranges));
   }
