@@ -2,14 +2,11 @@ package io.ottla.cluster.archive;
 
 import io.ottla.platform.concurrent.ParallelIo;
 import io.ottla.platform.disk.Disk;
-import io.ottla.platform.disk.DiskFile;
 import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.api.ReplicatedState.PinnedFile;
 import io.ottla.state.datagroup.PartitionMetadata;
-import io.ottla.storage.bucket.Content;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -21,7 +18,6 @@ import java.util.function.LongConsumer;
 /** Writes the files of a snapshot into a broker directory. Thread-safe. */
 public final class SnapshotDownload {
   private static final int PARALLEL_DOWNLOADS = 8;
-  private static final int BUFFER_BYTES = 256 * 1024;
 
   private SnapshotDownload() {}
 
@@ -44,20 +40,20 @@ public final class SnapshotDownload {
    */
   public static void writeFiles(
       ClusterArchive archive,
+      FileDownloader downloader,
       Snapshot snapshot,
       Checkpoint checkpoint,
       Disk disk,
       Path brokerDirectory,
       LongConsumer onBytes)
       throws IOException {
-    Map<FileName, Content.Source> sources = new HashMap<>();
+    Map<FileName, String> metadata = new HashMap<>();
+    Map<FileName, ObjectRef> objects = new HashMap<>();
     for (Snapshot.StoredPartition partition : snapshot.partitions()) {
       Path directory = Path.of(partition.directory());
-      byte[] metadata = partition.metadata().getBytes(StandardCharsets.UTF_8);
-      sources.put(
-          new FileName(directory, PartitionMetadata.FILE_NAME), Content.of(metadata).source());
+      metadata.put(new FileName(directory, PartitionMetadata.FILE_NAME), partition.metadata());
       for (Snapshot.StoredFile file : partition.files()) {
-        sources.put(new FileName(directory, file.name()), () -> archive.open(file.object()));
+        objects.put(new FileName(directory, file.name()), file.object());
       }
     }
     Set<Path> directories = new HashSet<>();
@@ -75,39 +71,26 @@ public final class SnapshotDownload {
         checkpoint.files(),
         PARALLEL_DOWNLOADS,
         file -> {
-          try (InputStream in =
-                  sources
-                      .getOrDefault(FileName.of(file.path()), InputStream::nullInputStream)
-                      .open();
-              DiskFile out =
-                  disk.open(brokerDirectory.resolve(file.path()), Disk.OpenMode.CREATE)) {
-            if (copy(in, out, file.lengthBytes(), onBytes) < file.lengthBytes()) {
-              throw new DamagedArchiveException(
-                  snapshot.checkpoint().key(), "references the incomplete file " + file.path());
-            }
-            out.force();
+          var name = FileName.of(file.path());
+          var target =
+              new FileDownloader.Target(
+                  disk,
+                  brokerDirectory.resolve(file.path()),
+                  file.lengthBytes(),
+                  snapshot.checkpoint().key(),
+                  onBytes);
+          ObjectRef object = objects.get(name);
+          if (object == null) {
+            var _ =
+                target.write(
+                    new ByteArrayInputStream(
+                        metadata.getOrDefault(name, "").getBytes(StandardCharsets.UTF_8)));
+          } else {
+            downloader.download(archive, object, target);
           }
         });
     for (Path directory : directories) {
       disk.forceDirectory(directory);
     }
-  }
-
-  /**
-   * Reads the whole stream, so that its hash is checked, and returns the number of bytes written.
-   */
-  private static long copy(InputStream in, DiskFile out, long limitBytes, LongConsumer onBytes)
-      throws IOException {
-    byte[] buffer = new byte[Math.clamp(limitBytes, 1024, BUFFER_BYTES)];
-    long positionBytes = 0;
-    for (int count = in.read(buffer); count >= 0; count = in.read(buffer)) {
-      int wanted = (int) Math.min(count, limitBytes - positionBytes);
-      if (wanted > 0) {
-        out.write(ByteBuffer.wrap(buffer, 0, wanted), positionBytes);
-        positionBytes += wanted;
-        onBytes.accept(wanted);
-      }
-    }
-    return positionBytes;
   }
 }

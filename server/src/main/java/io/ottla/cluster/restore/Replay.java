@@ -109,7 +109,7 @@ final class Replay implements AutoCloseable {
             .filter(range -> point.isReplayed(groups, range.group(), range.lastIndex()))
             .mapToLong(WalObject.Range::sizeBytes)
             .sum();
-    scratch.requireSpace(snapshotBytes + walBytes);
+    scratch.requireSpaceForDownloads(snapshotBytes + walBytes);
 
     var downloaded = new ProgressCounter(progress, "downloading snapshots", snapshotBytes);
     var openFiles = new OpenFileCache(MAX_OPEN_FILES, RemoteLogStore.uncached(archive::open));
@@ -213,7 +213,13 @@ final class Replay implements AutoCloseable {
     var files = new SnapshotFiles(point.archive(), snapshot, scope);
     Checkpoint checkpoint = files.withoutReplacedFiles(point.archive().checkpoint(snapshot));
     SnapshotDownload.writeFiles(
-        point.archive(), snapshot, checkpoint, scratch.disk(), directory, downloaded::add);
+        point.archive(),
+        scratch.downloader(),
+        snapshot,
+        checkpoint,
+        scratch.disk(),
+        directory,
+        downloaded::add);
     if (scope.equals(RestoreScope.ALL) || checkpoint.files().isEmpty()) {
       return checkpoint.stateBytes();
     }

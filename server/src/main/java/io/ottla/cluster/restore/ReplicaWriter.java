@@ -2,12 +2,11 @@ package io.ottla.cluster.restore;
 
 import static java.util.Objects.requireNonNull;
 
-import io.ottla.cluster.archive.ClusterArchive;
+import io.ottla.cluster.archive.FileDownloader;
 import io.ottla.cluster.archive.ObjectRef;
 import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.platform.disk.Disk;
-import io.ottla.platform.disk.DiskFile;
 import io.ottla.platform.disk.FileLinker;
 import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.api.GroupSpec;
@@ -18,11 +17,8 @@ import io.ottla.state.metadata.BackupDamage;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataResult;
 import io.ottla.state.metadata.Queue;
-import io.ottla.storage.bucket.ObjectStore;
 import io.ottla.storage.segment.RemoteSegment;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
@@ -36,22 +32,20 @@ import java.util.stream.Collectors;
  * and then copied to its local members. Single use; not thread-safe.
  */
 final class ReplicaWriter {
-  private static final int BUFFER_BYTES = 1 << 20;
-
   private final StageRestore request;
-  private final ClusterArchive archive;
+  private final RestorePoint point;
   private final ScratchDirectory scratch;
   private final IntFunction<ScratchDirectory> brokerDirectories;
   private final RestoreProgress progress;
 
   ReplicaWriter(
       StageRestore request,
-      ObjectStore store,
+      RestorePoint point,
       ScratchDirectory scratch,
       IntFunction<ScratchDirectory> brokerDirectories,
       RestoreProgress progress) {
     this.request = request;
-    this.archive = new ClusterArchive(store, request.identity().name(), request.archiveId());
+    this.point = point;
     this.scratch = scratch;
     this.brokerDirectories = brokerDirectories;
     this.progress = progress;
@@ -68,14 +62,13 @@ final class ReplicaWriter {
             .filter(group -> !localMembers(group).isEmpty())
             .toList();
     int replicasPerGroup = localMembers(groups.getLast()).size();
-    try (RestorePoint point = RestorePoint.load(archive, archive.manifest(request.restorePoint()));
-        Replay replay =
-            new Replay(
-                point,
-                scratch,
-                request.counters().term(),
-                ReplayMemory.of(freeStateBytes, replicasPerGroup))) {
-      requireSpace(point, groups);
+    try (Replay replay =
+        new Replay(
+            point,
+            scratch,
+            request.counters().term(),
+            ReplayMemory.of(freeStateBytes, replicasPerGroup))) {
+      requireSpace(groups);
       var scope = RestoreScope.ofDamagedBits(request.damagedBits(), point);
       replay.load(
           groups.stream().map(GroupSpec::number).collect(Collectors.toSet()), scope, progress);
@@ -92,7 +85,8 @@ final class ReplicaWriter {
   }
 
   /** The replay needs space for only one replica, and would fail after hours. */
-  private void requireSpace(RestorePoint point, List<GroupSpec> groups) throws IOException {
+  private void requireSpace(List<GroupSpec> groups) throws IOException {
+    scratch.disk().createDirectories(scratch.path());
     var space = new RestoreSpace(scratch.disk(), scratch.reserve());
     for (GroupSpec group : groups) {
       long sizeBytes = RestoreSpace.replicaBytes(point, group.number(), request.from().isPresent());
@@ -101,6 +95,9 @@ final class ReplicaWriter {
         scratch.disk().createDirectories(parent);
         space.add(parent, sizeBytes);
       }
+    }
+    if (scratch.keptBytes() > 0) {
+      space.add(requireNonNull(scratch.path().getParent()), -scratch.keptBytes());
     }
     space.require();
   }
@@ -149,12 +146,19 @@ final class ReplicaWriter {
     if (request.from().isPresent() && !replica.offloadedSegments().isEmpty()) {
       long totalBytes =
           replica.offloadedSegments().stream().mapToLong(RemoteSegment::logBytes).sum();
-      scratch.requireSpace(totalBytes);
+      scratch.requireSpaceForDownloads(totalBytes);
       var downloaded =
           new ProgressCounter(
               progress, "downloading offloaded segments of group " + group.number(), totalBytes);
       replica.downloadOffloadedSegments(
-          (object, sizeBytes, file) -> download(object, sizeBytes, file, downloaded));
+          (object, sizeBytes, file) ->
+              scratch
+                  .downloader()
+                  .download(
+                      point.archive(),
+                      ObjectRef.of(object),
+                      new FileDownloader.Target(
+                          scratch.disk(), file, sizeBytes, object.key(), downloaded::add)));
     }
     Disk disk = scratch.disk();
     byte[] state = replica.state();
@@ -176,21 +180,6 @@ final class ReplicaWriter {
             written.add(sizeBytes);
           };
       bootstrap(broker, group, replay, replica.copyTo(directory.path(), linker), state);
-    }
-  }
-
-  private void download(
-      RemoteSegment segment, long sizeBytes, Path path, ProgressCounter downloaded)
-      throws IOException {
-    try (InputStream in = archive.open(ObjectRef.of(segment));
-        DiskFile file = scratch.disk().open(path, Disk.OpenMode.CREATE)) {
-      for (long positionBytes = 0; positionBytes < sizeBytes; positionBytes += BUFFER_BYTES) {
-        byte[] bytes = in.readNBytes((int) Math.min(BUFFER_BYTES, sizeBytes - positionBytes));
-        file.write(ByteBuffer.wrap(bytes), positionBytes);
-        downloaded.add(bytes.length);
-      }
-      in.transferTo(OutputStream.nullOutputStream()); // The last byte triggers the hash check.
-      file.force();
     }
   }
 

@@ -2,6 +2,7 @@ package io.ottla.cluster.restore;
 
 import io.ottla.cluster.api.PeerQueries;
 import io.ottla.cluster.archive.ClusterArchive;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.cluster.restore.StageRestore.CancelRestore;
@@ -38,13 +39,15 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>{@code
  * <first data-dir>/.restore/<cluster id>/replay/   one copy of each group, during the replay
+ * <first data-dir>/.restore/downloads/             see KeptDownloads
  * <data-dir>/.restore/<cluster id>/broker-k/       renamed when the cluster is created
  * }</pre>
  *
  * <h2>Invariants</h2>
  *
  * Only complete directories are installed, and at most once. All others are deleted: after a
- * failure or cancellation, when the controller stops asking for them, and at startup.
+ * failure or cancellation, when the controller stops asking for them, and at startup. The downloads
+ * of a failed restore outlast that.
  *
  * <h2>Threads</h2>
  *
@@ -54,11 +57,13 @@ import org.slf4j.LoggerFactory;
 public final class RestoreStaging implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RestoreStaging.class);
   private static final String DIRECTORY = ".restore";
+  private static final String DOWNLOADS = "downloads";
   private static final Duration ABANDON_TIMEOUT = Duration.ofMinutes(10);
   private static final Duration STATUS_WAIT = Duration.ofMillis(200);
 
   private final Disk disk;
   private final List<ScratchDirectory> roots;
+  private final KeptDownloads downloads;
   private final Optional<Bucket> bucket;
   private final LongSupplier freeStateBytes;
 
@@ -83,13 +88,15 @@ public final class RestoreStaging implements AutoCloseable {
         dataDirectories.stream()
             .map(directory -> new ScratchDirectory(disk, reserve, directory.resolve(DIRECTORY)))
             .toList();
+    this.downloads = new KeptDownloads(disk, roots.getFirst().path().resolve(DOWNLOADS));
     this.bucket = bucket;
     this.freeStateBytes = freeStateBytes;
   }
 
   /** Deletes the files of interrupted restores, and accepts requests from the controller. */
   public void start(PeerQueries peers) {
-    roots.forEach(this::delete);
+    roots.forEach(this::deleteExceptDownloads);
+    downloads.expireLater();
     peers.registerHandler(StageRestore.class, this::stage);
     peers.registerHandler(
         CancelRestore.class,
@@ -108,11 +115,30 @@ public final class RestoreStaging implements AutoCloseable {
                 "the server has no bucket: start it with --bucket, or restore with --from"));
   }
 
-  /** Replays all groups of a backup, in a directory that the next startup empties. */
+  /**
+   * Replays all groups of a backup, in a directory that the next startup empties. The caller must
+   * then call {@link #endRestore}, also after a failure.
+   */
   public ReplayedCluster replay(SelectedBackup backup, RestoreScope scope, RestoreProgress progress)
       throws IOException {
     return ReplayedCluster.open(
-        backup, scope, roots.getFirst(), freeStateBytes.getAsLong(), progress);
+        backup,
+        scope,
+        roots.getFirst().keeping(downloads, backup.point()),
+        freeStateBytes.getAsLong(),
+        progress);
+  }
+
+  /**
+   * Deletes the downloads of a restore. After a failure they are kept for a while, unless the disk
+   * is too small.
+   */
+  public void endRestore(Optional<ErrorCode> failure) {
+    if (failure.filter(code -> code != ErrorCode.DISK_FULL).isPresent()) {
+      downloads.expireLater();
+    } else {
+      downloads.delete();
+    }
   }
 
   /** Starts the work for a request unless it is known, and waits briefly for it to end. */
@@ -158,6 +184,7 @@ public final class RestoreStaging implements AutoCloseable {
       return;
     }
     try {
+      endRestore(Optional.empty());
       for (int broker : task.request.brokers()) {
         if (isLocal.test(broker)) {
           Path target =
@@ -175,6 +202,18 @@ public final class RestoreStaging implements AutoCloseable {
   /** Selects the data directory that a broker of a new cluster gets. */
   private ScratchDirectory rootOf(int broker) {
     return roots.get((broker - 1) % roots.size());
+  }
+
+  private void deleteExceptDownloads(ScratchDirectory root) {
+    try {
+      for (Path path : disk.list(root.path())) {
+        if (!path.endsWith(DOWNLOADS)) {
+          disk.deleteTree(path);
+        }
+      }
+    } catch (IOException e) {
+      LOG.warn("failed to delete the temporary files of a restore: path={}", root.path(), e);
+    }
   }
 
   private void delete(ScratchDirectory directory) {
@@ -197,6 +236,7 @@ public final class RestoreStaging implements AutoCloseable {
     }
     all.forEach(StagingTask::cancel);
     all.forEach(task -> Uninterruptibles.await(() -> task.thread.join()));
+    downloads.cancelExpiry();
   }
 
   /** The work for one restore. */
@@ -246,7 +286,9 @@ public final class RestoreStaging implements AutoCloseable {
       } finally {
         status = new StagingStatus("deleting temporary files", 0, 0, false, Optional.empty());
         roots.forEach(root -> delete(root.resolve(directoryName)));
-        status = new StagingStatus("", 0, 0, false, Optional.of(StagingFailure.of(failure)));
+        var outcome = StagingFailure.of(failure);
+        endRestore(Optional.of(outcome.code()));
+        status = new StagingStatus("", 0, 0, false, Optional.of(outcome));
         ended.countDown();
       }
     }
@@ -257,14 +299,22 @@ public final class RestoreStaging implements AutoCloseable {
         ScratchDirectory scratch = roots.getFirst().resolve(directoryName).resolve("replay");
         ObjectStore store =
             new RetryingStore(external == null ? bucket() : external, isClaimed::get);
-        if (new ClusterArchive(store, request.identity().name(), request.archiveId()).newestNumber()
-            < request.restorePoint()) {
+        var archive = new ClusterArchive(store, request.identity().name(), request.archiveId());
+        if (archive.newestNumber() < request.restorePoint()) {
           throw new RestoreRejectedException(
               ErrorCode.BACKUP_NOT_FOUND,
               store.location() + " does not have the backup: all nodes must see the same store");
         }
-        new ReplicaWriter(request, store, scratch, this::brokerDirectory, this::report)
-            .write(freeStateBytes.getAsLong());
+        try (RestorePoint point =
+            RestorePoint.load(archive, archive.manifest(request.restorePoint()))) {
+          new ReplicaWriter(
+                  request,
+                  point,
+                  scratch.keeping(downloads, point),
+                  this::brokerDirectory,
+                  this::report)
+              .write(freeStateBytes.getAsLong());
+        }
       }
     }
 

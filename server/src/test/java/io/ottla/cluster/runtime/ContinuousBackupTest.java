@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.ottla.cluster.append.Event;
 import io.ottla.cluster.archive.BackupManifest;
 import io.ottla.cluster.archive.ClusterArchive;
+import io.ottla.cluster.archive.FileDownloader;
 import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.Snapshot;
 import io.ottla.cluster.archive.Snapshot.StoredFile;
@@ -91,7 +92,8 @@ class ContinuousBackupTest {
     Checkpoint checkpoint = archive.checkpoint(snapshot);
     Disk disk = new SystemDisk();
     Path target = Files.createTempDirectory(directory, "replay");
-    SnapshotDownload.writeFiles(archive, snapshot, checkpoint, disk, target, _ -> {});
+    SnapshotDownload.writeFiles(
+        archive, FileDownloader.DIRECT, snapshot, checkpoint, disk, target, _ -> {});
     try (var state =
         new DataGroupStateMachine(
             1,

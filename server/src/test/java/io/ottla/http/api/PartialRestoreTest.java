@@ -8,15 +8,23 @@ import static io.ottla.http.api.TieredTopic.valuesOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.http.api.DamagedBucket.Damage;
+import io.ottla.state.metadata.BackupDamage;
+import io.ottla.storage.bucket.FaultyStore.Fault;
+import io.ottla.storage.bucket.Operation;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
-/** Tests restores from a backup with a damaged segment, after its server was lost. */
+/** Tests restores from a backup with damaged objects, after its server was lost. */
 @Tag("merge")
 class PartialRestoreTest {
   private final DamagedBucket bucket = new DamagedBucket();
@@ -94,6 +102,110 @@ class PartialRestoreTest {
       assertThat(restored.required("lost").findValuesAsString("last_offset")).containsExactly("9");
       var topic = new TieredTopic(api, "t");
       eventually(() -> assertThat(valuesOf(topic.read("offset=0"))).isEqualTo(range(10, EVENTS)));
+    }
+  }
+
+  @Test
+  void anyNumberOfSegmentsMayBeMissing() throws IOException {
+    int segments = BackupDamage.MAX_OBJECTS + 2;
+    try (var server = DamagedBucket.create(lost, bucket.settings())) {
+      Api api = server.api();
+      api.post(
+              "/topic",
+              "{\"name\":\"t\",\"partitions\":1,\"segment_bytes\":1500,\"compression\":\"none\"}")
+          .ok(201);
+      String event = "{\"topic\":\"t\",\"key\":\"%s\",\"value\":%s}";
+      for (int offset = 0; offset < segments; offset++) {
+        api.post("/events", event.formatted("x".repeat(1000), offset)).ok(201);
+      }
+      var topic = new TieredTopic(api, "t");
+      awaitSnapshot(server, topic, segments);
+      for (String key : bucket.keysContaining(topic.id())) {
+        if (!key.contains("%020d.log".formatted(segments - 1))) {
+          bucket.objects.delete(key);
+        }
+      }
+    }
+    try (var server = DamagedBucket.open(replacement, bucket.settings())) {
+      Api api = server.api();
+
+      JsonNode restored = api.post("/restore?take_over=true&accept_loss=true", "{}").ok(201);
+
+      assertThat(restored.required("lost").findValuesAsString("last_offset"))
+          .containsExactly(Integer.toString(segments - 2));
+      var topic = new TieredTopic(api, "t");
+      eventually(
+          () -> assertThat(valuesOf(topic.read("offset=1000"))).containsExactly(segments - 1));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"take_over=true", "cluster=c1&topics=t&into=c2"})
+  void failedRestoreKeepsItsDownloadsAcrossARestart(String query) throws IOException {
+    try (var server = DamagedBucket.create(lost, bucket.settings())) {
+      awaitSnapshot(server, TieredTopic.create(server.api(), "t"), 4);
+      server.api().post("/events", "{\"topic\":\"t\",\"value\":35}").ok(201);
+      DamagedBucket.backUp(server.api(), "").ok(200);
+    }
+    try (var server = DamagedBucket.open(replacement, bucket.settings())) {
+      int before = bucket.store.requests().size();
+      var hasDownloaded = new AtomicBoolean();
+      bucket.store.inject(
+          Fault.CORRUPT_BODY,
+          request -> {
+            hasDownloaded.compareAndSet(false, request.key().contains("/segment/"));
+            return hasDownloaded.get() && request.key().contains("/wal/");
+          });
+      server.api().post("/restore?" + query, "{}").problem(422, "damaged_backup");
+      assertThat(segmentDownloadsSince(before)).isEqualTo(4);
+      bucket.store.heal();
+    }
+    Path kept = replacement.resolve(".restore/downloads");
+    assertThat(kept).isNotEmptyDirectory();
+    try (Stream<Path> files = Files.list(kept)) {
+      Files.write(files.findFirst().orElseThrow(), new byte[2000]);
+    }
+    try (var server = DamagedBucket.open(replacement, bucket.settings())) {
+      int before = bucket.store.requests().size();
+
+      server.api().post("/restore?" + query, "{}").ok(201);
+
+      assertThat(segmentDownloadsSince(before)).as("the overwritten file").isOne();
+      var topic = new TieredTopic(server.api(), "t");
+      eventually(() -> assertThat(valuesOf(topic.read("offset=0"))).isEqualTo(range(0, 36)));
+      eventually(() -> assertThat(kept).doesNotExist());
+    }
+  }
+
+  private long segmentDownloadsSince(int requests) {
+    return bucket.store.requests().stream()
+        .skip(requests)
+        .filter(request -> request.operation() == Operation.GET)
+        .filter(request -> request.key().contains("/segment/"))
+        .count();
+  }
+
+  @Test
+  void corruptManifestOfARestoreFencesTheOldServerButNotTheNewOne() throws IOException {
+    try (var server = DamagedBucket.create(lost, bucket.settings())) {
+      TieredTopic.create(server.api(), "t");
+    }
+    try (var server = DamagedBucket.open(replacement, bucket.settings())) {
+      // Without a snapshot, the manifest of the take-over remains the newest.
+      bucket.store.inject(
+          Fault.UNAVAILABLE,
+          request ->
+              request.operation() == Operation.CREATE && request.key().contains("/snapshot/"));
+      server.api().post("/restore?take_over=true", "{}").ok(201);
+    }
+    bucket.store.heal();
+    bucket.damage(Damage.FLIPPED_BIT, bucket.keysContaining("/manifest/").getFirst(), 200);
+
+    try (var server = DamagedBucket.open(lost, bucket.settings())) {
+      DamagedBucket.backUp(server.api(), "").problem(409, "backup_fenced");
+    }
+    try (var server = DamagedBucket.open(replacement, bucket.settings())) {
+      DamagedBucket.backUp(server.api(), "").ok(200);
     }
   }
 }

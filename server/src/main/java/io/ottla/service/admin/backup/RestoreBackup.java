@@ -195,6 +195,7 @@ public final class RestoreBackup {
       RestoreProgress progress)
       throws IOException {
     checkTopicNames(point, request);
+    Optional<ErrorCode> failure = Optional.empty();
     try (ReplayedCluster backup = replay(point, selector, request, progress)) {
       Cluster cluster = findOrCreateCluster(request, backup.view().identity().orElseThrow());
       // A cluster without topics may stem from a restore that failed before this step.
@@ -205,6 +206,11 @@ public final class RestoreBackup {
       }
       requireSpace(cluster, backup, request);
       return new RestoreJob(cluster, backup, request, progress).run(coordinators, fence);
+    } catch (IOException e) {
+      failure = Optional.of(RestoreRejectedException.errorOf(e).code());
+      throw e;
+    } finally {
+      deployment.restorer().endReplay(failure);
     }
   }
 
