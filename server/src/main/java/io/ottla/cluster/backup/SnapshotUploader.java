@@ -49,6 +49,7 @@ final class SnapshotUploader {
   private static final Duration APPLY_TIMEOUT = Duration.ofSeconds(5);
 
   private final BackupHost host;
+  private final WalPriority walPriority;
   private final Semaphore turn = new Semaphore(1, true);
   private final ProgressTracker progress = new ProgressTracker();
 
@@ -56,8 +57,9 @@ final class SnapshotUploader {
   private final Map<Integer, Map<LocalFile.Id, StoredFile>> recentUploads =
       new ConcurrentHashMap<>();
 
-  SnapshotUploader(BackupHost host) {
+  SnapshotUploader(BackupHost host, WalPriority walPriority) {
     this.host = host;
+    this.walPriority = walPriority;
   }
 
   SnapshotProgress progress() {
@@ -75,6 +77,7 @@ final class SnapshotUploader {
       var attempt =
           new Attempt(
               archive.withRetries(() -> host.localLeader(group).isEmpty()),
+              walPriority,
               request,
               host.view().backupDamage(),
               readBase(archive, request, memory),
@@ -126,6 +129,7 @@ final class SnapshotUploader {
 
   private record Attempt(
       ClusterArchive archive,
+      WalPriority walPriority,
       UploadSnapshot request,
       BackupDamage damage,
       Map<LocalFile.Id, StoredFile> base,
@@ -161,7 +165,7 @@ final class SnapshotUploader {
               checkpoint.group(),
               archive.upload(
                   ObjectKeys.newCheckpoint(group, checkpoint.index(), generation),
-                  Content.of(checkpoint.toBytes())),
+                  walPriority.pace(Content.of(checkpoint.toBytes()))),
               logs.stream()
                   .map(log -> describe(log, byDirectory.getOrDefault(log.directory(), List.of())))
                   .toList(),
@@ -221,7 +225,8 @@ final class SnapshotUploader {
       String key =
           ObjectKeys.newFile(
               id.topicId(), id.partition(), id.name(), request.destination().generation());
-      ObjectRef object = archive.upload(key, verified.orElseGet(file::rawContent));
+      ObjectRef object =
+          archive.upload(key, walPriority.pace(verified.orElseGet(file::rawContent)));
       file.requireSamePartition();
       if (verified.isEmpty()) {
         LOG.warn(
@@ -245,7 +250,7 @@ final class SnapshotUploader {
         return true;
       }
       Optional<Content> content = file.verifiedContent();
-      return content.isPresent() && archive.repair(object, content.get());
+      return content.isPresent() && archive.repair(object, walPriority.pace(content.get()));
     }
 
     private Optional<StoredFile> findExisting(LocalFile file) throws IOException {

@@ -10,6 +10,9 @@ import io.ottla.storage.bucket.MemoryStore;
 import io.ottla.storage.bucket.Operation;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
@@ -95,6 +98,41 @@ class SlowBucketTest {
     assertBackedUp();
     cluster.writeAndBackUp();
     assertBackedUp();
+  }
+
+  @Test
+  void snapshotLeavesTheConnectionToWalThatIsLate() throws Exception {
+    cluster.writeAndBackUp();
+    List<Runnable> snapshots = new ArrayList<>();
+    cluster.write(1);
+    cluster.participant(1).requestSnapshot(1);
+    store.inject(Fault.STALL, request -> isCreation(request, "/wal/"));
+    cluster.executor =
+        task -> {
+          if (snapshots.isEmpty()) {
+            snapshots.add(task);
+          } else {
+            Thread.startVirtualThread(task);
+          }
+        };
+    var round = CompletableFuture.supplyAsync(cluster::tryRound, Thread::startVirtualThread);
+    Awaitility.await().until(() -> store.stalledCount() > 0);
+    cluster.advance(Duration.ofSeconds(6));
+    long before = storedCheckpoints();
+
+    Thread snapshot = Thread.startVirtualThread(snapshots.getFirst());
+
+    Awaitility.await()
+        .until(() -> !snapshot.isAlive() || snapshot.getState() == Thread.State.TIMED_WAITING);
+    assertThat(storedCheckpoints()).isEqualTo(before);
+    store.heal();
+    assertThat(round.join()).isPresent();
+    snapshot.join();
+    assertThat(storedCheckpoints()).isEqualTo(before + 1);
+  }
+
+  private long storedCheckpoints() throws IOException {
+    return objects.list("").stream().filter(object -> object.key().contains(".checkpoint")).count();
   }
 
   @Test
