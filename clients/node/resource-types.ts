@@ -62,7 +62,7 @@ export interface Queue extends Required<QueueChanges> {
   name: string;
   cluster: string;
   webhook: boolean;
-  status: 'paused' | 'losing_events' | 'no_workers' | 'stalled' | 'failing' | 'blocked' | 'dead_letters' | 'retrying' | 'ok';
+  status: 'paused' | 'losing_events' | 'no_workers' | 'stalled' | 'unreadable' | 'failing' | 'blocked' | 'dead_letters' | 'retrying' | 'ok';
   new: number;
   scheduled: number;
   in_flight: number;

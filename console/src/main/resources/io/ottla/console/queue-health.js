@@ -39,6 +39,14 @@ export const CONDITIONS = [
       'Waiting events fill the available memory, so later events are not delivered. Clear a blocked key, or cancel waiting events.',
   },
   {
+    name: 'unreadable',
+    tone: 'error',
+    text: 'Unreadable',
+    singular: 'cannot read some of its events',
+    plural: 'cannot read some of their events',
+    explanation: 'The bucket has failed to supply offloaded events in the last minute. They are delivered once it is available again.',
+  },
+  {
     name: 'failing',
     tone: 'error',
     text: 'Failing',

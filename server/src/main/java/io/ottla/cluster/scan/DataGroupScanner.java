@@ -180,6 +180,11 @@ final class DataGroupScanner {
         if (failure instanceof BucketUnavailableException.DownloadPending) {
           awaitingDownload.add(partition);
         } else {
+          long remoteEndOffset = leader.reader().remoteEndOffset(topic.id(), partition.partition());
+          leader
+              .queues()
+              .noteUnreadable(
+                  topic.id(), partition.partition(), remoteEndOffset, cluster.clock().millis());
           onFailure(topic.name(), partition, failure);
         }
       }

@@ -50,8 +50,9 @@ final class JobIdIndex {
   private record CacheKey(UUID clusterId, QueueKey queue) {}
 
   /**
-   * * Returns the offsets of the jobs with an id, in ascending order. Some may have finished, and
-   * corrupt ones are left out.
+   * Returns the offsets of the jobs with an id, in ascending order. Some may have finished. Corrupt
+   * ones are left out, and so are those that the bucket cannot supply now; see {@link
+   * JobReader#trySkip}.
    *
    * @param id the id in UTF-8
    * @param limit the number of offsets at which the search may stop
@@ -95,7 +96,9 @@ final class JobIdIndex {
     private final PartitionIndex index;
     private final byte[] wantedId;
 
-    /** Whether a corrupt job was passed. It may be repaired, so the index must end before it. */
+    /**
+     * Whether an unreadable job was passed. It may be read later, so the index must end before it.
+     */
     private boolean hasGap;
 
     Search(JobReader reader, PartitionIndex index, byte[] wantedId) {
@@ -105,6 +108,10 @@ final class JobIdIndex {
     }
 
     void examine(long offset) throws IOException {
+      if (reader.isSkipped(offset)) {
+        hasGap = true;
+        return;
+      }
       try {
         StoredRecord record = reader.recordAt(offset);
         byte[] id = record == null ? null : idOf(record);
@@ -115,6 +122,11 @@ final class JobIdIndex {
           found.add(offset);
         }
       } catch (CorruptBatchException e) {
+        hasGap = true;
+      } catch (IOException e) {
+        if (!reader.trySkip(e)) {
+          throw e;
+        }
         hasGap = true;
       }
     }

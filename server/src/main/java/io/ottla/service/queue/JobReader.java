@@ -2,13 +2,16 @@ package io.ottla.service.queue;
 
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.QueueQuery;
+import io.ottla.cluster.api.TieredTopics;
 import io.ottla.content.filter.Filter;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.fetch.reader.DecodedBatch;
 import io.ottla.service.fetch.reader.RecentBatches;
 import io.ottla.state.queue.JobPage;
 import io.ottla.state.queue.JobPage.JobRange;
 import io.ottla.state.queue.JobState;
+import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.storage.record.StoredRecord;
 import io.ottla.storage.segment.ReadTarget;
 import java.io.IOException;
@@ -24,6 +27,11 @@ final class JobReader {
   final JobMatcher matcher;
   private final RecentBatches batchCache;
   private @Nullable DecodedBatch batch;
+
+  /** Why the offsets below {@link #skippedEndOffset} are skipped, or empty if none are. */
+  private Optional<ServiceError> bucketError = Optional.empty();
+
+  private long skippedEndOffset;
 
   JobReader(QueuePartition partition, JobMatcher matcher, RecentBatches batchCache) {
     this.partition = partition;
@@ -53,6 +61,12 @@ final class JobReader {
     return offset < startOffset ? Optional.empty() : read(page, page.finishedAt(offset), offset);
   }
 
+  /** Returns the state of the job at an offset, without reading its event. */
+  JobState stateAt(long offset) throws IOException {
+    JobPage page = page(Optional.empty(), offset, offset + 1);
+    return (page.jobs().isEmpty() ? page.finishedAt(offset) : page.jobs().getFirst()).state();
+  }
+
   /** Reads one job of a range. Empty if it has no event, or one that the filter excludes. */
   Optional<Job> read(JobPage page, JobRange range, long offset) throws IOException {
     StoredRecord record = recordAt(offset);
@@ -79,6 +93,29 @@ final class JobReader {
     boolean exists =
         index < batch.records().size() && batch.records().get(index).offset() == offset;
     return exists ? batch.records().get(index) : null;
+  }
+
+  /**
+   * Skips all offloaded events from now on, because each further attempt could take seconds.
+   *
+   * @return false if the failure is not one of the bucket
+   */
+  boolean trySkip(IOException failure) throws IOException {
+    bucketError = TieredTopics.bucketErrorOf(failure);
+    if (bucketError.isPresent()) {
+      QueueKey key = partition.key();
+      skippedEndOffset = partition.reader(0).remoteEndOffset(key.topicId(), key.partition());
+    }
+    return bucketError.isPresent();
+  }
+
+  boolean isSkipped(long offset) {
+    return offset < skippedEndOffset;
+  }
+
+  /** Returns the failure that made this reader skip events, if any. */
+  Optional<ServiceError> bucketError() {
+    return bucketError;
   }
 
   private boolean matchesFilter(StoredRecord record) throws IOException {

@@ -71,6 +71,20 @@ public final class Jobs {
    */
   public record Listing(List<Job> jobs, Optional<Cursor> next) {}
 
+  /**
+   * The jobs that a {@link Selector} has found.
+   *
+   * @param bucketError why offloaded jobs were skipped, of which some may have the id too
+   */
+  public record Selection(List<Job> jobs, Optional<ServiceError> bucketError) {}
+
+  /** Identifies a job without its event. */
+  public record Position(QueuePartition partition, long offset) {
+    static Position of(Job job) {
+      return new Position(job.event().partition(), job.event().offset());
+    }
+  }
+
   private interface Read<T> {
     T from(JobReader reader) throws IOException;
   }
@@ -102,27 +116,35 @@ public final class Jobs {
   /**
    * Returns at least one job, or fails with {@code JOB_NOT_FOUND}. If the job could be behind an
    * open transaction, waits a few seconds for that to end, and then fails with {@code
-   * TRANSACTION_OPEN}.
+   * TRANSACTION_OPEN}. A search for an id skips the jobs that the bucket cannot supply now, and
+   * fails with {@code BUCKET_UNAVAILABLE} if it finds no other.
    */
-  public ServiceResult<List<Job>> find(ServedQueue queue, Selector selector, ReadLimits limits) {
+  public ServiceResult<Selection> find(ServedQueue queue, Selector selector, ReadLimits limits) {
     return selectAll(queue, selector, limits)
         .then(
-            jobs -> {
+            found -> {
               // An id may have been used again since its earlier job was cancelled or
               // dead-lettered.
               boolean isFound =
-                  jobs.stream()
+                  found.jobs().stream()
                       .anyMatch(
                           job ->
                               job.state().isUnfinished() || selector instanceof Selector.ByOffset);
               return isFound
-                  ? ServiceResult.ok(jobs)
+                  ? ServiceResult.ok(found)
                   : awaitAllStable(queue).then(_ -> selectAll(queue, selector, limits));
             })
-        .then(jobs -> jobs.isEmpty() ? notFound() : ServiceResult.ok(jobs));
+        .then(
+            found ->
+                found.jobs().isEmpty()
+                    ? found
+                        .bucketError()
+                        .map(ServiceResult::<Selection>rejected)
+                        .orElseGet(Jobs::notFound)
+                    : ServiceResult.ok(found));
   }
 
-  private ServiceResult<List<Job>> selectAll(
+  private ServiceResult<Selection> selectAll(
       ServedQueue queue, Selector selector, ReadLimits limits) {
     List<Job> jobs = new ArrayList<>();
     var matcher = new JobMatcher(queue.cluster());
@@ -131,22 +153,22 @@ public final class Jobs {
             queue.cluster(),
             new ReadLimits(MAX_SELECTED, limits.maxBytes(), Duration.ZERO, limits.memory())
                 .withRaw(limits.raw()));
-    ServiceResult<List<Job>> result = ServiceResult.ok(jobs);
+    ServiceResult<Optional<ServiceError>> result = ServiceResult.ok(Optional.empty());
     for (QueuePartition partition : queue.partitions()) {
       result =
           result.then(
-              _ ->
+              earlier ->
                   readAndCollect(
                       partition,
                       matcher,
                       collector,
-                      reader -> select(reader, selector, collector, jobs)));
+                      reader -> select(reader, selector, collector, jobs).or(() -> earlier)));
     }
-    return result;
+    return result.map(bucketError -> new Selection(jobs, bucketError));
   }
 
-  /** Adds the selected jobs of one partition to a list, and returns that list. */
-  private List<Job> select(
+  /** Adds the selected jobs of one partition to a list, and returns why it has skipped any. */
+  private Optional<ServiceError> select(
       JobReader reader, Selector selector, RecordCollector collector, List<Job> jobs)
       throws IOException {
     Collection<Long> offsets =
@@ -173,7 +195,7 @@ public final class Jobs {
         }
       }
     }
-    return jobs;
+    return reader.bucketError();
   }
 
   /** Adds a job with its decoded value to a list, and returns false if it does not fit. */
@@ -234,25 +256,53 @@ public final class Jobs {
 
   /**
    * Cancels waiting jobs and discards dead ones, durably. Succeeds for a job that is already
-   * cancelled.
+   * cancelled. A job that is selected by its offset need not be readable.
    *
    * @return the jobs that had not finished, or {@code JOB_NOT_FOUND} if all had. If one is in
-   *     flight, the others are cancelled, and the result is {@code JOB_NOT_WAITING}
+   *     flight, the others are cancelled, and the result is {@code JOB_NOT_WAITING}. Likewise, it
+   *     is {@code BUCKET_UNAVAILABLE} if the search for an id has skipped jobs
    */
-  public ServiceResult<List<Job>> cancel(List<Job> jobs) {
-    return beginAudit(OperationType.JOB_CANCEL, jobs).end(changeAll(jobs, QueueState.NEVER));
+  public ServiceResult<List<Position>> cancel(
+      ServedQueue queue, Selector selector, ReadLimits limits) {
+    ServiceResult<Selection> selected = find(queue, selector, limits);
+    if (selector instanceof Selector.ByOffset(long offset)
+        && selected instanceof ServiceResult.Rejected<Selection>(ServiceError error)
+        && (error.code() == ErrorCode.BUCKET_UNAVAILABLE
+            || error.code() == ErrorCode.DAMAGED_RECORD)) {
+      var position = new Position(queue.partitions().getFirst(), offset);
+      return beginAudit(OperationType.JOB_CANCEL, List.of(position))
+          .end(change(position, new ChangeJob(offset, QueueState.NEVER, -1)).map(List::of));
+    }
+    return selected.then(
+        found ->
+            beginAudit(OperationType.JOB_CANCEL, positionsOf(found))
+                .end(requireComplete(found, changeAll(found.jobs(), QueueState.NEVER))));
   }
 
-  private static AuditedOperation beginAudit(OperationType type, List<Job> jobs) {
-    QueuePartition first = jobs.getFirst().event().partition();
-    List<String> positions =
-        jobs.stream()
-            .map(Job::event)
-            .map(event -> positionOf(event.partition(), event.offset()))
-            .toList();
+  private static List<Position> positionsOf(Selection selection) {
+    return selection.jobs().stream().map(Position::of).toList();
+  }
+
+  /** A success promises that no job with the id is left, so the caller must repeat the change. */
+  private static ServiceResult<List<Position>> requireComplete(
+      Selection selection, ServiceResult<List<Position>> changed) {
+    ServiceError bucketError = selection.bucketError().orElse(null);
+    return bucketError == null
+        ? changed
+        : changed
+            .mapError(error -> error.code() == ErrorCode.JOB_NOT_FOUND ? bucketError : error)
+            .then(
+                _ ->
+                    ServiceResult.rejected(
+                        bucketError.withContext(
+                            "only the readable jobs with this id were changed")));
+  }
+
+  private static AuditedOperation beginAudit(OperationType type, List<Position> jobs) {
+    QueuePartition first = jobs.getFirst().partition();
     return AuditedOperation.begin(type, first.queue().name())
         .in(first.cluster().name())
-        .with("jobs", positions);
+        .with("jobs", jobs.stream().map(job -> positionOf(job.partition(), job.offset())).toList());
   }
 
   private static String positionOf(QueuePartition partition, long offset) {
@@ -302,12 +352,13 @@ public final class Jobs {
    * @param dueMs in epoch milliseconds; a time in the past means now
    * @return the jobs that were rescheduled
    */
-  public ServiceResult<List<Job>> reschedule(List<Job> selected, long dueMs) {
-    var audit = beginAudit(OperationType.JOB_RESCHEDULE, selected).with("due_at_ms", dueMs);
-    return audit.end(checkAndReschedule(selected, dueMs));
+  public ServiceResult<List<Position>> reschedule(Selection selected, long dueMs) {
+    var audit =
+        beginAudit(OperationType.JOB_RESCHEDULE, positionsOf(selected)).with("due_at_ms", dueMs);
+    return audit.end(requireComplete(selected, checkAndReschedule(selected.jobs(), dueMs)));
   }
 
-  private ServiceResult<List<Job>> checkAndReschedule(List<Job> selected, long dueMs) {
+  private ServiceResult<List<Position>> checkAndReschedule(List<Job> selected, long dueMs) {
     List<Job> tracked = selected.stream().filter(job -> job.state().isTracked()).toList();
     List<Job> jobs = tracked.stream().filter(job -> !isExhausted(job)).toList();
     if (jobs.isEmpty()) {
@@ -336,12 +387,16 @@ public final class Jobs {
   }
 
   /** The state of one job does not keep the others from being changed. */
-  private ServiceResult<List<Job>> changeAll(List<Job> jobs, long dueMs) {
-    List<Job> changed = new ArrayList<>();
+  private ServiceResult<List<Position>> changeAll(List<Job> jobs, long dueMs) {
+    List<Position> changed = new ArrayList<>();
     ServiceError conflict = null;
     for (Job job : jobs) {
-      if (!(change(job, dueMs) instanceof ServiceResult.Rejected<Job>(ServiceError error))) {
-        changed.add(job);
+      var position = Position.of(job);
+      var command =
+          new ChangeJob(position.offset(), dueMs, DueTime.of(job.event().record().headers()));
+      if (!(change(position, command)
+          instanceof ServiceResult.Rejected<Position>(ServiceError error))) {
+        changed.add(position);
       } else if (error.code() == ErrorCode.JOB_NOT_WAITING) {
         conflict = error;
       } else if (error.code() != ErrorCode.JOB_NOT_FOUND) {
@@ -357,10 +412,8 @@ public final class Jobs {
     return changed.isEmpty() ? notFound() : ServiceResult.ok(changed);
   }
 
-  private ServiceResult<Job> change(Job job, long dueMs) {
-    QueuePartition partition = job.event().partition();
-    long offset = job.event().offset();
-    var command = new ChangeJob(offset, dueMs, DueTime.of(job.event().record().headers()));
+  private ServiceResult<Position> change(Position job, ChangeJob command) {
+    QueuePartition partition = job.partition();
     return partition
         .changeJob(command)
         .mapError(
@@ -375,13 +428,14 @@ public final class Jobs {
                     : read(
                             partition,
                             new JobMatcher(partition.cluster()),
-                            reader -> reader.find(offset))
-                        .then(current -> explainUnchanged(current, command)));
+                            reader -> reader.stateAt(job.offset()))
+                        .then(state -> explainUnchanged(job, state, command)));
   }
 
-  private static ServiceResult<Job> explainUnchanged(Optional<Job> current, ChangeJob command) {
-    return switch (current.map(Job::state).orElse(JobState.FINISHED)) {
-      case CANCELLED -> command.isCancellation() ? ServiceResult.ok(current.get()) : notFound();
+  private static ServiceResult<Position> explainUnchanged(
+      Position job, JobState state, ChangeJob command) {
+    return switch (state) {
+      case CANCELLED -> command.isCancellation() ? ServiceResult.ok(job) : notFound();
       case FINISHED -> notFound();
       case DEAD -> exhausted();
       // A job that is waiting now was in flight when the command was applied.

@@ -16,6 +16,8 @@ public enum QueueHealth {
   NO_WORKERS,
   /** The queue has no memory to scan further events. */
   STALLED,
+  /** The bucket has failed to supply offloaded jobs in the last minute. */
+  UNREADABLE,
   /** Jobs are retrying, and none was accepted for five minutes. */
   FAILING,
   /** A failed or scheduled job holds up a partition of an ordered queue. */
@@ -26,6 +28,7 @@ public enum QueueHealth {
 
   private static final long LOSS_PERIOD_MS = 3_600_000;
   private static final long WORKER_PERIOD_MS = 60_000;
+  private static final long UNREADABLE_PERIOD_MS = 60_000;
   private static final long ACCEPT_PERIOD_MS = 300_000;
 
   /**
@@ -36,7 +39,7 @@ public enum QueueHealth {
   public static QueueHealth of(
       Queue queue, QueueCounts counts, Optional<LastSeen> lastSeen, boolean isBlocked, long nowMs) {
 
-    LastSeen seen = lastSeen.orElse(new LastSeen(nowMs, nowMs, 0));
+    LastSeen seen = lastSeen.orElse(new LastSeen(nowMs, nowMs, 0, 0));
     if (queue.settings().paused()) {
       return PAUSED;
     }
@@ -49,6 +52,9 @@ public enum QueueHealth {
     }
     if (counts.scanOrNone().stalledPartitions() > 0) {
       return STALLED;
+    }
+    if (counts.unfinished() > 0 && nowMs - seen.unreadableMs() < UNREADABLE_PERIOD_MS) {
+      return UNREADABLE;
     }
     if (counts.retrying() > 0 && nowMs - seen.acceptMs() > ACCEPT_PERIOD_MS) {
       return FAILING;

@@ -5,6 +5,7 @@ import io.ottla.cluster.api.QueueQuery;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TieredTopics;
 import io.ottla.platform.metrics.TopicTraffic;
+import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.fetch.reader.DecodedBatch;
@@ -186,7 +187,10 @@ public final class QueueReader {
         }
       }
       if (offset < range.end()) {
-        unreadAcks.add(new Ack(AckType.RETURN, range.lease(), offset, range.end()));
+        boolean isUnreadable =
+            stopReason != null && stopReason.code() == ErrorCode.BUCKET_UNAVAILABLE;
+        String reason = isUnreadable ? Ack.UNREADABLE : "";
+        unreadAcks.add(new Ack(AckType.RETURN, range.lease(), offset, range.end(), 0, reason));
       }
     }
 
@@ -197,7 +201,7 @@ public final class QueueReader {
       if (error != null && range.lease() != 0 && !partition.rules().ordered()) {
         long end = partition.segmentEndOffset(offset, range.end());
         long delayMs = BUCKET_RETRY_MS + BUCKET_RETRY_MS_PER_EVENT * (end - offset);
-        unreadAcks.add(new Ack(AckType.DEFER, range.lease(), offset, end, delayMs, ""));
+        unreadAcks.add(new Ack(AckType.DEFER, range.lease(), offset, end, delayMs, Ack.UNREADABLE));
         bucketError = error;
         return end;
       }

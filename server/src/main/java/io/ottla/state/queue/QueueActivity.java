@@ -39,6 +39,7 @@ public final class QueueActivity {
 
   long lastWorkerMs;
   long lastAcceptMs;
+  long lastUnreadableMs;
 
   /** The numbers of accepted events and of failed deliveries in one interval. */
   public record Throughput(long accepted, long failed) {
@@ -55,16 +56,18 @@ public final class QueueActivity {
    * @param workerMs when a worker asked for events or acknowledged any
    * @param acceptMs when an event was accepted
    * @param lossMs when an event expired or was dropped
+   * @param unreadableMs when the bucket failed to supply an event for a delivery or a scan
    */
-  public record LastSeen(long workerMs, long acceptMs, long lossMs) {
-    public static final LastSeen NONE = new LastSeen(0, 0, 0);
+  public record LastSeen(long workerMs, long acceptMs, long lossMs, long unreadableMs) {
+    public static final LastSeen NONE = new LastSeen(0, 0, 0, 0);
 
     /** Returns the later of each two times. */
     public LastSeen max(LastSeen other) {
       return new LastSeen(
           Math.max(workerMs, other.workerMs),
           Math.max(acceptMs, other.acceptMs),
-          Math.max(lossMs, other.lossMs));
+          Math.max(lossMs, other.lossMs),
+          Math.max(unreadableMs, other.unreadableMs));
     }
   }
 

@@ -237,7 +237,10 @@ public final class QueueView {
 
   public QueueActivity.LastSeen lastSeen() {
     return new QueueActivity.LastSeen(
-        state.activity.lastWorkerMs, state.activity.lastAcceptMs, state.lastLossMs);
+        state.activity.lastWorkerMs,
+        state.activity.lastAcceptMs,
+        state.lastLossMs,
+        state.activity.lastUnreadableMs);
   }
 
   /** Notes, only on this replica, that a worker is asking for events. */

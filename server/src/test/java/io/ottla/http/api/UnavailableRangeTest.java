@@ -96,6 +96,51 @@ class UnavailableRangeTest {
   }
 
   @ParameterizedTest
+  @ValueSource(strings = {"", ",\"ordered\":true", ",\"filter\":\"value >= 0\""})
+  void queueThatCannotReadItsJobsSaysSo(String moreSettings) {
+    bucket.store.inject(Fault.UNAVAILABLE);
+
+    createQueue(moreSettings);
+
+    eventually(
+        () -> {
+          api.post("/queue/q/take", "{\"wait_ms\":0}");
+          assertThat(api.get("/queue/q").ok(200).required("status").asString())
+              .isEqualTo("unreadable");
+        });
+  }
+
+  @Test
+  void unreadableJobIsCancelledByItsPosition() {
+    createQueue("");
+    bucket.store.inject(Fault.UNAVAILABLE);
+    String position = "{\"topic\":\"t\",\"partition\":0,\"offset\":0}";
+
+    assertThat(api.post("/queue/q/cancel", position).ok(200).required("jobs")).hasSize(1);
+    api.post("/queue/q/cancel", position).ok(200);
+
+    bucket.store.heal();
+    awaitDelivered(range(1, EVENTS));
+  }
+
+  @Test
+  void selectionByIdStepsOverUnreadableJobsButDoesNotDenyThatTheyExist() {
+    createQueue("");
+    api.post("/events", "{\"topic\":\"t\",\"id\":\"local\",\"value\":35}").ok(201);
+    bucket.store.inject(Fault.UNAVAILABLE);
+
+    assertThat(valuesOf(api.get("/queue/q/job?id=local"))).containsExactly(35);
+    api.get("/queue/q/job?id=other").problem(503, "bucket_unavailable");
+    Api.Response cancelled = api.post("/queue/q/cancel", "{\"id\":\"local\"}");
+
+    cancelled.problem(503, "bucket_unavailable");
+    assertThat(cancelled.text()).contains("the readable jobs with this id were changed");
+    assertThat(api.get("/queue/q").ok(200).required("cancelled").asInt()).isOne();
+    bucket.store.heal();
+    awaitDelivered(range(0, EVENTS));
+  }
+
+  @ParameterizedTest
   @ValueSource(strings = {"", ",\"filter\":\"value >= 0\""})
   void jobsInAnUnavailableRangeBecomeDeadLetters(String moreSettings) throws IOException {
     bucket.damageSegment(Damage.REMOVED, topic, 10);

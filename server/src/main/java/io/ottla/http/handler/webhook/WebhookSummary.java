@@ -99,7 +99,7 @@ final class WebhookSummary {
         webhook.queue().settings().ordered()
             && counts.unfinished() > 0
             && !FailuresJson.of(webhook).blockedBy().isEmpty();
-    boolean dependsOnActivity = counts.retrying() + counts.expired() + counts.dropped() > 0;
+    boolean dependsOnActivity = counts.unfinished() + counts.expired() + counts.dropped() > 0;
     return QueueHealth.of(
         webhook.queue(),
         counts,

@@ -3160,7 +3160,9 @@ paths:
         - name: condition
           in: query
           description: Only webhooks in this condition, which is their `state`, or their `status` while they are sending. Implies `with_summary`.
-          schema: {type: string, enum: [down, throttled, paused, losing_events, stalled, failing, blocked, dead_letters, retrying, ok]}
+          schema:
+            type: string
+            enum: [down, throttled, paused, losing_events, stalled, unreadable, failing, blocked, dead_letters, retrying, ok]
         - name: with_summary
           in: query
           description: Whether to return `summary`, for which the server examines the partitions of every matching webhook
@@ -7373,7 +7375,7 @@ components:
     QueueStatus:
       description: The first of these conditions that applies
       type: string
-      enum: [paused, losing_events, no_workers, stalled, failing, blocked, dead_letters, retrying, ok]
+      enum: [paused, losing_events, no_workers, stalled, unreadable, failing, blocked, dead_letters, retrying, ok]
 
     DeadLetters:
       type: object
