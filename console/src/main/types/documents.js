@@ -22,6 +22,9 @@ var ClusterDocument;
  */
 var BackupEntry;
 
+/** @typedef {{id: string, state: string, local: boolean, lease_until: string}} */
+var BackupOwner;
+
 /** @typedef {{object: string, topic: ?string, partition: ?number, first_offset: ?number, last_offset: ?number, reason: string}} */
 var DamagedObject;
 

@@ -117,6 +117,7 @@ function Backup({ backup, deletedTopics, commands }) {
     backup.damage?.length > 0 && h(Damage, { backup }),
     hasPoints && h(RestorePoints, { backup, deletedTopics }),
     deletedTopics.length > 0 && h(DeletedTopics, { backup, deletedTopics, commands }),
+    hasPoints && backup.state !== 'standalone' && h(Owners, { backup }),
     hasPoints &&
       !isLocal(backup) &&
       h('p', { class: 'hint' }, 'To restore the cluster, run ', h('code', null, `ottla restore ${uniqueName(backup)}`)),
@@ -174,6 +175,33 @@ function RestorePoints({ backup, deletedTopics }) {
     ),
     h('p', { class: 'axis' }, h('span', null, timeToSecond(oldest)), h('span', null, 'now')),
   );
+}
+
+/** Lists the clusters that hold a lease on the backup, and so keep their segments from being deleted. */
+function Owners({ backup }) {
+  const name = uniqueName(backup);
+  const live = useLive((signal) => get(pathOf('backup', name, 'owners'), {}, signal), [name], LISTING_INTERVAL_MS);
+  const owners = /** @type {!Array<!BackupOwner>} */ (live.value?.owners ?? []);
+  if (live.problem) {
+    return h('p', { class: 'hint' }, 'The owners of this backup are unknown.');
+  }
+  const columns = [
+    { name: 'owner', show: ({ id, local }) => [h('code', null, id), local && ' (this deployment)'] },
+    { name: 'state', show: ({ state }) => h(Badge, { tone: state === 'active' ? 'good' : 'warning', text: capitalize(state) }) },
+    { name: 'lease until', value: (owner) => timeToSecond(owner.lease_until) },
+  ];
+  return [
+    owners.length > 0 &&
+      h(Rows, { label: `Owners of ${backup.name}`, columns, rows: owners, keyOf: ({ id, state }) => `${id}/${state}`, isShort: true }),
+    isLocal(backup) &&
+      owners.some(({ local }) => !local) &&
+      h(
+        'p',
+        { class: 'hint' },
+        'The segments of other owners are kept, including deleted events. Once one is gone for good, run ',
+        h('code', null, `ottla backup retire ${name} OWNER`),
+      ),
+  ];
 }
 
 function DeletedTopics({ backup, deletedTopics, commands }) {

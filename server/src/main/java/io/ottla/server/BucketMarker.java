@@ -3,7 +3,9 @@ package io.ottla.server;
 import io.ottla.platform.disk.Disk;
 import io.ottla.server.config.Configuration;
 import io.ottla.server.config.Settings;
+import io.ottla.storage.bucket.BucketUrl;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -18,6 +20,7 @@ record BucketMarker(Disk disk, Configuration configuration) {
 
   /**
    * Durably creates the markers if a bucket is configured, and deletes them if it is {@code off}.
+   * Warns of a bucket that would be lost together with a data directory.
    *
    * @throws IOException if the setting is absent and a directory has a marker
    */
@@ -25,6 +28,10 @@ record BucketMarker(Disk disk, Configuration configuration) {
     var file = new MarkerFile(disk, configuration.get(Settings.DATA_DIR), ".bucket-required");
     if (configuration.bucket().isPresent()) {
       file.create();
+      if (configuration.bucket().get() instanceof BucketUrl.Directory(Path bucket)) {
+        // An unresponsive network mount must not delay the start.
+        Thread.ofPlatform().daemon().name("bucket-device").start(() -> warnOfSharedDevice(bucket));
+      }
       return;
     }
     for (Path directory : file.markedDirectories()) {
@@ -36,6 +43,27 @@ record BucketMarker(Disk disk, Configuration configuration) {
       }
       file.deleteFrom(directory);
       LOG.warn("the continuous backup has been turned off: dataDir={}", directory);
+    }
+  }
+
+  private void warnOfSharedDevice(Path bucket) {
+    try {
+      Path existing = bucket.toAbsolutePath();
+      while (!Files.exists(existing) && existing.getParent() != null) {
+        existing = existing.getParent();
+      }
+      for (Path directory : configuration.get(Settings.DATA_DIR)) {
+        if (Files.getAttribute(directory, "unix:dev")
+            .equals(Files.getAttribute(existing, "unix:dev"))) {
+          LOG.warn(
+              "the bucket is on the same device as the data, so one failure can destroy both. Mount"
+                  + " its volume, or use another disk: bucket={} dataDir={}",
+              bucket,
+              directory);
+        }
+      }
+    } catch (IOException e) {
+      LOG.debug("cannot determine the device of the bucket: bucket={}", bucket, e);
     }
   }
 }

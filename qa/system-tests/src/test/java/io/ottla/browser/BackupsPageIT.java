@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
+import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -49,6 +50,7 @@ class BackupsPageIT {
     console.open("backups");
     console.click("Back up now");
     assertThat(console.text("Cluster c1 is backed up as of")).isVisible();
+    assertThat(console.rows("Owners of c1")).containsText("(this deployment)");
     console.open("nowhere");
     console.api().delete("/topic/orders").expect(204);
     console.post("/cluster/c1/backup", "{}", 200);
@@ -131,6 +133,14 @@ class BackupsPageIT {
   @Test
   void statesAreAccessibleInBothColorSchemesAndFitOnAPhone() {
     stub("**/backup", 200, listing());
+    stub("**/backup/*/owners", 200, "{'owners':[]}");
+    stub(
+        "**/backup/main-1/owners",
+        200,
+        """
+        {'owners':[{'id':'%s','state':'expired','local':false,'lease_until':'%s'}]}
+        """
+            .formatted(new UUID(1, 2), hoursAgo(5)));
     stub(
         "**/restore",
         200,
@@ -146,6 +156,8 @@ class BackupsPageIT {
         .containsText(new String[] {"clicks, partition 2, offsets 12,000 to 47,999", "Missing"});
     assertThat(console.stat("Last complete check")).hasText(new String[] {"none yet", "40 h ago"});
     assertThat(console.button("Back up now")).hasCount(2);
+    assertThat(console.rows("Owners of main")).containsText("Expired");
+    assertThat(console.text("ottla backup retire main-1 OWNER")).isVisible();
 
     for (ColorScheme scheme : List.of(ColorScheme.DARK, ColorScheme.LIGHT)) {
       page.emulateMedia(new Page.EmulateMediaOptions().setColorScheme(scheme));
