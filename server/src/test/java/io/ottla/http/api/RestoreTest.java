@@ -575,9 +575,10 @@ class RestoreTest {
               .restoreCluster(NEWEST, true, false, restartOthers);
 
       assertThat(error(failed).detail()).endsWith("delete it and repeat the restore");
-      Api api = nodes.api(controller);
-      assertThat(api.get("/events?partition=0&topic=t").status()).isEqualTo(503);
+      assertThat(nodes.api(controller).get("/events?partition=0&topic=t").status()).isEqualTo(503);
 
+      // The restarts may have caused an election, and another one would end a forwarded request.
+      Api api = nodes.api(nodes.controllerId());
       api.delete("/cluster/c").ok(204);
       post(api, "/restore", "{}").ok(201);
 

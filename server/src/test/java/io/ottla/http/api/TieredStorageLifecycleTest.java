@@ -38,6 +38,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 /** Tests offloaded segments across disk pressure, erasure, restarts, rebuilds, splits and moves. */
 @Tag("soak")
@@ -442,10 +443,17 @@ class TieredStorageLifecycleTest {
   private static void awaitEqualReplicas(Api api) {
     eventually(
         () -> {
-          var check = api.get("/cluster/c1/check").ok(200);
-          assertThat(check.required("equal").asBoolean() && check.required("complete").asBoolean())
-              .as("%s", check)
-              .isTrue();
+          // Each request has a time limit, so the number of pages depends on the machine.
+          Optional<String> query = Optional.of("");
+          while (query.isPresent()) {
+            JsonNode page = api.get("/cluster/c1/check" + query.get()).ok(200);
+            assertThat(page.required("equal").asBoolean()).as("%s", page).isTrue();
+            assertThat(page.findValues("missing"))
+                .as("%s", page)
+                .isNotEmpty()
+                .allMatch(JsonNode::isEmpty);
+            query = page.path("cursor").stringValueOpt().map(cursor -> "?cursor=" + cursor);
+          }
         });
   }
 
