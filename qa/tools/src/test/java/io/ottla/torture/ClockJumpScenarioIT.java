@@ -2,6 +2,7 @@ package io.ottla.torture;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.testkit.Api;
 import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.PackagedServer;
 import io.ottla.testkit.Seeds;
@@ -58,7 +59,12 @@ class ClockJumpScenarioIT {
     var command =
         new ServerProcess.Command(packaged.classPath(), options, arguments, directory, log);
 
-    ServerProcess.start(command, HangTimeout.DURATION).close();
+    try (ServerProcess server = ServerProcess.start(command, HangTimeout.DURATION);
+        Api api = new Api(server.url())) {
+      // The shift is logged when the clock is first read, which a start need not do.
+      api.post("/topic", Api.object().put("name", "t")).expect(201);
+      api.post("/events", Api.object().put("topic", "t").put("value", 1)).expect(201);
+    }
 
     assertThat(ClockShifter.parseShifts(Files.readString(log)))
         .containsExactly(Duration.ofDays(365));

@@ -18,7 +18,6 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
@@ -44,7 +43,7 @@ final class CombinedWorkload implements AutoCloseable {
   private final List<Thread> standaloneClients = new ArrayList<>();
 
   private final AtomicInteger restoreCount = new AtomicInteger();
-  private @Nullable HttpServer endpoints;
+  private final List<HttpServer> endpointServers = new ArrayList<>();
   private volatile boolean isPublishing = true;
   private volatile boolean isRunning = true;
 
@@ -64,13 +63,13 @@ final class CombinedWorkload implements AutoCloseable {
               .put("partitions", Event.PARTITIONS)
               .put("segment_bytes", SEGMENT_BYTES));
     }
-    HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral(HOST), 0), 0);
-    endpoints = server;
-    // A paused node must not block the requests of the others.
-    server.setExecutor(Thread::startVirtualThread);
-    server.start();
+    HttpServer server = startEndpointServer();
     for (Subscriber subscriber : Subscriber.values()) {
-      if (subscriber.isWebhook()) {
+      if (subscriber == Subscriber.DEAD_WEBHOOK) {
+        // A request that is dropped on a reused connection is sent again with the same delivery
+        // number. A server that never responds has no connection to reuse.
+        startWebhook(subscriber, startEndpointServer());
+      } else if (subscriber.isWebhook()) {
         startWebhook(subscriber, server);
       } else if (subscriber.isQueue()) {
         startQueue(subscriber);
@@ -94,6 +93,15 @@ final class CombinedWorkload implements AutoCloseable {
             () -> isPublishing));
     startClient(
         "kafka-processor", context -> new KafkaProcessor(context, servers), () -> isRunning);
+  }
+
+  private HttpServer startEndpointServer() throws IOException {
+    HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral(HOST), 0), 0);
+    endpointServers.add(server);
+    // A paused node must not block the requests of the others.
+    server.setExecutor(Thread::startVirtualThread);
+    server.start();
+    return server;
   }
 
   /** Adds a {@link ChainPublisher} to the running workload. */
@@ -257,9 +265,7 @@ final class CombinedWorkload implements AutoCloseable {
     isPublishing = false;
     isRunning = false;
     threads.forEach(Thread::interrupt);
-    if (endpoints != null) {
-      endpoints.stop(0);
-    }
+    endpointServers.forEach(server -> server.stop(0));
     try {
       for (Thread thread : threads) {
         thread.join(STOP_TIMEOUT);
