@@ -108,7 +108,9 @@ class Queue(QueueChanges):
     name: str
     cluster: str
     webhook: bool
-    status: Literal["paused", "losing_events", "no_workers", "stalled", "unreadable", "failing", "blocked", "dead_letters", "retrying", "ok"]
+    status: Literal[
+        "paused", "losing_events", "no_workers", "stalled", "unreadable", "failing", "blocked", "dead_letters", "retrying", "ok"
+    ]
     new: int
     scheduled: int
     in_flight: int
