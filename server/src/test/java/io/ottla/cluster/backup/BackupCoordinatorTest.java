@@ -558,6 +558,7 @@ class BackupCoordinatorTest {
 
     clone.coordinator().runRound(true, true);
     uploads.forEach(Runnable::run);
+    cluster.executor = Runnable::run;
 
     assertFenced(cluster);
     assertBackedUp(clone);
