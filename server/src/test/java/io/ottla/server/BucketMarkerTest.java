@@ -3,6 +3,7 @@ package io.ottla.server;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
@@ -42,6 +43,7 @@ class BucketMarkerTest {
           }
         };
     appender.start();
+    log.setLevel(Level.WARN);
     log.addAppender(appender);
     try (var _ = InProcessServer.start(directory.resolve("data"), "--bucket=" + bucket)) {
       await()
@@ -53,6 +55,7 @@ class BucketMarkerTest {
                               line.contains("same device") && line.contains(bucket.toString())));
     } finally {
       log.detachAppender(appender);
+      log.setLevel(null);
     }
   }
 }
