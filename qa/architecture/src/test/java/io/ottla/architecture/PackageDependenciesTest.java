@@ -56,7 +56,9 @@ class PackageDependenciesTest {
               "platform.concurrent platform.disk platform.json platform.memory platform.result"),
           allow("storage.record", "platform.disk platform.memory"),
           allow("storage.segment", "platform.disk storage.record"),
-          allow("storage.log", "platform.disk platform.memory storage.record storage.segment"),
+          allow(
+              "storage.log",
+              "platform.concurrent platform.disk platform.memory storage.record storage.segment"),
           allow("storage.topic"),
           allow("storage.catalog"),
           allow("storage.bucket", "platform.disk"),
@@ -314,9 +316,9 @@ class PackageDependenciesTest {
     "org.apache.ratis, replication",
     "org.pcollections, state.metadata state.schema",
     "org.eclipse.jetty, http.wire http.proxy http.server",
-    "org.slf4j, platform.concurrent platform.time security storage.catalog storage.log"
-        + " storage.record storage.segment replication state.datagroup cluster service http"
-        + " kafka server",
+    "org.slf4j, platform.concurrent platform.time security storage.bucket storage.catalog"
+        + " storage.log storage.record storage.segment replication state.datagroup cluster"
+        + " service http kafka server",
     "org.sqlite, storage.catalog",
     "org.xerial.snappy, storage.record",
     "picocli, server cli demo benchmarks torture",
