@@ -66,9 +66,11 @@ class UnavailableRangeTest {
     List<Integer> delivered = new ArrayList<>();
     eventually(
         () -> {
-          Api.Response response;
-          while ((response = api.post("/queue/q/take", "{\"wait_ms\":0}")).status() == 200
-              && !valuesOf(response).isEmpty()) {
+          while (true) {
+            Api.Response response = api.post("/queue/q/take", "{\"wait_ms\":0}");
+            if (response.status() != 200 || valuesOf(response).isEmpty()) {
+              break;
+            }
             delivered.addAll(valuesOf(response));
           }
           assertThat(delivered).containsExactlyInAnyOrderElementsOf(expected);
