@@ -67,7 +67,7 @@
     <snakeyaml.version>2.7</snakeyaml.version>
     <snakeyaml-engine.version>3.2</snakeyaml-engine.version>
     <standardwebhooks.version>1.3.0</standardwebhooks.version>
-    <cloudevents.version>4.0.2</cloudevents.version>
+    <cloudevents.version>4.0.1</cloudevents.version>
     <awaitility.version>4.4.1</awaitility.version>
     <!-- Only qa/checks/fuzz uses Jazzer. -->
     <jazzer.version>0.30.0</jazzer.version>
