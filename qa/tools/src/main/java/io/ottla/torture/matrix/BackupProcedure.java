@@ -58,10 +58,15 @@ final class BackupProcedure implements Procedure {
   }
 
   @Override
-  public void repairAndFinish(Fault fault, int victim) throws IOException, InterruptedException {
-    requester.interrupt();
-    requester.join();
+  public void repair(NodeFault fault, int victim) throws IOException, InterruptedException {
+    finish();
     fault.repair(deployment, victim);
     backups.verify(Objects.requireNonNull(lastPoint));
+  }
+
+  @Override
+  public void finish() throws IOException, InterruptedException {
+    requester.interrupt();
+    requester.join();
   }
 }

@@ -227,6 +227,17 @@ final class Deployment implements AutoCloseable {
     return list;
   }
 
+  /** Returns the sum of the samples of a node's metric, and throws if there is none. */
+  double metric(int id, String name) throws IOException, InterruptedException {
+    return api(id)
+        .text("/metrics")
+        .lines()
+        .filter(line -> line.startsWith(name + "{"))
+        .map(line -> Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1)))
+        .reduce(Double::sum)
+        .orElseThrow(() -> new IOException("node " + id + " has no metric " + name));
+  }
+
   /** Prints what each node reports about the deployment and itself. */
   void printState() throws IOException, InterruptedException {
     for (int id = 1; id <= apis.size(); id++) {

@@ -44,12 +44,16 @@ final class DrainProcedure implements Procedure {
   }
 
   @Override
-  public void repairAndFinish(Fault fault, int victim) throws IOException, InterruptedException {
-    if (fault == Fault.LOST_DISK && victim == drainedNode) {
+  public void repair(NodeFault fault, int victim) throws IOException, InterruptedException {
+    if (fault == NodeFault.LOST_DISK && victim == drainedNode) {
       drain(Api.object().put("lost", true));
     } else {
       fault.repair(deployment, victim);
     }
+  }
+
+  @Override
+  public void finish() throws IOException, InterruptedException {
     deployment.awaitNodes(
         "node " + drainedNode + " is drained",
         nodes -> !nodes.hasBrokers(drainedNode) && !nodes.isVoter(drainedNode));

@@ -19,8 +19,12 @@ record JoinProcedure(Deployment deployment, RandomGenerator random) implements P
   }
 
   @Override
-  public void repairAndFinish(Fault fault, int victim) throws IOException, InterruptedException {
+  public void repair(NodeFault fault, int victim) throws IOException, InterruptedException {
     fault.repair(deployment, victim);
+  }
+
+  @Override
+  public void finish() throws IOException, InterruptedException {
     Step.ADDED_NODE_HAS_BROKER.await(deployment);
   }
 }

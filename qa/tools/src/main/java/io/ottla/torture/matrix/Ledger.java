@@ -67,6 +67,22 @@ final class Ledger {
     return page;
   }
 
+  /** Records an anomaly unless the replicas of all partitions are equal. */
+  void verifyReplicas(Deployment deployment) throws IOException, InterruptedException {
+    JsonNode comparison = deployment.await("all replicas are compared", Ledger::compareReplicas);
+    if (!comparison.required("equal").asBoolean()) {
+      findings.add(Anomaly.DIVERGENCE, comparison.toString());
+    }
+  }
+
+  private static JsonNode compareReplicas(Api node) throws IOException, InterruptedException {
+    JsonNode comparison = node.get("/cluster/" + Deployment.CLUSTER + "/check").expect(200);
+    if (!comparison.required("complete").asBoolean()) {
+      throw new IOException("the comparison is incomplete: " + comparison);
+    }
+    return comparison;
+  }
+
   void compare(String topic, Map<String, Position> expected, Map<Position, String> stored) {
     Set<String> values = new HashSet<>();
     stored.forEach(

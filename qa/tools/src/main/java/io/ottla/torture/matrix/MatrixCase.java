@@ -7,11 +7,12 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
 /** One combination of an operation and a fault, named like {@code drain:lost-disk}. Immutable. */
-record MatrixCase(Operation operation, Fault fault) {
+record MatrixCase(Operation operation, NodeFault fault) {
   static List<MatrixCase> all() {
     return Stream.of(Operation.values())
         .flatMap(
-            operation -> Stream.of(Fault.values()).map(fault -> new MatrixCase(operation, fault)))
+            operation ->
+                Stream.of(NodeFault.values()).map(fault -> new MatrixCase(operation, fault)))
         .toList();
   }
 
@@ -34,7 +35,7 @@ record MatrixCase(Operation operation, Fault fault) {
               .formatted(
                   selector,
                   Stream.of(Operation.values()).map(MatrixCase::nameOf).toList(),
-                  Stream.of(Fault.values()).map(MatrixCase::nameOf).toList()));
+                  Stream.of(NodeFault.values()).map(MatrixCase::nameOf).toList()));
     }
     return matches;
   }

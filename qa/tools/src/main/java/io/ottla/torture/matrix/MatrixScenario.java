@@ -78,7 +78,8 @@ public final class MatrixScenario {
     try (Deployment deployment =
         new Deployment(network, ServerTokens.create(workspace.resolve("tokens.json")))) {
       try {
-        new CaseRun(matrixCase, run.seed(), deployment, findings).execute(workspace.directory());
+        new NodeFaultRun(matrixCase, run.seed(), deployment, findings)
+            .execute(workspace.directory());
       } catch (IOException e) {
         findings.add(Anomaly.NOT_RECOVERED, e.toString());
       }

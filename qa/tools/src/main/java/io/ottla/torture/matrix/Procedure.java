@@ -20,11 +20,11 @@ interface Procedure {
   /** Starts the operation, and returns when it has reached a random step. */
   FaultPoint begin() throws IOException, InterruptedException;
 
-  /** Does the part of the operation that must succeed while the fault lasts. */
-  default void continueDuringFault() throws IOException, InterruptedException {}
+  /** Repairs the fault of a node, in the way that suits the present step. */
+  void repair(NodeFault fault, int victim) throws IOException, InterruptedException;
 
-  /** Repairs the fault, and completes the operation. */
-  void repairAndFinish(Fault fault, int victim) throws IOException, InterruptedException;
+  /** Completes the operation. All nodes must be free of faults. */
+  void finish() throws IOException, InterruptedException;
 
   /** Returns a random element. */
   static <T> T choose(List<T> choices, RandomGenerator random) {

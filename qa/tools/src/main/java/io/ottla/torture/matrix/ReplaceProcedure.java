@@ -19,8 +19,8 @@ record ReplaceProcedure(Deployment deployment, RandomGenerator random) implement
   @Override
   public FaultPoint begin() throws IOException, InterruptedException {
     int lostNode = Procedure.choose(Deployment.INITIAL_NODES, random);
-    Fault.LOST_DISK.inject(deployment, lostNode, random);
-    Fault.LOST_DISK.repair(deployment, lostNode);
+    NodeFault.LOST_DISK.inject(deployment, lostNode, random);
+    NodeFault.LOST_DISK.repair(deployment, lostNode);
     String replacement = "the replacement of node " + lostNode;
     List<Integer> outsideMajority = List.of(lostNode, Deployment.ADDED_NODE);
     return switch (Procedure.choose(List.of(Stage.values()), random)) {
@@ -39,11 +39,16 @@ record ReplaceProcedure(Deployment deployment, RandomGenerator random) implement
   }
 
   @Override
-  public void repairAndFinish(Fault fault, int victim) throws IOException, InterruptedException {
+  public void repair(NodeFault fault, int victim) throws IOException, InterruptedException {
     fault.repair(deployment, victim);
     // A node that cannot write its identity exits, and its service manager starts it again.
-    if (fault == Fault.FULL_DISK && !deployment.node(victim).isRunning()) {
+    if (fault == NodeFault.FULL_DISK && !deployment.node(victim).isRunning()) {
       deployment.node(victim).launch();
     }
+  }
+
+  @Override
+  public void finish() throws IOException, InterruptedException {
+    deployment.awaitStable();
   }
 }

@@ -58,15 +58,19 @@ final class RollingRestartProcedure implements Procedure {
   }
 
   @Override
-  public void repairAndFinish(Fault fault, int victim) throws IOException, InterruptedException {
+  public void repair(NodeFault fault, int victim) throws IOException, InterruptedException {
     fault.repair(deployment, victim);
     NodeUnderTest node = deployment.node(victim);
-    if (stage == Stage.STOPPING && fault != Fault.KILL && fault != Fault.LOST_DISK) {
+    if (stage == Stage.STOPPING && fault != NodeFault.KILL && fault != NodeFault.LOST_DISK) {
       var _ = node.stop(Await.TIMEOUT); // the fault may have prevented a clean stop
       node.launch();
-    } else if (stage == Stage.STARTING && fault == Fault.FULL_DISK && !node.isRunning()) {
+    } else if (stage == Stage.STARTING && fault == NodeFault.FULL_DISK && !node.isRunning()) {
       node.launch(); // as a service manager does after a failed start
     }
+  }
+
+  @Override
+  public void finish() throws IOException, InterruptedException {
     deployment.awaitStable();
     restartNext(remainingNodes.size());
   }

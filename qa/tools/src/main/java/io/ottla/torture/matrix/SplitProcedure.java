@@ -40,8 +40,12 @@ record SplitProcedure(Deployment deployment, RandomGenerator random) implements 
   }
 
   @Override
-  public void repairAndFinish(Fault fault, int victim) throws IOException, InterruptedException {
+  public void repair(NodeFault fault, int victim) throws IOException, InterruptedException {
     fault.repair(deployment, victim);
+  }
+
+  @Override
+  public void finish() throws IOException, InterruptedException {
     deployment.await("the split is complete", SplitProcedure::split);
     Step.ADDED_NODE_HAS_BROKER.await(deployment);
   }

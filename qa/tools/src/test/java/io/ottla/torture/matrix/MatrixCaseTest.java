@@ -9,10 +9,10 @@ class MatrixCaseTest {
   @Test
   void selectsByNameOperationOrFault() {
     assertThat(MatrixCase.matching("rolling-restart:lost-disk"))
-        .containsExactly(new MatrixCase(Operation.ROLLING_RESTART, Fault.LOST_DISK));
+        .containsExactly(new MatrixCase(Operation.ROLLING_RESTART, NodeFault.LOST_DISK));
     assertThat(MatrixCase.matching("drain"))
         .extracting(MatrixCase::fault)
-        .containsExactly(Fault.values());
+        .containsExactly(NodeFault.values());
     assertThat(MatrixCase.matching("pause"))
         .extracting(MatrixCase::operation)
         .containsExactly(Operation.values());

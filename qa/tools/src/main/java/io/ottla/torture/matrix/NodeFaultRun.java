@@ -3,7 +3,6 @@ package io.ottla.torture.matrix;
 import io.ottla.testkit.Api;
 import io.ottla.torture.history.Anomaly;
 import io.ottla.torture.history.Findings;
-import io.ottla.torture.run.Run;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -13,10 +12,10 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.MissingNode;
 
 /**
- * Runs one case on a new deployment. The fault is repaired only after the deployment has proved
- * that it works without the victim. Not thread-safe.
+ * Runs a case with a {@link NodeFault} on a new deployment. The fault is repaired only after the
+ * deployment has proved that it works without the victim. Not thread-safe.
  */
-final class CaseRun {
+final class NodeFaultRun {
   private static final String NEW_TOPIC = "created-during-fault";
   private static final String FETCHED_BYTES_METRIC = "ottla_copy_fetched_bytes_total";
 
@@ -31,22 +30,23 @@ final class CaseRun {
   private static final Duration MAX_REVOCATION_DELAY = Deployment.MAX_VIEW_AGE.plusSeconds(10);
 
   private final Operation operation;
-  private final Fault fault;
+  private final NodeFault fault;
   private final RandomGenerator random;
   private final Deployment deployment;
   private final Findings findings;
+  private final Ledger ledger;
   private final Workload workload;
   private final Backups backups;
-  private final long startNanos = System.nanoTime();
+  private final CaseLog log = new CaseLog();
   private OptionalLong revokedNanos = OptionalLong.empty();
 
-  CaseRun(MatrixCase matrixCase, long seed, Deployment deployment, Findings findings) {
+  NodeFaultRun(MatrixCase matrixCase, long seed, Deployment deployment, Findings findings) {
     this.operation = matrixCase.operation();
     this.fault = matrixCase.fault();
     this.random = matrixCase.random(seed);
     this.deployment = deployment;
     this.findings = findings;
-    Ledger ledger = new Ledger(findings);
+    this.ledger = new Ledger(findings);
     this.workload = new Workload(deployment, ledger);
     this.backups = new Backups(deployment, ledger);
   }
@@ -64,15 +64,15 @@ final class CaseRun {
       Procedure.FaultPoint point = procedure.begin();
       int victim = Procedure.choose(point.victims(), random);
       fault.inject(deployment, victim, random);
-      log("fault injected into node " + victim + " when " + point.step());
+      log.print("fault injected into node " + victim + " when " + point.step());
 
       checkDuringFault(victim);
-      procedure.continueDuringFault();
-      log("the deployment works during the fault");
+      log.print("the deployment works during the fault");
 
-      procedure.repairAndFinish(fault, victim);
+      procedure.repair(fault, victim);
+      procedure.finish();
       NodeList repaired = deployment.awaitStable();
-      log("the operation is complete, and all brokers and voters are in sync");
+      log.print("the operation is complete, and all brokers and voters are in sync");
       checkAfterRepair();
       checkCatchUp(victim, initial, repaired);
     }
@@ -84,7 +84,7 @@ final class CaseRun {
       deployment.node(Deployment.ADDED_NODE).launch();
       deployment.awaitInSync(Deployment.ADDED_NODE);
     }
-    log("the nodes are running");
+    log.print("the nodes are running");
     int brokers = operation.chooseBrokerCount(random);
     workload.start(brokers);
     if (operation == Operation.BACKUP || operation == Operation.SPLIT) {
@@ -95,7 +95,7 @@ final class CaseRun {
     for (int id : deployment.healthyNodes()) {
       useRevocableToken(id).expect(200);
     }
-    log(
+    log.print(
         "%s brokers are filled, and the controller is on node %s"
             .formatted(brokers, Deployment.NODES.stream().filter(nodes::isController).toList()));
     return nodes;
@@ -103,7 +103,7 @@ final class CaseRun {
 
   private void checkDuringFault(int victim) throws IOException, InterruptedException {
     workload.writeWithKafka();
-    log("new Kafka clients have written to all partitions");
+    log.print("new Kafka clients have written to all partitions");
     workload.createTopic(NEW_TOPIC, Workload.PARTITIONS);
     deployment.delete("/token/limited");
     revokedNanos = OptionalLong.of(System.nanoTime());
@@ -173,18 +173,7 @@ final class CaseRun {
     }
     backups.takeAndVerify();
     workload.stopAndVerify();
-    JsonNode comparison = deployment.await("all replicas are compared", CaseRun::compareReplicas);
-    if (!comparison.required("equal").asBoolean()) {
-      findings.add(Anomaly.DIVERGENCE, comparison.toString());
-    }
-  }
-
-  private static JsonNode compareReplicas(Api node) throws IOException, InterruptedException {
-    JsonNode comparison = node.get("/cluster/" + Deployment.CLUSTER + "/check").expect(200);
-    if (!comparison.required("complete").asBoolean()) {
-      throw new IOException("the comparison is incomplete: " + comparison);
-    }
-    return comparison;
+    ledger.verifyReplicas(deployment);
   }
 
   /** Checks that a victim that has kept its disk and its brokers did not copy them again. */
@@ -192,29 +181,19 @@ final class CaseRun {
       throws IOException, InterruptedException {
     // Brokers are moved off a full disk, and may be moved back afterwards.
     boolean hasKeptData =
-        operation != Operation.REPLACE && fault != Fault.LOST_DISK && fault != Fault.FULL_DISK;
+        operation != Operation.REPLACE
+            && fault != NodeFault.LOST_DISK
+            && fault != NodeFault.FULL_DISK;
     if (!hasKeptData
         || !repaired.hasBrokers(victim)
         || !initial.inSyncBrokers(victim).containsAll(repaired.inSyncBrokers(victim))) {
       return;
     }
-    long fetchedBytes =
-        deployment
-            .api(victim)
-            .text("/metrics")
-            .lines()
-            .filter(line -> line.startsWith(FETCHED_BYTES_METRIC))
-            .map(line -> (long) Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1)))
-            .reduce(Long::sum)
-            .orElseThrow(() -> new IOException("there is no metric " + FETCHED_BYTES_METRIC));
+    long fetchedBytes = (long) deployment.metric(victim, FETCHED_BYTES_METRIC);
     if (fetchedBytes > MAX_CATCH_UP_BYTES) {
       findings.add(
           Anomaly.NOT_RECOVERED,
           "node " + victim + " copied " + fetchedBytes + " bytes to catch up");
     }
-  }
-
-  private void log(String message) {
-    Run.print("  %5.1f s  %s", (System.nanoTime() - startNanos) / 1e9, message);
   }
 }
