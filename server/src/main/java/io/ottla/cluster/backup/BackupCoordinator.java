@@ -50,6 +50,9 @@ final class BackupCoordinator {
   /** The time between garbage collections, and between the snapshots of a group that changes. */
   private final Duration period;
 
+  /** The time between announcements during a round. */
+  private final Duration announcementInterval;
+
   private @Nullable BackupSession session;
   private int consecutiveFailures;
 
@@ -93,6 +96,7 @@ final class BackupCoordinator {
     this.executor = executor;
     this.lease = new LeaseHolder(host, settings);
     this.period = Collections.min(List.of(MAX_PERIOD, settings.backupRetention()));
+    this.announcementInterval = Collections.min(List.of(SLOW_ROUND, settings.backupInterval()));
     this.status = inherited;
     this.caughtUpAtMs = host.clock().millis() - inherited.lagMs();
   }
@@ -137,13 +141,23 @@ final class BackupCoordinator {
         recollectAtMs = 0; // The other writer may have collected offloaded segments.
       }
       BackupSession current = session;
-      Optional<BackupManifest> manifest = advance(current, isForced);
+      Optional<BackupManifest> manifest;
+      try (var _ = Ticker.start(announcementInterval, this::repeatAnnouncement)) {
+        manifest = advance(current, isForced);
+      }
       consecutiveFailures = 0;
       report(stateOf(current), collectionError.or(current::snapshotError));
       return manifest;
     } catch (IOException | RuntimeException e) {
       onFailure(Failure.of(e));
       throw e;
+    }
+  }
+
+  /** Otherwise the other nodes would report no lag during a long round, and then a failure. */
+  private void repeatAnnouncement() {
+    if (host.localLeader(0).filter(leader -> leader.term() == term).isPresent()) {
+      participants.repeatAnnouncement(status());
     }
   }
 
@@ -209,7 +223,9 @@ final class BackupCoordinator {
       manifest = Optional.of(current.commit(newMark));
     }
     caughtUpAtMs = startMs;
-    isBehind = false;
+    // After a slow round, the next one begins at once, and finds out whether anything has changed.
+    long roundMs = host.clock().millis() - startMs;
+    isBehind = roundMs > Math.max(SLOW_ROUND.toMillis(), settings.backupInterval().toMillis());
     participants.local().damageReports().onUpToDate();
     startCollectionIfDue(current);
     return manifest;

@@ -116,6 +116,14 @@ record Participants(BackupHost host, BackupParticipant local) {
     host.peers().queryAll(announcement);
   }
 
+  /** Repeats the latest announcement, if there is one, with another status. */
+  void repeatAnnouncement(BackupStatus status) {
+    local
+        .announcement()
+        .map(BackupParticipant.Announcement::content)
+        .ifPresent(latest -> announce(status, latest.retainedIndexes(), latest.snapshots()));
+  }
+
   /** Fails unless an object that a node has uploaded is in the store that this node uses. */
   static void requireVisible(ClusterArchive archive, int node, ObjectRef object)
       throws IOException {

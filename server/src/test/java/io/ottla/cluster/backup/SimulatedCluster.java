@@ -151,12 +151,16 @@ final class SimulatedCluster {
 
   /** Starts a new term of the metadata group, and returns the deposed coordinator. */
   BackupCoordinator failOver() {
+    return failOver(settings.backupInterval());
+  }
+
+  BackupCoordinator failOver(Duration backupInterval) {
     BackupCoordinator deposed = coordinator;
     journals.getFirst().term++;
     coordinator =
         new BackupCoordinator(
             nodes.getFirst(),
-            settings,
+            settings.withBackupInterval(backupInterval),
             journals.getFirst().term,
             task -> executor.execute(task),
             BackupStatus.of(BackupStatus.State.STARTING));
