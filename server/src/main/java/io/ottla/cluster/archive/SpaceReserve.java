@@ -1,5 +1,6 @@
 package io.ottla.cluster.archive;
 
+import io.ottla.storage.bucket.BucketException;
 import io.ottla.storage.bucket.ObjectInfo;
 import java.io.IOException;
 import java.util.List;
@@ -7,8 +8,8 @@ import java.util.Random;
 
 /**
  * An object that only occupies space. A full bucket gives it up for the manifest that a garbage
- * collection needs (decision 116). Its bytes are random, because a file system may compress them.
- * Not thread-safe.
+ * collection or a restore needs (decision 116). Its bytes are random, because a file system may
+ * compress them. Not thread-safe.
  */
 public final class SpaceReserve {
   static final String KEY = "reserve";
@@ -20,6 +21,11 @@ public final class SpaceReserve {
 
   private final ClusterArchive archive;
   private boolean isKnownToExist;
+
+  /** Requests that need space in the store. */
+  public interface Write {
+    void run() throws IOException;
+  }
 
   public SpaceReserve(ClusterArchive archive) {
     this.archive = archive;
@@ -38,6 +44,23 @@ public final class SpaceReserve {
       var _ = archive.store().create(key, bytes);
     }
     isKnownToExist = true;
+  }
+
+  /**
+   * Runs a small write that is safe to repeat. If the store rejects it, repeats it in the space of
+   * the reserve.
+   */
+  public void releaseIfNeeded(Write write) throws IOException {
+    try {
+      write.run();
+    } catch (BucketException rejected) {
+      try {
+        release();
+      } catch (BucketException e) {
+        throw rejected; // The store is unavailable or read-only, and not merely full.
+      }
+      write.run();
+    }
   }
 
   /** Deletes the object, if it exists. */

@@ -4,15 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.runtime.FaultInjectingDisk;
 import io.ottla.platform.disk.DiskSpace;
+import io.ottla.storage.bucket.MemoryStore;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that a restore that cannot fit is rejected before it fills the disk. */
+/** Tests that a restore checks the space on the disks first, and needs none in the bucket. */
 @Tag("merge")
 class RestoreSpaceTest {
   private static final long MIB = 1 << 20;
@@ -44,6 +46,22 @@ class RestoreSpaceTest {
       setSpaceAboveReserve(3);
       backup.restore(api, "").ok(201);
       backup.restore(api, "topics=t&as=u").ok(201);
+    }
+  }
+
+  @Test
+  void clusterIsRestoredFromAFullBucket(@TempDir Path directory) throws IOException {
+    MemoryStore bucket = new MemoryStore();
+    Duration retention = Duration.ofDays(1);
+    try (var lost = SecondServerTest.open(directory.resolve("lost"), bucket, retention)) {
+      SecondServerTest.createHistory(lost.api());
+    }
+    bucket.limitToCurrentSize();
+
+    try (var replacement = SecondServerTest.open(directory.resolve("new"), bucket, retention)) {
+      replacement.api().post("/restore", "{}").ok(201);
+
+      SecondServerTest.assertHistoryIsReadable(replacement.api());
     }
   }
 }
