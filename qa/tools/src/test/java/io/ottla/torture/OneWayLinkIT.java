@@ -12,9 +12,21 @@ import io.ottla.torture.nodes.Machine;
 import io.ottla.torture.nodes.NodeUnderTest;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -43,6 +55,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 class OneWayLinkIT {
   private static final List<Integer> NODES = List.of(1, 2, 3);
   private static final int PARTITIONS = 3;
+  private static final int KAFKA_PORT = 9092;
+  private static final int KAFKA_REQUEST_TIMEOUT_MILLIS = 5_000;
+  private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
   private static final String READY = "/health/ready";
 
   /** Written once a second, so they span many checks of the leader balancer. */
@@ -84,7 +99,11 @@ class OneWayLinkIT {
       apis.add(new Api(node.url()));
       node.launch();
     }
-    var cluster = Api.object().put("name", "main").put("num_brokers", NODES.size());
+    var cluster =
+        Api.object()
+            .put("name", "main")
+            .put("num_brokers", NODES.size())
+            .put("kafka_port", KAFKA_PORT);
     var topic = Api.object().put("name", "t").put("partitions", PARTITIONS);
     eventually(() -> assertThat(api(1).post("/cluster", cluster).status()).isIn(201, 409));
     eventually(() -> assertThat(api(1).post("/topic", topic).status()).isIn(201, 409));
@@ -127,18 +146,23 @@ class OneWayLinkIT {
     "PACKETS_OF_ONE_PEER, METADATA_LEADER"
   })
   void leadershipMovesToNodesThatAllCanCallAndStaysThere(Blocked blocked, Victim role)
-      throws IOException, InterruptedException {
+      throws IOException, InterruptedException, ExecutionException {
     int victim = nodeOf(role);
     List<Integer> others = NODES.stream().filter(id -> id != victim).toList();
     List<Integer> serving = blocked == Blocked.ITS_CALLS ? others : NODES;
 
-    block(blocked, victim, others);
+    // The client knows only a node that cannot call the leaders, and has their old addresses.
+    int behindLink = blocked == Blocked.ITS_CALLS ? victim : others.getFirst();
 
-    eventually(
-        () -> {
-          assertThat(groupsLedBy(victim)).isEmpty();
-          assertThat(isController(victim)).isFalse();
-        });
+    try (KafkaProducer<String, String> producer = newProducer(List.of(behindLink))) {
+      writeToAllPartitions(producer);
+      block(blocked, victim, others);
+      writeToAllPartitions(producer);
+      awaitNoLeaderOn(victim);
+      writeToAllPartitions(producer);
+    }
+
+    writeAndReadWithNewKafkaClients(serving.contains(behindLink) ? List.of(behindLink) : NODES);
     eventually(() -> requireService(serving));
     eventually(() -> api(others.getFirst()).post("/cluster/main/backup", Api.object()).expect(200));
     eventually(() -> requireNoElectionDuringRestorePoints(serving));
@@ -178,6 +202,63 @@ class OneWayLinkIT {
         case ITS_CALLS -> network.blockConnections(other, victim, Machine.PEER_PORT);
         case PACKETS_OF_ONE_PEER -> network.blockInbound(victim, other);
       }
+    }
+  }
+
+  private void awaitNoLeaderOn(int victim) {
+    eventually(
+        () -> {
+          assertThat(groupsLedBy(victim)).isEmpty();
+          assertThat(isController(victim)).isFalse();
+        });
+  }
+
+  private Map<String, Object> kafkaSettings(List<Integer> bootstrapNodes) {
+    return Map.of(
+        "bootstrap.servers",
+        bootstrapNodes.stream()
+            .map(id -> network.address(id) + ":" + (KAFKA_PORT + id - 1))
+            .toList(),
+        "request.timeout.ms",
+        KAFKA_REQUEST_TIMEOUT_MILLIS);
+  }
+
+  private KafkaProducer<String, String> newProducer(List<Integer> bootstrapNodes) {
+    return new KafkaProducer<>(
+        kafkaSettings(bootstrapNodes), new StringSerializer(), new StringSerializer());
+  }
+
+  /** Relies only on the producer's own retries. Returns the values that it has written. */
+  private static Set<String> writeToAllPartitions(KafkaProducer<String, String> producer)
+      throws InterruptedException, ExecutionException {
+    Set<String> values = new HashSet<>();
+    for (int partition = 0; partition < PARTITIONS; partition++) {
+      String value = UUID.randomUUID().toString();
+      producer.send(new ProducerRecord<>("t", partition, null, value)).get();
+      values.add(value);
+    }
+    return values;
+  }
+
+  /** The consumer joins a group and commits, which needs the metadata and a coordinator. */
+  private void writeAndReadWithNewKafkaClients(List<Integer> bootstrapNodes)
+      throws InterruptedException, ExecutionException {
+    Map<String, Object> settings = new HashMap<>(kafkaSettings(bootstrapNodes));
+    settings.put("group.id", UUID.randomUUID().toString());
+    settings.put("auto.offset.reset", "earliest");
+    try (var producer = newProducer(bootstrapNodes);
+        var consumer =
+            new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
+      Set<String> unread = writeToAllPartitions(producer);
+      consumer.subscribe(List.of("t"));
+      await()
+          .pollInSameThread()
+          .untilAsserted(
+              () -> {
+                consumer.poll(POLL_TIMEOUT).forEach(event -> unread.remove(event.value()));
+                assertThat(unread).isEmpty();
+              });
+      consumer.commitSync();
     }
   }
 
