@@ -101,7 +101,7 @@ public final class MachineNetwork implements AutoCloseable {
     run("ip link add %s type bridge".formatted(name));
     run("ip link set %s alias %s".formatted(name, NetworkOwner.current().tag()));
     run("ip link set %s up".formatted(name));
-    run("ip addr add %s254/24 dev %s".formatted(addressPrefix, name));
+    run("ip addr add %s/24 dev %s".formatted(hostAddress(), name));
     for (int machine = 1; machine <= count; machine++) {
       String namespace = namespace(machine);
       run("ip netns add " + namespace);
@@ -123,6 +123,11 @@ public final class MachineNetwork implements AutoCloseable {
   /** Returns a machine's IP address. */
   public String address(int machine) {
     return addressPrefix + machine;
+  }
+
+  /** Returns the IP address at which the machines reach the current process. */
+  public String hostAddress() {
+    return addressPrefix + 254;
   }
 
   /** Returns the command prefix that runs a program on the machine. */

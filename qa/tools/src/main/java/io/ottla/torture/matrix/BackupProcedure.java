@@ -26,7 +26,7 @@ final class BackupProcedure implements Procedure {
     this.deployment = deployment;
     this.backups = backups;
     this.pointsBeforeFault = 1 + random.nextInt(MAX_POINTS_BEFORE_FAULT);
-    Api node = deployment.api(Procedure.choose(Deployment.NODES, random));
+    Api node = deployment.api(Procedure.choose(deployment.healthyNodes(), random));
     this.requester = Thread.ofVirtual().unstarted(() -> requestUntilFailure(node));
   }
 

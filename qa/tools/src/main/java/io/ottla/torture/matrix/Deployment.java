@@ -1,7 +1,6 @@
 package io.ottla.torture.matrix;
 
 import io.ottla.testkit.Api;
-import io.ottla.testkit.BucketDirectories;
 import io.ottla.testkit.MachineNetwork;
 import io.ottla.torture.nodes.Machine;
 import io.ottla.torture.nodes.NodeUnderTest;
@@ -22,9 +21,9 @@ import java.util.stream.Collectors;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Four nodes with authentication, small disks and unequal heaps, and the requests with which an
- * operator manages them. Nodes 1 to 3 found the deployment, and are its initial voters. Confined to
- * the thread of the case, but the clients that it returns are thread-safe.
+ * Up to four nodes with authentication, small disks and unequal heaps, and the requests with which
+ * an operator manages them. Nodes 1 to 3 found the deployment, and are its initial voters. Confined
+ * to the thread of the case, but the clients that it returns are thread-safe.
  */
 final class Deployment implements AutoCloseable {
   static final List<Integer> NODES = List.of(1, 2, 3, 4);
@@ -64,43 +63,74 @@ final class Deployment implements AutoCloseable {
     this.tokens = tokens;
   }
 
-  /** Prepares all four machines, and starts the initial nodes. */
-  void start(Path directory, RandomGenerator random) throws IOException, InterruptedException {
+  /**
+   * Prepares all four machines, and starts the initial nodes.
+   *
+   * @param backupArguments the server arguments that configure the bucket
+   */
+  void start(Path directory, List<String> backupArguments, RandomGenerator random)
+      throws IOException, InterruptedException {
     List<Integer> heapsMib = new ArrayList<>(HEAPS_MIB);
     Collections.shuffle(heapsMib, random);
-    BucketDirectories.initialize(directory.resolve("bucket"));
     for (int id : NODES) {
+      List<String> jvmOptions = new ArrayList<>(S3Bucket.CREDENTIAL_OPTIONS);
+      jvmOptions.addAll(
+          List.of(
+              "-Xmx" + heapsMib.get(id - 1) + "m",
+              "-Xms256m",
+              "-XX:MetaspaceSize=128m",
+              "-XX:+UseSerialGC",
+              "-XX:+ExitOnOutOfMemoryError"));
       NodeUnderTest node =
           new NodeUnderTest(
               id,
               Machine.of(network, Math.max(id, INITIAL_NODES.size())),
               directory.resolve("node-" + id),
-              List.of(
-                  "-Xmx" + heapsMib.get(id - 1) + "m",
-                  "-Xms256m",
-                  "-XX:MetaspaceSize=128m",
-                  "-XX:+UseSerialGC",
-                  "-XX:+ExitOnOutOfMemoryError"));
+              jvmOptions);
       nodes.add(node);
       disks.add(NodeDisk.mount(node.dataDirectory(), tokens.file()));
       node.addArguments(
           "--tokens",
           disk(id).tokenFile().toString(),
-          "--bucket",
-          directory.resolve("bucket").toString(),
-          // The cases rely on disks that stay nearly full.
-          "--tiering-local-retention",
-          "off",
           "--max-view-age",
           MAX_VIEW_AGE.toSeconds() + "s");
+      backupArguments.forEach(node::addArguments);
       apis.add(new Api(url(id, tokens.user())));
     }
+    launchInitialNodes();
+  }
+
+  private void launchInitialNodes() throws IOException, InterruptedException {
     for (int id : INITIAL_NODES) {
       node(id).launch();
     }
     for (int id : INITIAL_NODES) {
       awaitInSync(id);
     }
+  }
+
+  /** Starts the fourth node, and waits until it is in sync. */
+  void addNode() throws IOException, InterruptedException {
+    node(ADDED_NODE).launch();
+    awaitInSync(ADDED_NODE);
+  }
+
+  /** Stops a node cleanly, and starts it again without waiting for it. */
+  void stopAndLaunch(int id) throws IOException, InterruptedException {
+    markUnhealthy(id);
+    if (!node(id).stop(Await.TIMEOUT)) {
+      throw new IOException("node " + id + " did not stop cleanly");
+    }
+    node(id).launch();
+  }
+
+  /** Kills the initial nodes, which must be the only ones, and starts them with empty disks. */
+  void replaceAllDisks() throws IOException, InterruptedException {
+    for (int id : INITIAL_NODES) {
+      node(id).kill();
+      disk(id).replace();
+    }
+    launchInitialNodes();
   }
 
   /**
@@ -227,15 +257,8 @@ final class Deployment implements AutoCloseable {
     return list;
   }
 
-  /** Returns the sum of the samples of a node's metric, and throws if there is none. */
-  double metric(int id, String name) throws IOException, InterruptedException {
-    return api(id)
-        .text("/metrics")
-        .lines()
-        .filter(line -> line.startsWith(name + "{"))
-        .map(line -> Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1)))
-        .reduce(Double::sum)
-        .orElseThrow(() -> new IOException("node " + id + " has no metric " + name));
+  Metrics metrics(int id) throws IOException, InterruptedException {
+    return new Metrics(api(id).text("/metrics"));
   }
 
   /** Prints what each node reports about the deployment and itself. */

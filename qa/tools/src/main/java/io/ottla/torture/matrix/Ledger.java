@@ -6,9 +6,11 @@ import io.ottla.torture.history.Findings;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.LongStream;
 import tools.jackson.databind.JsonNode;
 
 /** The acknowledged events of a case, which are identified by their values. Thread-safe. */
@@ -25,7 +27,11 @@ final class Ledger {
   }
 
   void acknowledge(String topic, String value, Position position) {
-    positionsByTopic.computeIfAbsent(topic, _ -> new ConcurrentHashMap<>()).put(value, position);
+    positions(topic).put(value, position);
+  }
+
+  private Map<String, Position> positions(String topic) {
+    return positionsByTopic.computeIfAbsent(topic, _ -> new ConcurrentHashMap<>());
   }
 
   Set<String> topics() {
@@ -35,6 +41,45 @@ final class Ledger {
   /** Returns the positions of the events that have been acknowledged so far, by value. */
   Map<String, Position> acknowledged(String topic) {
     return Map.copyOf(positionsByTopic.getOrDefault(topic, Map.of()));
+  }
+
+  /** Returns the value of an acknowledged event. */
+  String valueAt(String topic, Position position) {
+    return acknowledged(topic).entrySet().stream()
+        .filter(event -> event.getValue().equals(position))
+        .findAny()
+        .orElseThrow()
+        .getKey();
+  }
+
+  /**
+   * Stops expecting events of the history topic that have no intact copy. Records an anomaly unless
+   * a response lists exactly these as {@code lost}.
+   */
+  void giveUp(JsonNode response, List<Position> expected) {
+    Set<Position> listed = new HashSet<>();
+    boolean hasOtherTopic = false;
+    for (JsonNode range : response.path("lost")) {
+      hasOtherTopic |= !range.required("topic").asString().equals(Workload.HISTORY_TOPIC);
+      LongStream.rangeClosed(
+              range.required("first_offset").asLong(), range.required("last_offset").asLong())
+          .forEach(offset -> listed.add(new Position(range.required("partition").asInt(), offset)));
+    }
+    if (hasOtherTopic || !listed.equals(Set.copyOf(expected))) {
+      findings.add(
+          Anomaly.UNEXPECTED_RESPONSE, "expected the loss of " + expected + ": " + response);
+    }
+    positions(Workload.HISTORY_TOPIC).values().removeAll(expected);
+  }
+
+  void verifyAll(Deployment deployment) throws IOException, InterruptedException {
+    for (String topic : topics()) {
+      verify(deployment, topic);
+    }
+  }
+
+  void verify(Deployment deployment, String topic) throws IOException, InterruptedException {
+    verify(deployment, topic, acknowledged(topic));
   }
 
   /** Reads a topic, and records an anomaly for each event that is missing, moved or duplicated. */
@@ -69,15 +114,27 @@ final class Ledger {
 
   /** Records an anomaly unless the replicas of all partitions are equal. */
   void verifyReplicas(Deployment deployment) throws IOException, InterruptedException {
-    JsonNode comparison = deployment.await("all replicas are compared", Ledger::compareReplicas);
-    if (!comparison.required("equal").asBoolean()) {
-      findings.add(Anomaly.DIVERGENCE, comparison.toString());
-    }
+    String query = "";
+    JsonNode comparison;
+    do {
+      String path = "/cluster/" + Deployment.CLUSTER + "/check" + query;
+      comparison =
+          deployment.await("all replicas are compared", node -> compareReplicas(node, path));
+      if (!comparison.required("equal").asBoolean()) {
+        findings.add(Anomaly.DIVERGENCE, comparison.toString());
+      }
+      query = "?cursor=" + Api.urlEncode(comparison.path("cursor").asString(""));
+    } while (!comparison.required("complete").asBoolean());
   }
 
-  private static JsonNode compareReplicas(Api node) throws IOException, InterruptedException {
-    JsonNode comparison = node.get("/cluster/" + Deployment.CLUSTER + "/check").expect(200);
-    if (!comparison.required("complete").asBoolean()) {
+  /** Throws if a replica is missing. A comparison that has only run out of time has a cursor. */
+  private static JsonNode compareReplicas(Api node, String path)
+      throws IOException, InterruptedException {
+    JsonNode comparison = node.get(path).expect(200);
+    boolean canContinue =
+        comparison.hasNonNull("cursor")
+            && comparison.findValues("missing").stream().allMatch(JsonNode::isEmpty);
+    if (!comparison.required("complete").asBoolean() && !canContinue) {
       throw new IOException("the comparison is incomplete: " + comparison);
     }
     return comparison;

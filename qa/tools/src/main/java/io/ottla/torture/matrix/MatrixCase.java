@@ -1,19 +1,28 @@
 package io.ottla.torture.matrix;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
-import java.util.stream.Stream;
 
 /** One combination of an operation and a fault, named like {@code drain:lost-disk}. Immutable. */
-record MatrixCase(Operation operation, NodeFault fault) {
+record MatrixCase(Operation operation, Fault fault) {
   static List<MatrixCase> all() {
-    return Stream.of(Operation.values())
-        .flatMap(
-            operation ->
-                Stream.of(NodeFault.values()).map(fault -> new MatrixCase(operation, fault)))
-        .toList();
+    List<MatrixCase> cases = new ArrayList<>();
+    for (Operation operation : Operation.values()) {
+      for (NodeFault fault : NodeFault.values()) {
+        if (operation != Operation.RESTORE) {
+          cases.add(new MatrixCase(operation, fault));
+        }
+      }
+      for (BucketFault fault : BucketFault.values()) {
+        if (fault.operations().contains(operation)) {
+          cases.add(new MatrixCase(operation, fault));
+        }
+      }
+    }
+    return List.copyOf(cases);
   }
 
   /**
@@ -26,26 +35,31 @@ record MatrixCase(Operation operation, NodeFault fault) {
         all().stream()
             .filter(
                 candidate ->
-                    List.of(candidate.name(), nameOf(candidate.operation), nameOf(candidate.fault))
+                    List.of(candidate.name(), candidate.operationName(), candidate.faultName())
                         .contains(selector))
             .toList();
     if (matches.isEmpty()) {
       throw new IllegalArgumentException(
-          "unknown case \"%s\": use OPERATION, FAULT or OPERATION:FAULT, with the operations %s and the faults %s"
-              .formatted(
-                  selector,
-                  Stream.of(Operation.values()).map(MatrixCase::nameOf).toList(),
-                  Stream.of(NodeFault.values()).map(MatrixCase::nameOf).toList()));
+          "unknown case \"%s\": use one of these, or only its operation or fault: %s"
+              .formatted(selector, all().stream().map(MatrixCase::name).toList()));
     }
     return matches;
   }
 
   String name() {
-    return nameOf(operation) + ":" + nameOf(fault);
+    return operationName() + ":" + faultName();
   }
 
-  private static String nameOf(Enum<?> constant) {
-    return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
+  private String operationName() {
+    return toSelector(operation.name());
+  }
+
+  private String faultName() {
+    return toSelector(fault.name());
+  }
+
+  private static String toSelector(String constant) {
+    return constant.toLowerCase(Locale.ROOT).replace('_', '-');
   }
 
   /**

@@ -12,10 +12,11 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.random.RandomGenerator;
 
 /**
- * Interrupts routine operations with faults that last, on a new deployment of four nodes for each
- * case. A failed case keeps its logs, and does not stop the run. Requires root. Not thread-safe.
+ * Interrupts routine operations with faults that last, on a new deployment for each case. A failed
+ * case keeps its logs, and does not stop the run. Requires root. Not thread-safe.
  */
 public final class MatrixScenario {
   private final Run run;
@@ -78,8 +79,16 @@ public final class MatrixScenario {
     try (Deployment deployment =
         new Deployment(network, ServerTokens.create(workspace.resolve("tokens.json")))) {
       try {
-        new NodeFaultRun(matrixCase, run.seed(), deployment, findings)
-            .execute(workspace.directory());
+        Operation operation = matrixCase.operation();
+        RandomGenerator random = matrixCase.random(run.seed());
+        switch (matrixCase.fault()) {
+          case NodeFault fault ->
+              new NodeFaultRun(operation, fault, random, deployment, findings)
+                  .execute(workspace.directory());
+          case BucketFault fault ->
+              new BucketFaultRun(operation, fault, random, deployment, findings)
+                  .execute(workspace.directory());
+        }
       } catch (IOException e) {
         findings.add(Anomaly.NOT_RECOVERED, e.toString());
       }

@@ -9,7 +9,7 @@ import java.util.random.RandomGenerator;
 import tools.jackson.databind.JsonNode;
 
 /** A fault of one node that lasts until it is repaired. */
-enum NodeFault {
+enum NodeFault implements Fault {
   KILL,
   PAUSE,
   /** The node cannot reach the other nodes, but clients can reach it. */

@@ -1,11 +1,13 @@
 package io.ottla.torture.matrix;
 
 import io.ottla.testkit.Api;
+import io.ottla.testkit.BucketDirectories;
 import io.ottla.torture.history.Anomaly;
 import io.ottla.torture.history.Findings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.OptionalLong;
 import java.util.random.RandomGenerator;
 import tools.jackson.databind.JsonNode;
@@ -40,10 +42,15 @@ final class NodeFaultRun {
   private final CaseLog log = new CaseLog();
   private OptionalLong revokedNanos = OptionalLong.empty();
 
-  NodeFaultRun(MatrixCase matrixCase, long seed, Deployment deployment, Findings findings) {
-    this.operation = matrixCase.operation();
-    this.fault = matrixCase.fault();
-    this.random = matrixCase.random(seed);
+  NodeFaultRun(
+      Operation operation,
+      NodeFault fault,
+      RandomGenerator random,
+      Deployment deployment,
+      Findings findings) {
+    this.operation = operation;
+    this.fault = fault;
+    this.random = random;
     this.deployment = deployment;
     this.findings = findings;
     this.ledger = new Ledger(findings);
@@ -79,14 +86,17 @@ final class NodeFaultRun {
   }
 
   private NodeList setUp(Path directory) throws IOException, InterruptedException {
-    deployment.start(directory, random);
+    Path bucket = directory.resolve("bucket");
+    BucketDirectories.initialize(bucket);
+    deployment.start(directory, List.of("--bucket", bucket.toString()), random);
     if (operation != Operation.JOIN) {
-      deployment.node(Deployment.ADDED_NODE).launch();
-      deployment.awaitInSync(Deployment.ADDED_NODE);
+      deployment.addNode();
     }
     log.print("the nodes are running");
     int brokers = operation.chooseBrokerCount(random);
-    workload.start(brokers);
+    workload.createCluster(brokers);
+    workload.fillBulkTopic();
+    workload.startPublisher();
     if (operation == Operation.BACKUP || operation == Operation.SPLIT) {
       workload.fillIdWindow(); // the other operations copy ids only as part of a file
     }
@@ -117,7 +127,7 @@ final class NodeFaultRun {
             "node " + id + " either serves or rejects clients", () -> requireTruthfulReadiness(id));
       }
     }
-    backups.takeAndVerify();
+    backups.verify(backups.take());
     workload
         .writeWithKafka(); // the victim may respond differently now that it has noticed the fault
   }
@@ -171,8 +181,9 @@ final class NodeFaultRun {
       }
       Await.until("node " + id + " serves clients", () -> requireService(id));
     }
-    backups.takeAndVerify();
-    workload.stopAndVerify();
+    backups.verify(backups.take());
+    workload.stopPublisher();
+    ledger.verifyAll(deployment);
     ledger.verifyReplicas(deployment);
   }
 
@@ -189,7 +200,7 @@ final class NodeFaultRun {
         || !initial.inSyncBrokers(victim).containsAll(repaired.inSyncBrokers(victim))) {
       return;
     }
-    long fetchedBytes = (long) deployment.metric(victim, FETCHED_BYTES_METRIC);
+    long fetchedBytes = (long) deployment.metrics(victim).sum(FETCHED_BYTES_METRIC);
     if (fetchedBytes > MAX_CATCH_UP_BYTES) {
       findings.add(
           Anomaly.NOT_RECOVERED,

@@ -9,13 +9,15 @@ enum Operation {
   REPLACE,
   SPLIT,
   BACKUP,
-  ROLLING_RESTART;
+  ROLLING_RESTART,
+  /** The restore of the cluster after the loss of all disks. Its steps depend on the fault. */
+  RESTORE;
 
   /** Chooses the initial size of the cluster. With three brokers, the added node has none. */
   int chooseBrokerCount(RandomGenerator random) {
     return switch (this) {
       case JOIN -> 6;
-      case REPLACE, SPLIT -> 3;
+      case REPLACE, SPLIT, RESTORE -> 3;
       case DRAIN, BACKUP, ROLLING_RESTART -> random.nextBoolean() ? 3 : 6;
     };
   }
@@ -28,6 +30,7 @@ enum Operation {
       case SPLIT -> new SplitProcedure(deployment, random);
       case BACKUP -> new BackupProcedure(deployment, backups, random);
       case ROLLING_RESTART -> new RollingRestartProcedure(deployment, random);
+      case RESTORE -> throw new IllegalStateException("a restore is performed by its incident");
     };
   }
 }

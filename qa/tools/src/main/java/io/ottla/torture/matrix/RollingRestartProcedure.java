@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.random.RandomGenerator;
 
 /**
@@ -18,6 +19,9 @@ final class RollingRestartProcedure implements Procedure {
   private final Stage stage;
   private final List<Integer> remainingNodes = new ArrayList<>(Deployment.INITIAL_NODES);
 
+  /** The node that was told to stop, and has not been started since. */
+  private OptionalInt stoppingNode = OptionalInt.empty();
+
   private enum Stage {
     STOPPING,
     STARTING,
@@ -29,7 +33,9 @@ final class RollingRestartProcedure implements Procedure {
     this.random = random;
     this.stage = Procedure.choose(List.of(Stage.values()), random);
     Collections.shuffle(remainingNodes, random);
-    remainingNodes.add(Deployment.ADDED_NODE); // never the victim, because it may have no replicas
+    if (deployment.healthyNodes().contains(Deployment.ADDED_NODE)) {
+      remainingNodes.add(Deployment.ADDED_NODE); // never the victim: it may have no replicas
+    }
   }
 
   @Override
@@ -39,16 +45,17 @@ final class RollingRestartProcedure implements Procedure {
     return switch (stage) {
       case STOPPING -> {
         deployment.node(id).signal("TERM");
+        stoppingNode = OptionalInt.of(id);
         yield new FaultPoint("node " + id + " is stopping", List.of(id));
       }
       case STARTING -> {
-        stopAndLaunch(id);
+        deployment.stopAndLaunch(id);
         Await.until(
             "node " + id + " listens", () -> deployment.api(id).get("/health/live").expect(200));
         yield new FaultPoint("node " + id + " is starting", List.of(id));
       }
       case IN_SYNC -> {
-        stopAndLaunch(id);
+        deployment.stopAndLaunch(id);
         deployment.awaitInSync(id);
         yield new FaultPoint(
             "node " + id + " has restarted",
@@ -61,9 +68,8 @@ final class RollingRestartProcedure implements Procedure {
   public void repair(NodeFault fault, int victim) throws IOException, InterruptedException {
     fault.repair(deployment, victim);
     NodeUnderTest node = deployment.node(victim);
-    if (stage == Stage.STOPPING && fault != NodeFault.KILL && fault != NodeFault.LOST_DISK) {
-      var _ = node.stop(Await.TIMEOUT); // the fault may have prevented a clean stop
-      node.launch();
+    if (fault == NodeFault.KILL || fault == NodeFault.LOST_DISK) {
+      stoppingNode = OptionalInt.empty(); // the repair has started it
     } else if (stage == Stage.STARTING && fault == NodeFault.FULL_DISK && !node.isRunning()) {
       node.launch(); // as a service manager does after a failed start
     }
@@ -71,6 +77,11 @@ final class RollingRestartProcedure implements Procedure {
 
   @Override
   public void finish() throws IOException, InterruptedException {
+    if (stoppingNode.isPresent()) {
+      NodeUnderTest node = deployment.node(stoppingNode.getAsInt());
+      var _ = node.stop(Await.TIMEOUT); // the fault may have prevented a clean stop
+      node.launch();
+    }
     deployment.awaitStable();
     restartNext(remainingNodes.size());
   }
@@ -78,16 +89,8 @@ final class RollingRestartProcedure implements Procedure {
   private void restartNext(int count) throws IOException, InterruptedException {
     for (int i = 0; i < count; i++) {
       int id = remainingNodes.removeFirst();
-      stopAndLaunch(id);
+      deployment.stopAndLaunch(id);
       deployment.awaitInSync(id);
     }
-  }
-
-  private void stopAndLaunch(int id) throws IOException, InterruptedException {
-    deployment.markUnhealthy(id);
-    if (!deployment.node(id).stop(Await.TIMEOUT)) {
-      throw new IOException("node " + id + " did not stop cleanly");
-    }
-    deployment.node(id).launch();
   }
 }

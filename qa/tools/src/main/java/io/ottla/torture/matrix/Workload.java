@@ -14,6 +14,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
@@ -34,6 +35,20 @@ final class Workload implements AutoCloseable {
 
   /** Enough for each data group to have a partition, also after a split. */
   static final int PARTITIONS = 6;
+
+  /** Has one offloaded segment in each partition, followed by one local event. */
+  static final String HISTORY_TOPIC = "history";
+
+  static final int OFFLOADED_EVENTS_PER_PARTITION = 2;
+
+  /** The events of the history topic that are only in the bucket. */
+  static final List<Ledger.Position> OFFLOADED_EVENTS =
+      IntStream.range(0, PARTITIONS * OFFLOADED_EVENTS_PER_PARTITION)
+          .mapToObj(i -> new Ledger.Position(i % PARTITIONS, i / PARTITIONS))
+          .toList();
+
+  private static final int HISTORY_EVENT_BYTES = 64 << 10;
+  private static final int REPLICAS = 3;
 
   static final int BULK_BYTES = 24 << 20;
   static final int SEGMENT_BYTES = 1 << 20;
@@ -68,8 +83,8 @@ final class Workload implements AutoCloseable {
     this.ledger = ledger;
   }
 
-  /** Creates the cluster, fills its topics and starts the background publisher. */
-  void start(int brokers) throws IOException, InterruptedException {
+  /** Creates the cluster and the live topic. */
+  void createCluster(int brokers) throws IOException, InterruptedException {
     deployment.create(
         "/cluster",
         Api.object()
@@ -77,12 +92,60 @@ final class Workload implements AutoCloseable {
             .put("num_brokers", brokers)
             .put("kafka_port", Deployment.KAFKA_PORT));
     createTopic(LIVE_TOPIC, PARTITIONS);
+  }
+
+  void fillBulkTopic() throws IOException, InterruptedException {
     createTopic(BULK_TOPIC, PARTITIONS);
-    String padding = " ".repeat(BULK_EVENT_BYTES);
-    for (int i = 0; i < BULK_BYTES / BULK_EVENT_BYTES; i++) {
-      ObjectNode event = newEvent(BULK_TOPIC, i % PARTITIONS, padding);
-      deployment.await("the initial events are stored", node -> publish(node, event));
+    fill(BULK_TOPIC, BULK_BYTES / BULK_EVENT_BYTES, BULK_EVENT_BYTES);
+  }
+
+  /** Publishes events to the partitions in turn. */
+  private void fill(String topic, int count, int eventBytes)
+      throws IOException, InterruptedException {
+    String padding = " ".repeat(eventBytes);
+    for (int i = 0; i < count; i++) {
+      ObjectNode event = newEvent(topic, i % PARTITIONS, padding);
+      deployment.await("an event is stored in " + topic, node -> publish(node, event));
     }
+  }
+
+  /** Fills the history topic, and waits until all replicas have offloaded their closed segment. */
+  void offloadHistory() throws IOException, InterruptedException {
+    ObjectNode topic = newTopic(HISTORY_TOPIC, PARTITIONS);
+    topic.put(
+        "segment_bytes",
+        OFFLOADED_EVENTS_PER_PARTITION * HISTORY_EVENT_BYTES + HISTORY_EVENT_BYTES / 2);
+    topic.putObject("configs").put("remote.storage.enable", true).put("local.retention.ms", 1);
+    deployment.create("/topic", topic);
+    fill(HISTORY_TOPIC, PARTITIONS * (OFFLOADED_EVENTS_PER_PARTITION + 1), HISTORY_EVENT_BYTES);
+    deployment.await(
+        "the history is offloaded",
+        node -> {
+          List<JsonNode> sizes =
+              node.get("/topic/" + HISTORY_TOPIC).expect(200).findValues("remote_bytes");
+          if (sizes.size() < PARTITIONS * REPLICAS
+              || sizes.stream().anyMatch(size -> size.asLong() == 0)) {
+            throw new IOException("the replicas have these remote_bytes: " + sizes);
+          }
+          return sizes;
+        });
+  }
+
+  /** Requires that the read of a history event gets an error, and not the events after it. */
+  void requireUnavailable(Ledger.Position event) throws IOException, InterruptedException {
+    String path =
+        "/events?topic=%s&partition=%s&offset=%s"
+            .formatted(HISTORY_TOPIC, event.partition(), event.offset());
+    for (int id : deployment.healthyNodes()) {
+      Backups.requireProblem(deployment.api(id).get(path), "bucket_unavailable");
+    }
+  }
+
+  void writeLargeEvent(int eventBytes) throws IOException, InterruptedException {
+    fill(LIVE_TOPIC, 1, eventBytes);
+  }
+
+  void startPublisher() {
     for (int id : Deployment.NODES) {
       publisherClients.add(deployment.newClient(id, deployment.tokens().user()));
     }
@@ -104,13 +167,15 @@ final class Workload implements AutoCloseable {
   }
 
   void createTopic(String name, int partitions) throws IOException, InterruptedException {
-    deployment.create(
-        "/topic",
-        Api.object()
-            .put("name", name)
-            .put("partitions", partitions)
-            .put("compression", "none")
-            .put("segment_bytes", SEGMENT_BYTES));
+    deployment.create("/topic", newTopic(name, partitions));
+  }
+
+  private static ObjectNode newTopic(String name, int partitions) {
+    return Api.object()
+        .put("name", name)
+        .put("partitions", partitions)
+        .put("compression", "none")
+        .put("segment_bytes", SEGMENT_BYTES);
   }
 
   private ObjectNode newEvent(String topic, int partition, String padding) {
@@ -224,13 +289,9 @@ final class Workload implements AutoCloseable {
         KAFKA_REQUEST_TIMEOUT_MILLIS);
   }
 
-  /** Stops the background publisher, and verifies every event in the ledger. */
-  void stopAndVerify() throws IOException, InterruptedException {
+  void stopPublisher() throws IOException {
     if (!publisher.cancel(true)) {
       throw new IOException("the background publisher failed: " + publisher.exceptionNow());
-    }
-    for (String topic : ledger.topics()) {
-      ledger.verify(deployment, topic, ledger.acknowledged(topic));
     }
   }
 

@@ -3,6 +3,7 @@ package io.ottla.torture.matrix;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import java.util.EnumSet;
 import org.junit.jupiter.api.Test;
 
 class MatrixCaseTest {
@@ -12,10 +13,22 @@ class MatrixCaseTest {
         .containsExactly(new MatrixCase(Operation.ROLLING_RESTART, NodeFault.LOST_DISK));
     assertThat(MatrixCase.matching("drain"))
         .extracting(MatrixCase::fault)
-        .containsExactly(NodeFault.values());
+        .contains(NodeFault.values())
+        .contains(BucketFault.FULL_BUCKET)
+        .hasSize(NodeFault.values().length + 1);
     assertThat(MatrixCase.matching("pause"))
         .extracting(MatrixCase::operation)
-        .containsExactly(Operation.values());
+        .containsExactlyElementsOf(EnumSet.complementOf(EnumSet.of(Operation.RESTORE)));
+  }
+
+  @Test
+  void everyBucketFaultMeetsBackupAndRestore() {
+    assertThat(MatrixCase.matching("backup"))
+        .extracting(MatrixCase::fault)
+        .contains(BucketFault.values());
+    assertThat(MatrixCase.matching("restore"))
+        .extracting(MatrixCase::fault)
+        .containsExactly(BucketFault.values());
   }
 
   @Test
