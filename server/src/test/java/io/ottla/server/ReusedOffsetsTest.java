@@ -113,6 +113,73 @@ class ReusedOffsetsTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"classic", "consumer"})
+  @Tag("merge")
+  void kafkaMemberWithoutACommitSkipsNothing(String protocol) throws Exception {
+    String topic = "uncommitted-" + protocol;
+    create(topic);
+    try (var consumer =
+        consumer(
+            Map.of("group.id", topic, "group.protocol", protocol, "auto.offset.reset", "latest"))) {
+      consumer.subscribe(List.of(topic));
+      await()
+          .until(
+              () ->
+                  consumer.poll(Duration.ofMillis(100)).isEmpty()
+                      && !consumer.assignment().isEmpty());
+      assertThat(consumer.position(new TopicPartition(topic, 0))).isZero();
+      publish(topic, "unread");
+
+      restore(topic, backUp());
+
+      assertThat(server.api().get("/group/" + topic).expect(200).findValuesAsString("committed"))
+          .containsExactly("0");
+      publish(topic, "new", "last");
+      pollUntil(consumer, "unread", "new", "last");
+    }
+  }
+
+  @Test
+  void httpConsumerWithoutACommitSkipsNoNewEvent() throws Exception {
+    create("latest");
+    publish("latest", "earlier");
+    JsonNode before =
+        server.api().get("/events?topic=latest&group=latest&from=latest&wait_ms=0").expect(200);
+
+    restore("latest", backUp());
+    publish("latest", "new");
+
+    String next =
+        "/events?wait_ms=50000&consumer_id=%s&cursor=%s"
+            .formatted(before.get("consumer_id"), before.get("cursor").asString());
+    assertThat(server.api().get(next).expect(200).findValuesAsString("value"))
+        .containsExactly("new");
+  }
+
+  @Test
+  @Tag("merge")
+  void kafkaMemberWithoutACommitGetsOneInARestoredCluster(@TempDir Path directory)
+      throws Exception {
+    create("replaced");
+    try (var consumer = consumer(Map.of("group.id", "replaced"))) {
+      consumer.subscribe(List.of("replaced"));
+      publish("replaced", "old");
+      pollUntil(consumer, "old");
+      server.post("/cluster/main/backup?to=" + directory.resolve("copy"), "{}").expect(200);
+    }
+
+    try (var replacement =
+        InProcessServer.start(
+            directory.resolve("data"), "--dev", "--kafka-port=" + FreePorts.find(3).getFirst())) {
+      replacement.post("/restore?from=" + directory.resolve("copy"), "{}").expect(201);
+
+      assertThat(
+              replacement.api().get("/group/replaced").expect(200).findValuesAsString("committed"))
+          .containsExactly("0");
+    }
+  }
+
   @Test
   void httpConsumerReturnsToTheRestoredOffsets() throws Exception {
     create("http");
@@ -140,7 +207,7 @@ class ReusedOffsetsTest {
   private static KafkaConsumer<String, String> consumer(Map<String, Object> settings) {
     Map<String, Object> all = new HashMap<>(settings);
     all.put("bootstrap.servers", server.bootstrap());
-    all.put("auto.offset.reset", "earliest");
+    all.putIfAbsent("auto.offset.reset", "earliest");
     all.put("enable.auto.commit", false);
     all.put("allow.auto.create.topics", false);
     return new KafkaConsumer<>(all, new StringDeserializer(), new StringDeserializer());

@@ -1,5 +1,7 @@
 package io.ottla.cluster.restore;
 
+import io.ottla.state.group.decision.LogBounds;
+import io.ottla.state.group.model.CommittedOffset;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.GroupHeader;
 import io.ottla.state.group.model.GroupRecord;
@@ -7,6 +9,8 @@ import io.ottla.state.group.model.Member;
 import io.ottla.state.group.model.TopicPartition;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -44,6 +48,33 @@ final class ConsumerFencing {
           member.protocol().equals(GroupHeader.OTTLA)
               ? new GroupRecord.MemberSet(group.name(), withEpoch(member, generation))
               : new GroupRecord.MemberRemoved(group.name(), member.id()));
+    }
+    return records;
+  }
+
+  /**
+   * Returns offsets for the partitions that Kafka members own without a commit. A member that
+   * resets to the latest offset would otherwise skip the events that arrive before it notices the
+   * restore. An HTTP member commits such a start in its first poll.
+   *
+   * <p>The offset is the start of the log, because the member's {@code auto.offset.reset} is
+   * unknown, and any later one would make a member with {@code earliest} skip events.
+   */
+  static List<GroupRecord> missingCommits(Group group, LogBounds logs, long nowMs) {
+    List<GroupRecord> records = new ArrayList<>();
+    for (Member member : group.members().values()) {
+      if (member.protocol().equals(GroupHeader.OTTLA)) {
+        continue;
+      }
+      for (Map.Entry<TopicPartition, Member.Ownership> owned : member.owned().entrySet()) {
+        TopicPartition partition = owned.getKey();
+        Optional<LogBounds.Bounds> bounds = logs.of(partition);
+        if (bounds.isPresent() && group.offset(partition).isEmpty()) {
+          String topic = owned.getValue().topic();
+          var commit = CommittedOffset.of(topic, bounds.get().startOffset(), -1, "", nowMs);
+          records.add(new GroupRecord.OffsetSet(group.name(), partition, commit));
+        }
+      }
     }
     return records;
   }

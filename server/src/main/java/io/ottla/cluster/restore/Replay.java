@@ -44,6 +44,7 @@ import java.io.StreamCorruptedException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -255,24 +256,35 @@ final class Replay implements AutoCloseable {
     }
   }
 
-  /** Applies the records of {@link ConsumerFencing} to all consumer groups. */
-  void fenceConsumers() throws IOException {
+  /**
+   * Applies the records of {@link ConsumerFencing} to all consumer groups.
+   *
+   * @param hasAllGroups whether every node replays all groups, and so knows the same offsets
+   */
+  void fenceConsumers(boolean hasAllGroups) throws IOException {
     for (int group : dataGroups.keySet()) {
       for (PartitionReplica partition : dataGroup(group).partitions()) {
         if (partition.topicName().equals(Names.CONSUMER_OFFSETS)) {
-          fenceConsumers(group, partition);
+          fenceConsumers(group, partition, hasAllGroups);
         }
       }
     }
   }
 
-  private void fenceConsumers(int group, PartitionReplica offsets) throws IOException {
+  private void fenceConsumers(int group, PartitionReplica offsets, boolean hasAllGroups)
+      throws IOException {
     List<Group> consumerGroups =
         dataGroup(group).groups().groups().stream()
             .sorted(Comparator.comparing(Group::name))
             .toList();
     for (Group consumerGroup : consumerGroups) {
-      for (GroupRecord record : ConsumerFencing.recordsFor(consumerGroup, term)) {
+      List<GroupRecord> records = new ArrayList<>(ConsumerFencing.recordsFor(consumerGroup, term));
+      if (hasAllGroups) {
+        records.addAll(
+            ConsumerFencing.missingCommits(
+                consumerGroup, new ReplayedBounds(this), point.manifest().guardedTimeMs()));
+      }
+      for (GroupRecord record : records) {
         var batch = new RecordBatchBuilder(Compression.NONE);
         batch.append(
             point.manifest().timeMs(),

@@ -9,7 +9,6 @@ import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionRead;
-import io.ottla.state.partition.PartitionReader;
 import io.ottla.state.producer.IdWindow;
 import io.ottla.state.queue.QueueTable;
 import io.ottla.state.transaction.OpenTransactions.OpenTransaction;
@@ -126,11 +125,18 @@ public final class ReplayedCluster implements LogBounds, AutoCloseable {
     return replay;
   }
 
-  /** Returns the consumer groups, except those of consumers without a group. */
+  /**
+   * Returns the consumer groups, except those of consumers without a group. They include the
+   * offsets of {@link ConsumerFencing#missingCommits}.
+   */
   public List<Group> namedGroups() {
     return replay.dataGroupNumbers().stream()
         .flatMap(number -> replay.dataGroup(number).groups().groups().stream())
         .filter(group -> !group.isImplicit())
+        .map(
+            group ->
+                group.with(
+                    ConsumerFencing.missingCommits(group, this, summary.time().toEpochMilli())))
         .toList();
   }
 
@@ -181,25 +187,12 @@ public final class ReplayedCluster implements LogBounds, AutoCloseable {
 
   @Override
   public Optional<Bounds> of(TopicPartition partition) {
-    return readerOf(partition)
-        .flatMap(reader -> reader.offsets(partition.topicId(), partition.partition()))
-        .map(offsets -> new Bounds(offsets.logStartOffset(), offsets.logEndOffset()));
+    return new ReplayedBounds(replay).of(partition);
   }
 
   @Override
   public OptionalLong endOffsetForEpoch(TopicPartition partition, int leaderEpoch) {
-    return readerOf(partition)
-        .flatMap(
-            reader -> reader.endOfEpoch(partition.topicId(), partition.partition(), leaderEpoch))
-        .map(end -> OptionalLong.of(end.endOffset()))
-        .orElse(OptionalLong.empty());
-  }
-
-  private Optional<PartitionReader> readerOf(TopicPartition partition) {
-    return view()
-        .topic(partition.topicId())
-        .filter(topic -> topic.hasPartition(partition.partition()))
-        .map(topic -> groupOf(topic, partition.partition()).reader());
+    return new ReplayedBounds(replay).endOffsetForEpoch(partition, leaderEpoch);
   }
 
   private DataGroupStateMachine groupOf(Topic topic, int partition) {
