@@ -75,6 +75,11 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
 
   /** Returns the name of the cluster's directory, without a slash. */
   public String directory() {
+    return directoryOf(name, id);
+  }
+
+  /** Returns the {@link #directory} of the archive with this name and id. */
+  public static String directoryOf(String name, UUID id) {
     return name + "-" + id;
   }
 
@@ -283,6 +288,14 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
     if (!target.contains(object) || !target.isIntact(object)) {
       target.store.replace(
           target.absolute(object.key()), new Content(object.sizeBytes(), () -> open(object)));
+    }
+  }
+
+  /** Copies what remains of a damaged object, unless the other archive has as much of it. */
+  public void copyUnverifiedTo(ClusterArchive target, String key) throws IOException {
+    long sizeBytes = sizeBytesOf(key).orElse(0L);
+    if (sizeBytes > target.sizeBytesOf(key).orElse(0L)) {
+      target.store.replace(target.absolute(key), new Content(sizeBytes, () -> openUnverified(key)));
     }
   }
 

@@ -278,11 +278,11 @@ final class ClusterProvisioner {
    * Returns an error if a new cluster would take the name of one that should be restored instead.
    */
   Optional<ServiceError> checkNoBackup(ClusterSpec spec, ClusterList existing) {
-    boolean isExempt = spec.originalNumber().isPresent() || existing.find(spec.name()).isPresent();
+
     return config
         .settings()
         .bucket()
-        .filter(_ -> !isExempt)
+        .filter(_ -> existing.find(spec.name()).isEmpty())
         .flatMap(settings -> BackupNames.checkUnused(settings.bucket(), spec.name()));
   }
 

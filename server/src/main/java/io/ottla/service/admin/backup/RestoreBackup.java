@@ -2,7 +2,10 @@ package io.ottla.service.admin.backup;
 
 import static io.ottla.cluster.restore.RestoreRejectedException.valueOrThrow;
 
+import io.ottla.cluster.archive.ClusterArchive;
+import io.ottla.cluster.backup.BackupNames;
 import io.ottla.cluster.restore.LastRestorePoint;
+import io.ottla.cluster.restore.OwnHistory;
 import io.ottla.cluster.restore.ReplayedCluster;
 import io.ottla.cluster.restore.RestorePointSummary;
 import io.ottla.cluster.restore.RestoreProgress;
@@ -25,6 +28,7 @@ import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterPhase;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.Topic;
+import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.BucketUrl;
 import io.ottla.storage.bucket.ObjectStore;
 import java.io.IOException;
@@ -176,16 +180,81 @@ public final class RestoreBackup {
               .with("restore_point", point.summary().restorePoint());
           return copyTopics(point, selector, request, progress);
         };
-    ServiceResult<RestoreResult> result =
-        run(
-            selector,
-            selector.at().isPresent() || request.topics().isEmpty()
-                ? restore
-                : newest -> LastRestorePoint.use(newest, request.topics(), restore));
+    SelectedBackup.Operation<RestoreResult> select =
+        backup -> useRestorePoint(backup, selector, request, restore);
+    ServiceResult<RestoreResult> result = run(selector, select);
+    if (result instanceof ServiceResult.Rejected<?>(ServiceError error)
+        && error.code() == ErrorCode.CLUSTER_REQUIRED) {
+      result = selectOwnBackup(selector, request).map(own -> run(own, select)).orElse(result);
+    }
     result
         .toOptional()
         .ifPresent(restored -> audit.in(restored.cluster()).with("topics", restored.topics()));
     return audit.end(result);
+  }
+
+  /** Returns the backup of the only local cluster that a request for named topics can mean. */
+  private Optional<BackupSelector> selectOwnBackup(
+      BackupSelector selector, RestoreRequest request) {
+    List<Cluster> meant =
+        deployment.onlineClusters().stream()
+            .filter(cluster -> selector.cluster().orElse(cluster.name()).equals(cluster.name()))
+            .toList();
+    if (selector.from().isPresent() || request.topics().isEmpty() || meant.size() != 1) {
+      return Optional.empty();
+    }
+    ClusterIdentity own = meant.getFirst().identity();
+    return Optional.of(own)
+        .filter(_ -> request.cluster().orElse(own.name()).equals(own.name()))
+        .map(
+            _ ->
+                new BackupSelector(
+                    Optional.empty(),
+                    Optional.of(ClusterArchive.directoryOf(own.name(), own.backupId())),
+                    selector.at(),
+                    selector.acceptsLoss()));
+  }
+
+  /** A cluster takes only its own restore points from its backup in the server's bucket. */
+  private <T> T useRestorePoint(
+      SelectedBackup selected,
+      BackupSelector selector,
+      RestoreRequest request,
+      SelectedBackup.Operation<T> restore)
+      throws IOException {
+    Optional<OwnHistory> history =
+        selector.from().isPresent() ? Optional.empty() : findOwnHistory(selected, request);
+    SelectedBackup.Operation<T> checked =
+        point -> {
+          if (history.isPresent()) {
+            history.get().require(point);
+          }
+          return restore.run(point);
+        };
+    if (selector.at().isPresent()) {
+      return checked.run(selected);
+    }
+    SelectedBackup.Operation<T> search =
+        request.topics().isEmpty()
+            ? checked
+            : newest -> LastRestorePoint.use(newest, request.topics(), checked);
+    return history.isPresent() ? history.get().useNewest(selected, search) : search.run(selected);
+  }
+
+  /** Returns empty unless the target cluster owns the backup. */
+  private Optional<OwnHistory> findOwnHistory(SelectedBackup backup, RestoreRequest request)
+      throws RestoreRejectedException {
+    ClusterArchive archive = backup.point().archive();
+    Optional<Cluster> owner =
+        deployment
+            .resolveCluster(Optional.of(request.cluster().orElse(archive.name())))
+            .toOptional()
+            .filter(cluster -> cluster.identity().backupId().equals(archive.id()))
+            .filter(cluster -> !cluster.identity().isDrill());
+    if (owner.isPresent() && !owner.get().awaitCurrentView()) {
+      throw new RestoreRejectedException(owner.get().staleViewError());
+    }
+    return owner.map(cluster -> new OwnHistory(cluster.identity(), cluster.view().backupWriters()));
   }
 
   private RestoreResult copyTopics(
@@ -238,10 +307,31 @@ public final class RestoreBackup {
   private void checkTopicNames(SelectedBackup backup, RestoreRequest request) throws IOException {
     String name = request.cluster().orElse(backup.summary().cluster());
     Optional<Cluster> target = deployment.resolveCluster(Optional.of(name)).toOptional();
+    if (target.isEmpty()) {
+      requireUnreservedName(name);
+    }
     for (Topic topic : RestorePlan.select(backup.readMetadata(), request)) {
       if (target.isPresent()) {
         RestorePlan.requireUnused(target.get(), request.newName().orElse(topic.name()));
       }
+    }
+  }
+
+  private void requireUnreservedName(String name) throws RestoreRejectedException {
+    if (deployment
+        .settings()
+        .bucket()
+        .map(BucketSettings::bucket)
+        .flatMap(bucket -> BackupNames.checkUnused(bucket, name))
+        .filter(error -> error.code() == ErrorCode.CLUSTER_EXISTS)
+        .isPresent()) {
+      throw new RestoreRejectedException(
+          ServiceError.of(
+                  ErrorCode.CLUSTER_EXISTS,
+                  ("the name %s belongs to the cluster whose backup is in the bucket: choose"
+                          + " another name with --into, or restore that whole cluster")
+                      .formatted(name))
+              .inField("into"));
     }
   }
 

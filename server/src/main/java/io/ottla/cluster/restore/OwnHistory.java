@@ -1,0 +1,104 @@
+package io.ottla.cluster.restore;
+
+import io.ottla.cluster.archive.BackupManifest;
+import io.ottla.cluster.archive.ClusterArchive;
+import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.state.metadata.BackupPeriod;
+import io.ottla.state.metadata.BackupWriters;
+import io.ottla.state.metadata.ClusterIdentity;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Tells the restore points of a cluster from those that another server has added to its backup; see
+ * decision 117. Immutable.
+ *
+ * <p>The cluster knows the writers of its manifests from {@link BackupWriters#knownManifest} on. An
+ * earlier restore point is its own if the cluster in it is this one, or one that it descends from.
+ *
+ * @param writers must have been read after the backup was selected
+ */
+public record OwnHistory(ClusterIdentity identity, BackupWriters writers) {
+  /**
+   * Runs an operation on the newest restore point that the cluster has written.
+   *
+   * @param newest the newest restore point of its backup
+   */
+  public <T> T useNewest(SelectedBackup newest, SelectedBackup.Operation<T> operation)
+      throws IOException {
+    long number =
+        newest
+            .point()
+            .archive()
+            .findLast(newest.newest(), this::mayBeOwn)
+            .orElseThrow(() -> rejection(Optional.empty()))
+            .number();
+    return number == newest.newest().number()
+        ? operation.run(newest)
+        : newest.useOther(number, operation);
+  }
+
+  /** Throws {@code BACKUP_FENCED}, and names an earlier one, unless a restore point is its own. */
+  public void require(SelectedBackup backup) throws IOException {
+    if (!mayBeOwn(backup.point().manifest()) || !descendsFrom(backup.point())) {
+      throw rejection(findBefore(backup));
+    }
+  }
+
+  private boolean mayBeOwn(BackupManifest manifest) {
+    return manifest.number() <= writers.knownManifest()
+        || writers.ids().contains(manifest.writer());
+  }
+
+  /** Each restore appends a period to those of the cluster that it restores. */
+  private boolean descendsFrom(RestorePoint point) throws IOException {
+    List<BackupPeriod> own = identity.backupPeriods();
+    List<BackupPeriod> other =
+        SelectedBackup.readMetadata(point)
+            .identity()
+            .map(ClusterIdentity::backupPeriods)
+            .orElse(List.of());
+    return other.size() <= own.size() && other.equals(own.subList(0, other.size()));
+  }
+
+  /** Finds an own restore point that another server's follows, by binary search. */
+  private Optional<BackupManifest> findBefore(SelectedBackup foreign) throws IOException {
+    ClusterArchive archive = foreign.point().archive();
+    Optional<BackupManifest> found = Optional.empty();
+    long low = Math.max(1, foreign.newest().lowWaterMark());
+    long high = foreign.point().manifest().number() - 1;
+    while (low <= high) {
+      long middle = (low + high) >>> 1;
+      Optional<BackupManifest> candidate = archive.intactManifest(middle);
+      if (candidate.isPresent() && isOwnCut(archive, candidate.get())) {
+        found = candidate.map(BackupManifest::withoutWal);
+        low = middle + 1;
+      } else {
+        high = middle - 1;
+      }
+    }
+    return found;
+  }
+
+  private boolean isOwnCut(ClusterArchive archive, BackupManifest manifest) throws IOException {
+    if (manifest.kind() != BackupManifest.Kind.CONTINUOUS || !mayBeOwn(manifest)) {
+      return false;
+    }
+    try (RestorePoint point = RestorePoint.load(archive, manifest)) {
+      return descendsFrom(point);
+    }
+  }
+
+  private RestoreRejectedException rejection(Optional<BackupManifest> earlier) {
+    return new RestoreRejectedException(
+        ErrorCode.BACKUP_FENCED,
+        "the restore point is not from the history of cluster %s, but from another server's: "
+                .formatted(identity.name())
+            + earlier
+                .map(own -> "select an own one with --at " + SelectedBackup.timeOf(own) + ", or ")
+                .orElse("")
+            + "restore it --into another cluster");
+  }
+}
