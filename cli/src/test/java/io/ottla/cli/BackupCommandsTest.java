@@ -52,6 +52,11 @@ class BackupCommandsTest {
     String offsets = "offsets 10 to 19 of partition 0 of topic t";
 
     assertThat(shell.run("backup", "status").out()).contains("segment/s is missing", offsets);
+    assertThat(
+            shell
+                .runWithInput("012", "\n", "backup", "now", "--cluster", "c1", "--accept-loss")
+                .err())
+        .contains(offsets, "[y/N]", "nothing was changed");
     assertThat(shell.run("backup", "now", "--cluster", "c1", "--accept-loss").err())
         .contains("lost " + offsets);
     assertThat(shell.run("restore", "--accept-loss").err()).contains("lost " + offsets);

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -165,9 +166,14 @@ public final class BackupCommands {
             "Permanently give up the offloaded events whose objects are missing or corrupt.")
     private @Nullable Boolean acceptsLoss;
 
+    @Mixin private Confirmation confirmation;
+
     @Override
     protected void run(OttlaAdmin admin) {
       String name = Objects.requireNonNullElseGet(cluster.name(), () -> soleClusterName(admin));
+      if (Boolean.TRUE.equals(acceptsLoss)) {
+        confirm(confirmation, () -> describeLoss(admin, name));
+      }
       Settings options =
           Settings.NONE
               .with("to", to == null ? null : to.toString())
@@ -184,6 +190,18 @@ public final class BackupCommands {
                   ? point.json()
                   : "backed up cluster %s at %s%s"
                       .formatted(name, point.time(), describeDestination()));
+    }
+
+    private static String describeLoss(OttlaAdmin admin, String name) {
+      return admin.backups().status(null).clusters().stream()
+              .filter(entry -> entry.name().equals(name))
+              .flatMap(entry -> entry.damage().stream())
+              .flatMap(damage -> Stream.ofNullable(damage.unavailable()))
+              .map(range -> "Known to be unavailable: " + describe(range) + "\n")
+              .collect(Collectors.joining())
+          + "Permanently give up all offloaded events of cluster "
+          + name
+          + " whose objects are missing or corrupt?";
     }
 
     private String describeDestination() {
@@ -277,8 +295,8 @@ public final class BackupCommands {
     @Option(
         names = "--force",
         description =
-            "Also delete the backup of a cluster that was lost. If that cluster still runs"
-                + " elsewhere, it loses its offloaded events.")
+            "Also delete the backup of a lost cluster, or one with offloaded events. If that"
+                + " cluster still runs elsewhere, it loses those events.")
     private boolean force;
 
     @Mixin private Confirmation confirmation;

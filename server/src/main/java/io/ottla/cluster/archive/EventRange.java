@@ -6,6 +6,7 @@ import io.ottla.state.metadata.Topic;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Collectors;
 
 /**
  * Consecutive offsets of a partition, as they are shown to an operator. Immutable.
@@ -14,6 +15,8 @@ import java.util.List;
  * @param lastOffset inclusive
  */
 public record EventRange(String topic, int partition, long firstOffset, long lastOffset) {
+  private static final int MAX_DESCRIBED = 20;
+
   /** Returns a range under the name of its topic. */
   public static EventRange of(OffsetRange range, ClusterView view) {
     return new EventRange(
@@ -21,6 +24,19 @@ public record EventRange(String topic, int partition, long firstOffset, long las
         range.partition(),
         range.firstOffset(),
         range.nextOffset() - 1);
+  }
+
+  /** Names the first ranges for an error message, and counts the others. */
+  public static String describe(List<EventRange> ranges) {
+    int others = ranges.size() - MAX_DESCRIBED;
+    return ranges.stream()
+        .limit(MAX_DESCRIBED)
+        .map(
+            range ->
+                "offsets %s to %s of partition %s of topic %s"
+                    .formatted(range.firstOffset, range.lastOffset, range.partition, range.topic))
+        .collect(
+            Collectors.joining(", ", "", others > 0 ? ", and " + others + " more ranges" : ""));
   }
 
   /** Returns the ranges in ascending order, with adjacent ones merged. */

@@ -15,7 +15,8 @@ import java.util.regex.Pattern;
  * <p>Expiry shows only that the owner may have stopped. The lease protects the owner's segments
  * until it is deleted, by the deletion of that cluster or by an operator who retires it.
  *
- * @param owner the internal id of the cluster, which a restore changes and a clone keeps
+ * @param owner identifies the cluster. A restore changes it, and so does a copy of a single
+ *     server's files
  * @param generation the owner's offloaded segments have at most this generation
  * @param expiresAtMs by the owner's wall clock, in epoch milliseconds
  * @param writer the {@link BackupManifest#writer} of the owner's next manifest. Empty if the owner
@@ -54,9 +55,9 @@ public record OwnerLease(UUID owner, long generation, long expiresAtMs, Optional
     return nowMs < expiresAtMs;
   }
 
-  /** Returns whether the cluster with this id wrote the lease while it wrote the backup. */
-  public boolean isOfWriter(UUID clusterId) {
-    return owner.equals(clusterId) && !isFenced();
+  /** Returns whether the owner with this id wrote the lease while it wrote the backup. */
+  public boolean isOfWriter(UUID ownerId) {
+    return owner.equals(ownerId) && !isFenced();
   }
 
   /** Returns whether the object with this key may be an offloaded segment of the owner. */

@@ -301,7 +301,7 @@ final class BackupCoordinator {
     collection = new CompletableFuture<>();
     var pass =
         new GarbageCollection(
-            archive.withRetries(() -> isClosed), newest, participants.cluster(), () -> isClosed);
+            archive.withRetries(() -> isClosed), newest, host.ownerId(), () -> isClosed);
     PolledTasks.run(executor, collection, pass::run);
   }
 

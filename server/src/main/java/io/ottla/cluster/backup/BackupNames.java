@@ -128,7 +128,7 @@ public final class BackupNames {
    * @param writer a writer of this process. The writers in the metadata prove nothing, because a
    *     clone has those of the original
    */
-  static void release(ClusterArchive archive, UUID clusterId, UUID writer, long nowMs) {
+  static void release(ClusterArchive archive, UUID ownerId, UUID writer, long nowMs) {
     Callable<Boolean> markDeleted =
         () -> {
           Optional<BackupManifest> own;
@@ -137,7 +137,7 @@ public final class BackupNames {
             if (own.isPresent()) {
               var leases = new OwnerLeases(archive);
               leases.delete(
-                  leases.list().stream().filter(lease -> lease.isOfWriter(clusterId)).toList());
+                  leases.list().stream().filter(lease -> lease.isOfWriter(ownerId)).toList());
             }
           } while (own.isPresent() && !archive.commitFirst(own.get().deleted(nowMs)));
           return true;

@@ -45,7 +45,7 @@ final class GarbageCollection {
 
   private final ClusterArchive archive;
   private final BackupManifest newest;
-  private final UUID clusterId;
+  private final UUID ownerId;
   private final BooleanSupplier isCancelled;
 
   /** The keys below the low-water mark that are still needed. */
@@ -61,11 +61,11 @@ final class GarbageCollection {
    * Creates a pass.
    *
    * @param newest a committed manifest, whose low-water mark applies
-   * @param clusterId the internal id of the cluster that wrote it
+   * @param ownerId the {@link OwnerLease#owner} of the cluster that wrote it
    */
   GarbageCollection(
-      ClusterArchive archive, BackupManifest newest, UUID clusterId, BooleanSupplier isCancelled) {
-    this.clusterId = clusterId;
+      ClusterArchive archive, BackupManifest newest, UUID ownerId, BooleanSupplier isCancelled) {
+    this.ownerId = ownerId;
     this.archive = archive;
     this.newest = newest;
     this.memory = new ArchiveMemory(archive);
@@ -119,7 +119,7 @@ final class GarbageCollection {
   private List<OwnerLease> findOtherOwners() throws IOException {
     List<OwnerLease> others =
         new OwnerLeases(archive)
-            .list().stream().filter(lease -> !lease.isOfWriter(clusterId)).toList();
+            .list().stream().filter(lease -> !lease.isOfWriter(ownerId)).toList();
     if (!others.isEmpty()) {
       LOG.warn(
           "keeping the segments of earlier owners of the backup, including deleted events, until"

@@ -69,8 +69,8 @@ final class LeaseHolder {
   }
 
   /**
-   * Shows that a fenced cluster still runs, unless the bucket is not the one with its backup. For a
-   * clone this is the only protection, because the writer has the same id. Never fails.
+   * Shows that a fenced cluster still runs, unless the bucket is not the one with its backup. That
+   * is * its only protection from a clone with the same owner id. Never fails.
    */
   void renewWhileFenced() {
     long knownManifest = host.view().backupWriters().knownManifest();
@@ -113,7 +113,7 @@ final class LeaseHolder {
     List<OwnerLease> previous = known.isPresent() ? List.of(known.get()) : listOwn(isFenced);
     var next =
         new OwnerLease(
-            host.identity().clusterId(),
+            host.ownerId(),
             previous.stream().mapToLong(OwnerLease::generation).reduce(generation, Math::max),
             host.clock().wallMs() + validityMs,
             writer);
@@ -130,10 +130,13 @@ final class LeaseHolder {
     }
   }
 
+  /**
+   * Includes the lease of a restore, which has the cluster's id because no directory existed yet.
+   */
   private List<OwnerLease> listOwn(boolean isFenced) throws IOException {
-    UUID owner = host.identity().clusterId();
+    List<UUID> ids = List.of(host.ownerId(), host.identity().clusterId());
     return leases.list().stream()
-        .filter(lease -> lease.owner().equals(owner) && lease.isFenced() == isFenced)
+        .filter(lease -> ids.contains(lease.owner()) && lease.isFenced() == isFenced)
         .toList();
   }
 }

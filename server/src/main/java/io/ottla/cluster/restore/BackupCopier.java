@@ -2,14 +2,21 @@ package io.ottla.cluster.restore;
 
 import io.ottla.cluster.archive.BackupManifest;
 import io.ottla.cluster.archive.ClusterArchive;
+import io.ottla.cluster.archive.DamagedArchiveException;
+import io.ottla.cluster.archive.EventRange;
+import io.ottla.cluster.archive.ObjectKeys;
+import io.ottla.cluster.archive.ObjectRef;
 import io.ottla.platform.concurrent.ParallelIo;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.storage.bucket.Bucket;
 import io.ottla.storage.bucket.ObjectStore;
+import java.io.IOException;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Copies one restore point to another store, as an independent backup. Needs no server. Stateless.
@@ -26,6 +33,9 @@ public final class BackupCopier {
    * Copies a restore point, including its offloaded segments, and checks the hash of each object
    * that it copies. The target may already have earlier copies. See {@link SelectedBackup#use} for
    * {@code cluster} and {@code at}.
+   *
+   * <p>A damaged segment is copied as it is. The copy then gets its manifest, but the result is
+   * {@code DAMAGED_BACKUP}.
    */
   public static ServiceResult<RestorePointSummary> copy(
       ObjectStore from,
@@ -49,11 +59,14 @@ public final class BackupCopier {
           var copied =
               new ProgressCounter(progress, "copying objects", backup.summary().sizeBytes());
           copied.add(0);
+          Set<String> damagedKeys = ConcurrentHashMap.newKeySet();
           ParallelIo.forEach(
               backup.objects(),
               PARALLEL_COPIES,
               object -> {
-                source.copyTo(target, object);
+                if (!copyObject(source, target, object)) {
+                  damagedKeys.add(object.key());
+                }
                 copied.add(object.sizeBytes());
               });
           copied.finish();
@@ -68,8 +81,45 @@ public final class BackupCopier {
                 ErrorCode.BACKUP_RUNNING,
                 "another process has written to " + to.location() + " during the copy");
           }
+          if (!damagedKeys.isEmpty()) {
+            throw incomplete(target, damagedKeys.size(), progress);
+          }
           return backup.summary();
         });
+  }
+
+  /** Returns false for a damaged segment, of which a restore can still use the intact batches. */
+  private static boolean copyObject(ClusterArchive source, ClusterArchive target, ObjectRef object)
+      throws IOException {
+    try {
+      source.copyTo(target, object);
+      return true;
+    } catch (DamagedArchiveException e) {
+      if (!ObjectKeys.isSegment(object.key())) {
+        throw e;
+      }
+      source.copyUnverifiedTo(target, object.key());
+      return false;
+    }
+  }
+
+  /** Reads the copy as a restore would, to list the events that it lacks. */
+  private static RestoreRejectedException incomplete(
+      ClusterArchive copy, int damagedCount, RestoreProgress progress) {
+    String lost =
+        SelectedBackup.use(
+                copy.store(),
+                Optional.of(copy.directory()),
+                Optional.empty(),
+                backup -> RestoreScope.ALL.acceptingLoss(backup, true, progress).lost())
+            .toOptional()
+            .filter(ranges -> !ranges.isEmpty())
+            .map(ranges -> "It lacks " + EventRange.describe(ranges) + ". ")
+            .orElse("");
+    return new RestoreRejectedException(
+        ErrorCode.DAMAGED_BACKUP,
+        "the copy in %s is written, but incomplete (damaged objects: %s). %sRestore it with --accept-loss"
+            .formatted(copy.store().location(), damagedCount, lost));
   }
 
   /**

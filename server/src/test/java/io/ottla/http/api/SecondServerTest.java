@@ -12,11 +12,13 @@ import io.ottla.storage.bucket.MemoryStore;
 import io.ottla.storage.bucket.ObjectInfo;
 import io.ottla.storage.bucket.ObjectStore;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -115,6 +117,98 @@ class SecondServerTest {
       api.delete("/backup/c/owners/" + owner(api).get("id").asString()).ok(204);
       api.delete("/backup/c").ok(204);
       assertThat(store.list("")).isEmpty();
+    }
+  }
+
+  @Test
+  void undoNeverRestoresTheEventsOfAnotherServer() throws IOException {
+    Duration retention = Duration.ofDays(1);
+    try (var production = open(directory.resolve("production"), store, retention)) {
+      createHistory(production.api());
+    }
+    String stagingTime;
+    try (var staging = open(directory.resolve("staging"), store, retention)) {
+      staging.api().post("/restore", "{}").ok(201);
+      eventually(() -> staging.api().post("/events", "{\"topic\":\"t\",\"value\":-1}").ok(201));
+      stagingTime = staging.api().post("/cluster/c/backup", "{}").ok(200).get("time").asString();
+    }
+    try (var production = open(directory.resolve("production"), store, retention)) {
+      Api api = production.api();
+      assertHistoryIsReadable(api);
+      api.delete("/topic/t").ok(204);
+
+      api.post("/restore?topics=t&at=" + stagingTime, "{}").problem(409, "backup_fenced");
+      api.post("/restore?topics=t&as=fenced", "{}").ok(201);
+      new TieredTopic(api, "fenced").awaitReadableFrom(0);
+
+      api.post("/cluster/c/backup?take_over=true", "{}").ok(200);
+      Api.Response undo = api.post("/restore?topics=t", "{}");
+      undo.problem(409, "backup_fenced");
+      String ownTime = undo.text().replaceFirst("(?s).*--at (\\S+Z).*", "$1");
+      api.post("/restore?topics=t&at=" + ownTime, "{}").ok(201);
+      assertHistoryIsReadable(api);
+    }
+  }
+
+  @Test
+  void restoreOfATopicElsewhereLeavesTheNameAndTheUndoToItsCluster() throws IOException {
+    try (var production = open(directory.resolve("production"), store, Duration.ofDays(1));
+        var staging = open("staging", store)) {
+      createHistory(production.api());
+
+      assertThat(staging.api().post("/restore?topics=t", "{}").text())
+          .contains("cluster_exists", "--into");
+      staging.api().post("/restore?topics=t&into=test", "{}").ok(201);
+      staging.api().post("/cluster/test/backup", "{}").ok(200);
+
+      production.api().delete("/topic/t").ok(204);
+      production.api().post("/restore?topics=t", "{}").ok(201);
+      assertHistoryIsReadable(production.api());
+    }
+  }
+
+  @Test
+  void eventsOfAStoppedServerSurviveAnyCleanUpOnItsClone() throws IOException {
+    try (var production = open("production", store)) {
+      createHistory(production.api());
+    }
+    copyTree(directory.resolve("production"), directory.resolve("clone"));
+
+    try (var clone = open("clone", store)) {
+      Api api = clone.api();
+      assertHistoryIsReadable(api);
+      api.delete("/topic/t").ok(204);
+      api.post("/cluster/c/backup", "{}").ok(200);
+      awaitCollection(api, store, store.listDirectories("").getFirst());
+      api.delete("/cluster/c").ok(204);
+      eventually(() -> assertThat(api.get("/backup").text()).contains("deleted"));
+      api.delete("/backup/c").problem(409, "backup_in_use");
+    }
+
+    try (var production = open("production", store)) {
+      assertHistoryIsReadable(production.api());
+    }
+  }
+
+  /** The clone of a whole disk has the lease of its original, which is deleted with the cluster. */
+  @Test
+  void backupWithOffloadedSegmentsIsDeletedOnlyByForce() throws IOException {
+    try (var server = open(directory, store, Duration.ofDays(1))) {
+      Api api = server.api();
+      createHistory(api);
+      api.delete("/cluster/c").ok(204);
+      eventually(() -> assertThat(api.get("/backup").text()).contains("deleted"));
+
+      assertThat(api.delete("/backup/c").text()).contains("backup_in_use", "offloaded");
+      api.delete("/backup/c?force=true").ok(204);
+    }
+  }
+
+  static void copyTree(Path from, Path to) throws IOException {
+    try (Stream<Path> paths = Files.walk(from)) {
+      for (Path path : paths.toList()) {
+        Files.copy(path, to.resolve(from.relativize(path)));
+      }
     }
   }
 

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -36,6 +37,7 @@ class TwoServersModelTest {
     STOP_OR_START_FIRST,
     BACK_UP_FIRST,
     RESTART_SECOND,
+    CLONE_FIRST,
     INITIALIZE_BUCKET,
     CREATE_CLUSTER,
     RESTORE,
@@ -86,11 +88,12 @@ class TwoServersModelTest {
     private final Path directory;
     private @Nullable EmbeddedDeployment first;
     private EmbeddedDeployment second;
+    private String secondName = "second";
     private String backup = "";
 
     Servers(Path directory) throws IOException {
       this.directory = directory;
-      this.second = open("second");
+      this.second = open(secondName);
     }
 
     private EmbeddedDeployment open(String name) throws IOException {
@@ -122,9 +125,9 @@ class TwoServersModelTest {
                 .ifPresent(server -> server.api().post("/cluster/c/backup", "{}"));
         case RESTART_SECOND -> {
           second.close();
-          second = open("second");
-          eventually(() -> second.api().get("/health/ready").ok(200));
+          startSecond();
         }
+        case CLONE_FIRST -> cloneFirst();
         case INITIALIZE_BUCKET -> api.post("/backup/init", "{}");
         case CREATE_CLUSTER -> api.post("/cluster", "{\"name\":\"c\",\"num_brokers\":1}");
         case RESTORE -> api.post(restore, "{}");
@@ -143,6 +146,22 @@ class TwoServersModelTest {
             store.listDirectories("").forEach(name -> api.delete("/backup/" + name));
         case RETIRE_OWNERS -> retireOwners();
       }
+    }
+
+    private void startSecond() throws IOException {
+      second = open(secondName);
+      eventually(() -> second.api().get("/health/ready").ok(200));
+    }
+
+    /** Replaces the second server with a copy of the first one, which then stays stopped. */
+    private void cloneFirst() throws IOException {
+      if (first != null) {
+        stopOrStartFirst();
+      }
+      second.close();
+      secondName = "clone-" + UUID.randomUUID();
+      SecondServerTest.copyTree(directory.resolve("first"), directory.resolve(secondName));
+      startSecond();
     }
 
     private void copy(MemoryStore from, MemoryStore to) {
@@ -198,7 +217,7 @@ class TwoServersModelTest {
         first = open("first");
       }
       SecondServerTest.assertHistoryIsReadable(first.api());
-      String id = first.deployment().onlineClusters().getFirst().identity().clusterId().toString();
+      String id = first.deployment().onlineClusters().getFirst().backup().ownerId().toString();
       eventually(
           () ->
               assertThat(second.api().get("/backup/" + backup + "/owners").ok(200).get("owners"))

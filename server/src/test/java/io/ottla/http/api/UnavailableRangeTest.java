@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.http.api.DamagedBucket.Damage;
 import io.ottla.storage.bucket.FaultyStore.Fault;
+import io.ottla.storage.bucket.Operation;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -187,6 +188,36 @@ class UnavailableRangeTest {
     assertThat(valuesOf(topic.read("offset=0"))).isEqualTo(allEventsExcept(10, endOfLoss));
     assertThat(unavailableRanges()).isEmpty();
     assertThat(status(api).required("state").asString()).isEqualTo("active");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"FLIPPED_BIT, 15", "REMOVED, 20"})
+  void copyHasAllOtherEventsAndIsReportedAsIncomplete(
+      Damage damage, int endOfLoss, @TempDir Path copy) throws IOException {
+    bucket.damageSegment(damage, topic, 10);
+
+    Api.Response copied = api.post("/cluster/c1/backup?to=" + copy, "{}");
+
+    copied.problem(422, "damaged_backup");
+    assertThat(copied.text()).contains("incomplete", "offsets 10 to " + (endOfLoss - 1));
+    String restore = "/restore?topics=t&as=copy&from=" + copy;
+    api.post(restore, "{}").problem(422, "damaged_backup");
+    api.post(restore + "&accept_loss=true", "{}").ok(201);
+    assertThat(valuesOf(new TieredTopic(api, "copy").read("offset=0")))
+        .isEqualTo(allEventsExcept(10, endOfLoss));
+  }
+
+  @Test
+  void eventsThatWereGivenUpAreListedAlthoughTheBackupFails() throws IOException {
+    emptyBucket();
+    backUp(api, "").problem(409, "backup_fenced");
+    bucket.store.inject(
+        Fault.UNAVAILABLE,
+        request -> request.operation() == Operation.CREATE && request.key().contains("/snapshot/"));
+
+    Api.Response response = backUp(api, "\"take_over\":true,\"accept_loss\":true");
+
+    assertThat(response.text()).contains("bucket_unavailable", "offsets 0 to 29");
   }
 
   @Test

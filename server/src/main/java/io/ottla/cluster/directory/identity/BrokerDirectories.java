@@ -8,6 +8,7 @@ import io.ottla.platform.time.GuardedClock;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.state.metadata.ClusterIdentity;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -162,6 +163,22 @@ public final class BrokerDirectories {
   /** Returns whether the cluster is fully created and not marked for deletion. */
   public boolean isReady() {
     return current().state() == ClusterFile.ClusterStage.READY;
+  }
+
+  /**
+   * Returns the inode number of the cluster's directory, which a copy of its files does not keep.
+   * Empty on a node of several, or if it cannot be read.
+   */
+  public Optional<Long> singleServerInode() {
+    if (storage.isMultiNode()) {
+      return Optional.empty();
+    }
+    try {
+      return Optional.of(
+          (Long) Files.getAttribute(current().mainDirectory(dataDirectories), "unix:ino"));
+    } catch (IOException | UnsupportedOperationException e) {
+      return Optional.empty();
+    }
   }
 
   /** Returns the Kafka port setting; see {@link ClusterFile#kafkaPort}. */

@@ -9,6 +9,7 @@ import io.ottla.cluster.archive.UnsupportedArchiveException;
 import io.ottla.cluster.backup.BackupStatus;
 import io.ottla.cluster.backup.ClusterArchiver;
 import io.ottla.cluster.restore.BackupCopier;
+import io.ottla.cluster.restore.OnlyCopies;
 import io.ottla.cluster.restore.RestoreProgress;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.Deployment;
@@ -43,6 +44,7 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Lists, creates and deletes backups, and tracks the progress of these requests and of restores.
@@ -189,7 +191,18 @@ public final class Backups {
     return cluster
         .backup()
         .giveUpUnavailable()
-        .then(lost -> upload(cluster, backUp).map(backup -> backup.withLost(lost)));
+        .then(lost -> withLost(upload(cluster, backUp), lost));
+  }
+
+  /** A repeated request would not list the events again, so an error lists them too. */
+  private static ServiceResult<CompletedBackup> withLost(
+      ServiceResult<CompletedBackup> result, List<EventRange> lost) {
+    return result instanceof ServiceResult.Rejected<CompletedBackup>(ServiceError error)
+            && !lost.isEmpty()
+        ? ServiceResult.rejected(
+            error.withContext(
+                "gave up " + EventRange.describe(lost) + ", but the backup then failed"))
+        : result.map(backup -> backup.withLost(lost));
   }
 
   /** Blocks until a self-contained backup of the cluster is at the given location. */
@@ -215,8 +228,13 @@ public final class Backups {
                 return upload(cluster, archiver -> archiver.backUpTo(to.toString()));
               }
               // Offloaded segments exist only in the bucket, so the backup is copied from there.
-              return upload(cluster, archiver -> archiver.backUpNow(false))
-                  .then(_ -> copy(ClusterArchive.of(bucket.get(), cluster.identity()), to));
+              ServiceResult<CompletedBackup> uploaded =
+                  upload(cluster, archiver -> archiver.backUpNow(false));
+              // Damage does not prevent the restore point, and the copy reports it too.
+              return uploaded instanceof ServiceResult.Rejected<?>(ServiceError error)
+                      && error.code() != ErrorCode.DAMAGED_BACKUP
+                  ? uploaded
+                  : copy(ClusterArchive.of(bucket.get(), cluster.identity()), to);
             });
   }
 
@@ -342,6 +360,12 @@ public final class Backups {
                     + " older events: see 'ottla backup owners %2$s', and retire it first")
                 .formatted(archive.name(), name));
       }
+      if (!isForced && OnlyCopies.existIn(archive)) {
+        return ServiceResult.rejected(
+            ErrorCode.BACKUP_IN_USE,
+            "this backup has the only copy of offloaded events, which another copy of the cluster's"
+                + " disks would still need; use force to delete it anyway");
+      }
       deleteObjects(name, archive);
       return ServiceResult.ok(Done.DONE);
     } catch (IOException e) {
@@ -394,7 +418,7 @@ public final class Backups {
 
   private Set<UUID> localIds() {
     return deployment.onlineClusters().stream()
-        .map(cluster -> cluster.identity().clusterId())
+        .flatMap(cluster -> Stream.of(cluster.identity().clusterId(), cluster.backup().ownerId()))
         .collect(Collectors.toSet());
   }
 

@@ -355,7 +355,7 @@ paths:
         '409':
           description: |
             - `no_bucket`: the server has no `bucket` setting.
-            - `backup_in_use`: the cluster exists or is not known to be deleted, or the backup has an owner that is not retired.
+            - `backup_in_use`: the cluster exists or is not known to be deleted, or the backup has offloaded segments or an owner that is not retired.
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
@@ -521,6 +521,7 @@ paths:
       description: |
         Responds when everything that was acknowledged before the request is backed up. With `to`, the server needs no bucket.
         Missing objects and known damage are uploaded again if the cluster still has their content. Otherwise the request fails.
+        With `to`, damaged segments do not prevent the copy: it is written, and `damaged_backup` then lists the offsets that it lacks.
       parameters:
         - name: to
           in: query
@@ -692,7 +693,8 @@ paths:
         '409':
           description: |
             - `no_bucket`: the server has no `bucket` setting.
-            - `cluster_exists`: the deployment already has this cluster.
+            - `cluster_exists`: the deployment already has this cluster, or a backup in the bucket reserves the name of the cluster for the topics.
+            - `backup_fenced`: another server wrote the restore point into the backup of the cluster that is to receive the topics.
             - `topic_exists`: the cluster already has one of the topics.
             - `restore_failed`: `detail` gives the cause.
           content:
