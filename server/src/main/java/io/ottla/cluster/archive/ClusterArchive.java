@@ -9,6 +9,7 @@ import io.ottla.storage.bucket.ObjectInfo;
 import io.ottla.storage.bucket.ObjectStore;
 import io.ottla.storage.bucket.RetryingStore;
 import io.ottla.storage.segment.SegmentSalvage;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -32,8 +33,9 @@ import java.util.regex.Pattern;
  *
  * <h2>Failure</h2>
  *
- * A {@link DamagedArchiveException} means that an object is missing or corrupt. Any other {@code
- * IOException}, such as an outage, says nothing about the backup.
+ * A {@link DamagedArchiveException} means that an object is missing, corrupt or {@linkplain
+ * UnreadableObjects unreadable}. Any other {@code IOException}, such as an outage, says nothing
+ * about the backup.
  *
  * @param name the name of the cluster
  * @param id its {@link ClusterIdentity#backupId}
@@ -126,7 +128,7 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
    */
   public BackupManifest manifest(long number) throws IOException {
     String key = ObjectKeys.manifest(number);
-    BackupManifest manifest = readManifest(key);
+    BackupManifest manifest = UnreadableObjects.read(this, key, source -> source.readManifest(key));
     if (manifest.number() != number || manifest.parent() >= number) {
       throw new DamagedArchiveException(key, "has an invalid number or parent");
     }
@@ -306,12 +308,17 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
    * @throws DamagedArchiveException unless it has the expected size and hash
    */
   public void verify(ObjectRef object) throws IOException {
-    try (InputStream in = open(object)) {
-      in.transferTo(OutputStream.nullOutputStream());
-    }
+    UnreadableObjects.read(
+        this,
+        object.key(),
+        source -> {
+          try (InputStream in = source.open(object)) {
+            return in.transferTo(OutputStream.nullOutputStream());
+          }
+        });
   }
 
-  /** Like {@link #verify}, but returns false for an object that is missing or corrupt. */
+  /** Like {@link #verify}, but returns false for an object that is damaged. */
   public boolean isIntact(ObjectRef object) throws IOException {
     try {
       verify(object);
@@ -326,7 +333,28 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
     long sizeBytes = sizeBytesOf(object.key()).orElse(0L);
     return sizeBytes == object.sizeBytes() && isIntact(object)
         ? Optional.empty()
-        : Optional.of(new SegmentSalvage.DamagedObject(this::open, object.key(), sizeBytes));
+        : Optional.of(
+            new SegmentSalvage.DamagedObject(this::openForSalvage, object.key(), sizeBytes));
+  }
+
+  /** Opens a range of a damaged object, of less than 2 GiB. An unreadable range reads as zeros. */
+  public InputStream openForSalvage(String key, long positionBytes, long lengthBytes)
+      throws IOException {
+    byte[] bytes = new byte[Math.toIntExact(lengthBytes)];
+    try {
+      int count =
+          UnreadableObjects.read(
+              this,
+              key,
+              source -> {
+                try (InputStream in = source.open(key, positionBytes, lengthBytes)) {
+                  return in.readNBytes(bytes, 0, bytes.length);
+                }
+              });
+      return new ByteArrayInputStream(bytes, 0, count);
+    } catch (DamagedArchiveException e) {
+      return new ByteArrayInputStream(new byte[bytes.length]);
+    }
   }
 
   /** Lists the archive, and returns the keys of those objects that are missing or truncated. */
@@ -363,9 +391,14 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
     if (object.sizeBytes() > MAX_READ_BYTES) {
       throw tooLarge(object.key());
     }
-    try (InputStream in = open(object)) {
-      return readExactly(in, object.key(), object.sizeBytes());
-    }
+    return UnreadableObjects.read(
+        this,
+        object.key(),
+        source -> {
+          try (InputStream in = source.open(object)) {
+            return readExactly(in, object.key(), object.sizeBytes());
+          }
+        });
   }
 
   private static byte[] readExactly(InputStream in, String key, long sizeBytes) throws IOException {

@@ -204,7 +204,7 @@ sealed interface BackupRequest<R extends Record> extends PeerQueries.NodeQuery<R
 
   /** Tells the node of the metadata leader of objects that another node could not read. */
   @JsonTypeName("backup_report_damage")
-  record ReportDamage(UUID cluster, List<DamageReports.Suspect> suspects)
+  record ReportDamage(UUID cluster, List<String> suspects)
       implements BackupRequest<PeerQueries.EmptyResponse> {
     @Override
     public PeerQueries.EmptyResponse execute(BackupParticipant participant) {
@@ -235,6 +235,23 @@ sealed interface BackupRequest<R extends Record> extends PeerQueries.NodeQuery<R
     @Override
     public OffloadedObjects execute(BackupParticipant participant) {
       return participant.offloadedSegments().find(Set.copyOf(keys));
+    }
+  }
+
+  /** The keys of the objects that a node has uploaded again. */
+  record RepairedObjects(List<String> keys) {}
+
+  /**
+   * Uploads the damaged objects of offloaded segments again, in the groups that a node leads, if it
+   * still has their files.
+   */
+  @JsonTypeName("backup_repair_offloaded")
+  record RepairOffloaded(UUID cluster, UUID task, List<String> keys)
+      implements BackupRequest<Outcome<RepairedObjects>> {
+    @Override
+    public Outcome<RepairedObjects> execute(BackupParticipant participant)
+        throws InterruptedException {
+      return participant.repairOffloaded(this);
     }
   }
 

@@ -9,7 +9,6 @@ import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.backup.BackupRequest.FindOffloaded;
 import io.ottla.cluster.backup.BackupRequest.OffloadedObject;
 import io.ottla.cluster.backup.BackupRequest.OffloadedObjects;
-import io.ottla.cluster.backup.DamageReports.Suspect;
 import io.ottla.state.metadata.BackupDamage;
 import io.ottla.state.metadata.BackupDamage.DamagedObject;
 import io.ottla.state.metadata.BackupDamage.OffsetRange;
@@ -32,7 +31,8 @@ import java.util.Set;
  * thread-safe.
  *
  * <p>Invariant: an object counts as damaged only if the bucket has answered, and the object is
- * still needed. An outage fails the check, and changes nothing.
+ * still needed. An outage fails the check, and changes nothing. A wrong bucket changes nothing
+ * either.
  */
 final class DamageCheck {
   /** Unavailable ranges come first, and the damage of earlier restore points last. */
@@ -48,8 +48,8 @@ final class DamageCheck {
   /** The keys to examine. Those that a listing cannot find again are first. */
   private final Set<String> candidates = new LinkedHashSet<>();
 
-  /** The candidates that are downloaded. */
-  private final Set<String> downloads = new HashSet<>();
+  /** The known damage of offloaded segments that is not worth another download. */
+  private final Map<String, Reason> unchanged = new HashMap<>();
 
   /** The candidates that the newest restore point needs. */
   private final Map<String, ObjectRef> needed = new HashMap<>();
@@ -67,26 +67,27 @@ final class DamageCheck {
   DamageCheck(
       Participants participants,
       ClusterArchive archive,
-      List<Suspect> suspects,
+      List<String> suspects,
       boolean rereadsUnavailable) {
     this.participants = participants;
     this.archive = archive;
     this.known = participants.host().view().backupDamage();
     for (DamagedObject object : known.objects()) {
-      if (object.isCurrent() && object.reason() == Reason.CORRUPT) {
-        addCandidate(object.key(), rereadsUnavailable || object.isRepairable());
+      if (object.isCurrent() && object.reason().needsDownload()) {
+        addCandidate(object.key());
+        if (!rereadsUnavailable && !object.isRepairable()) {
+          unchanged.put(object.key(), object.reason());
+        }
       }
     }
-    suspects.forEach(suspect -> addCandidate(suspect.key(), suspect.mayBeCorrupt()));
+    suspects.forEach(unchanged::remove);
+    suspects.forEach(this::addCandidate);
     known.objects().stream()
         .filter(DamagedObject::isCurrent)
-        .forEach(object -> addCandidate(object.key(), false));
+        .forEach(object -> addCandidate(object.key()));
   }
 
-  private boolean addCandidate(String key, boolean isDownloaded) {
-    if (isDownloaded) {
-      downloads.add(key);
-    }
+  private boolean addCandidate(String key) {
     return candidates.contains(key)
         || (candidates.size() < BackupDamage.MAX_OBJECTS && candidates.add(key));
   }
@@ -94,8 +95,8 @@ final class DamageCheck {
   /**
    * Runs the check.
    *
-   * @param restorePoint the number of a manifest that the cluster has written, or 0 to examine only
-   *     offloaded segments
+   * @param restorePoint the number of a manifest that the cluster has written, or 0 if the bucket
+   *     may be the wrong one. Nothing is then examined
    * @param unreadableDocuments the manifests and snapshots that stop the garbage collection, or
    *     empty to keep those that are known
    */
@@ -107,13 +108,18 @@ final class DamageCheck {
     for (String key : candidates) {
       OffloadedObject segment = offloaded.get(key);
       ObjectRef object = needed.get(key);
-      if (segment != null) {
+      if (segment != null && restorePoint == 0) {
+        known.find(key).ifPresent(earlier -> found.put(key, earlier));
+      } else if (segment != null) {
         examine(segment.object(), Optional.of(segment.range()));
       } else if (object != null) {
         examine(object, Optional.empty());
       } else if (!hasReadRestorePoint) {
         known.find(key).ifPresent(earlier -> found.putIfAbsent(key, withoutRange(earlier)));
       }
+    }
+    if (restorePoint > 0) {
+      repairFromObsoleteFiles();
     }
     if (newest.isPresent() && !found.isEmpty()) {
       requireUnexpired(newest.get());
@@ -139,7 +145,7 @@ final class DamageCheck {
     try (RestorePoint point = RestorePoint.load(archive, archive.manifest(number))) {
       List<ObjectRef> objects = point.objects();
       for (String key : archive.findAbsent(objects)) {
-        unlistedCount += addCandidate(key, false) ? 0 : 1;
+        unlistedCount += addCandidate(key) ? 0 : 1;
       }
       objects.stream()
           .filter(object -> candidates.contains(object.key()))
@@ -190,10 +196,27 @@ final class DamageCheck {
     if (sizeBytes.get() != object.sizeBytes()) {
       return Optional.of(Reason.TRUNCATED);
     }
-    if (downloads.contains(object.key())) {
-      return archive.isIntact(object) ? Optional.empty() : Optional.of(Reason.CORRUPT);
+    if (unchanged.containsKey(object.key())) {
+      return Optional.of(unchanged.get(object.key()));
     }
-    return known.find(object.key()).map(DamagedObject::reason).filter(Reason.CORRUPT::equals);
+    try {
+      archive.verify(object);
+      return Optional.empty();
+    } catch (DamagedArchiveException e) {
+      return Optional.of(e.isUnreadable() ? Reason.UNREADABLE : Reason.CORRUPT);
+    }
+  }
+
+  /** The files of a segment stay on the disks for a short time after it has been offloaded. */
+  private void repairFromObsoleteFiles() throws IOException {
+    List<String> keys =
+        found.values().stream()
+            .filter(object -> object.unavailable().isPresent())
+            .map(DamagedObject::key)
+            .toList();
+    if (!keys.isEmpty()) {
+      participants.repairOffloaded(keys).forEach(found::remove);
+    }
   }
 
   private DamagedObject describeDocument(String key, boolean isCurrent) throws IOException {

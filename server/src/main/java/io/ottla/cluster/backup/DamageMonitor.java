@@ -4,7 +4,6 @@ import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.DamagedArchiveException;
 import io.ottla.cluster.backup.BackupException.Failure;
 import io.ottla.cluster.backup.BackupRequest.ReportDamage;
-import io.ottla.cluster.backup.DamageReports.Suspect;
 import io.ottla.replication.api.LeaderJournal;
 import io.ottla.state.metadata.BackupDamage;
 import io.ottla.state.metadata.BackupDamage.DamagedObject;
@@ -94,7 +93,7 @@ final class DamageMonitor {
   }
 
   private void forwardSuspects() throws IOException {
-    List<Suspect> suspects = reports.suspects();
+    List<String> suspects = reports.suspects();
     OptionalInt leader = host.metadataLeaderNode();
     long nowMs = host.clock().millis();
     if (!suspects.isEmpty() && leader.isPresent() && nowMs >= earliestCheckMs) {
@@ -136,7 +135,7 @@ final class DamageMonitor {
 
   private void checkIfDue(List<CompletableFuture<BackupDamage>> demands) throws IOException {
     long nowMs = host.clock().millis();
-    List<Suspect> suspects = reports.suspects();
+    List<String> suspects = reports.suspects();
     boolean isRecheck = nowMs >= recheckAtMs && restorePoint() > 0;
     isCheckWanted |= reports.takeCheckRequest() || isRecheck || !suspects.isEmpty();
     if (demands.isEmpty() && (!isCheckWanted || nowMs < earliestCheckMs)) {
@@ -194,10 +193,10 @@ final class DamageMonitor {
       isFailing = false;
       boolean wasIntact = known.find(step.key()).isEmpty();
       if (step.isIntact() != wasIntact) {
-        reports.add(new Suspect(step.key(), true));
+        reports.add(step.key());
       }
     } catch (DamagedArchiveException e) {
-      reports.add(new Suspect(e.key(), false));
+      reports.add(e.key());
     }
     return nowMs;
   }

@@ -6,9 +6,8 @@ import io.ottla.platform.concurrent.WakeupSignal;
 import io.ottla.state.metadata.BackupDamage;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -20,18 +19,14 @@ import java.util.concurrent.CompletableFuture;
  */
 final class DamageReports {
   private final WakeupSignal signal = new WakeupSignal(new IdleTracker());
-  private final Map<String, Suspect> suspects = new HashMap<>();
+
+  /** The keys of the objects that may be damaged. */
+  private final Set<String> suspects = new HashSet<>();
+
   private final List<CompletableFuture<BackupDamage>> demands = new ArrayList<>();
   private Optional<List<String>> unreadableDocuments = Optional.empty();
   private boolean isCheckRequested;
   private Repair repair = Repair.NONE;
-
-  /**
-   * An object that may be damaged.
-   *
-   * @param mayBeCorrupt whether a check must download it. Otherwise its size is compared
-   */
-  record Suspect(String key, boolean mayBeCorrupt) {}
 
   private enum Repair {
     NONE,
@@ -40,19 +35,19 @@ final class DamageReports {
   }
 
   /** Adds a suspect, unless there are too many. Whoever fails to read it reports it again. */
-  synchronized void add(Suspect suspect) {
+  synchronized void add(String key) {
     if (suspects.size() < BackupDamage.MAX_OBJECTS) {
-      suspects.merge(suspect.key(), suspect, (old, _) -> old.mayBeCorrupt() ? old : suspect);
+      suspects.add(key);
       signal.signal();
     }
   }
 
-  synchronized List<Suspect> suspects() {
-    return List.copyOf(suspects.values());
+  synchronized List<String> suspects() {
+    return List.copyOf(suspects);
   }
 
-  synchronized void remove(List<Suspect> examined) {
-    examined.forEach(suspect -> suspects.remove(suspect.key(), suspect));
+  synchronized void remove(List<String> examined) {
+    examined.forEach(suspects::remove);
   }
 
   /** Asks for the result of a check that begins after this call. */

@@ -6,12 +6,17 @@ import io.ottla.cluster.archive.ObjectRef;
 import io.ottla.cluster.backup.BackupRequest.LostEvents;
 import io.ottla.cluster.backup.BackupRequest.OffloadedObject;
 import io.ottla.cluster.backup.BackupRequest.OffloadedObjects;
+import io.ottla.cluster.backup.BackupRequest.RepairedObjects;
 import io.ottla.state.datagroup.PartitionReplica;
 import io.ottla.state.metadata.BackupDamage;
 import io.ottla.state.metadata.BackupDamage.OffsetRange;
+import io.ottla.storage.bucket.BucketException;
+import io.ottla.storage.bucket.Content;
 import io.ottla.storage.log.LogTiering;
+import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.segment.SegmentSalvage;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -59,23 +64,14 @@ record OffloadedSegments(BackupHost host) {
       throw BackupException.noLeader(0);
     }
     List<EventRange> lost = new ArrayList<>();
-    List<LedSegment> segments = new ArrayList<>();
-    for (int group = 1; group <= host.identity().dataGroupCount(); group++) {
-      for (PartitionReplica replica : host.ledPartitions(group).orElse(List.of())) {
-        for (LogTiering.Offloaded segment : replica.offloadedSegments()) {
-          segments.add(
-              new LedSegment(
-                  group, replica, ObjectRef.of(segment.object()), segment.firstOffset()));
-        }
-      }
-    }
+    List<LedSegment> segments = ledSegments();
     Set<String> suspects =
         new HashSet<>(archive.findAbsent(segments.stream().map(LedSegment::object).toList()));
     host.view().backupDamage().objects().forEach(object -> suspects.add(object.key()));
     for (LedSegment segment : segments) {
       if (suspects.contains(segment.object().key())) {
         Optional<SegmentSalvage.DamagedObject> damaged = archive.findDamaged(segment.object());
-        if (damaged.isPresent()) {
+        if (damaged.isPresent() && !repair(archive, segment)) {
           segment
               .replica()
               .salvage(
@@ -86,6 +82,53 @@ record OffloadedSegments(BackupHost host) {
       }
     }
     return new LostEvents(EventRange.merge(lost).stream().limit(BackupDamage.MAX_OBJECTS).toList());
+  }
+
+  /** Uploads those of the objects again whose segments' files still exist. Blocks for that. */
+  RepairedObjects repair(ClusterArchive archive, Set<String> keys) throws IOException {
+    List<String> repaired = new ArrayList<>();
+    for (LedSegment segment : ledSegments()) {
+      String key = segment.object().key();
+      try {
+        if (keys.contains(key) && repair(archive, segment)) {
+          repaired.add(key);
+        }
+      } catch (BucketException e) {
+        LOG.warn("cannot repair a backup object: key={} reason={}", key, e.getMessage());
+      }
+    }
+    return new RepairedObjects(repaired);
+  }
+
+  private static boolean repair(ClusterArchive archive, LedSegment segment) throws IOException {
+    try {
+      LogTiering.ObsoleteFile file =
+          segment.replica().obsoleteFileOf(segment.object().key()).orElse(null);
+      if (file == null) {
+        return false;
+      }
+      Content batches = Content.of(file.disk(), file.path(), file.sizeBytes());
+      return archive.repair(
+              segment.object(), Content.concat(List.of(batches, Content.of(file.trailer()))))
+          && archive.isIntact(segment.object());
+    } catch (NoSuchFileException | CorruptBatchException e) {
+      LOG.debug("the file of an offloaded segment is gone: key={}", segment.object().key(), e);
+      return false;
+    }
+  }
+
+  private List<LedSegment> ledSegments() {
+    List<LedSegment> segments = new ArrayList<>();
+    for (int group = 1; group <= host.identity().dataGroupCount(); group++) {
+      for (PartitionReplica replica : host.ledPartitions(group).orElse(List.of())) {
+        for (LogTiering.Offloaded segment : replica.offloadedSegments()) {
+          segments.add(
+              new LedSegment(
+                  group, replica, ObjectRef.of(segment.object()), segment.firstOffset()));
+        }
+      }
+    }
+    return segments;
   }
 
   private record LedSegment(

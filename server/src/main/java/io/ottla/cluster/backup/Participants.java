@@ -12,6 +12,8 @@ import io.ottla.cluster.backup.BackupRequest.LeaderReports;
 import io.ottla.cluster.backup.BackupRequest.LostEvents;
 import io.ottla.cluster.backup.BackupRequest.Outcome;
 import io.ottla.cluster.backup.BackupRequest.Position;
+import io.ottla.cluster.backup.BackupRequest.RepairOffloaded;
+import io.ottla.cluster.backup.BackupRequest.RepairedObjects;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.storage.bucket.NoSuchObjectException;
@@ -90,23 +92,41 @@ record Participants(BackupHost host, BackupParticipant local) {
     return leaders;
   }
 
+  /** Starts or polls {@link GiveUp}. Returns the lost events, or empty while it is running. */
+  Optional<List<EventRange>> giveUp(GiveUp request) throws IOException {
+    return this.<LostEvents, GiveUp>pollAll(request)
+        .map(
+            all -> EventRange.merge(all.stream().flatMap(lost -> lost.ranges().stream()).toList()));
+  }
+
+  /** Blocks for {@link RepairOffloaded}, and returns the keys of the repaired objects. */
+  List<String> repairOffloaded(List<String> keys) throws IOException {
+    var request = new RepairOffloaded(cluster(), UUID.randomUUID(), keys);
+    Optional<List<RepairedObjects>> results = Optional.empty();
+    while (results.isEmpty()) {
+      results = pollAll(request);
+    }
+    return results.get().stream().flatMap(repaired -> repaired.keys().stream()).toList();
+  }
+
   /**
    * Starts or polls a task on all nodes that respond.
    *
-   * @return the events that they have given up, or empty while one of them is still working
+   * @return their results, or empty while one of them is still working
    */
-  Optional<List<EventRange>> giveUp(GiveUp request) throws IOException {
-    List<Outcome<LostEvents>> outcomes = new ArrayList<>(host.peers().queryAll(request).values());
+  private <T, Q extends Record & BackupRequest<Outcome<T>>> Optional<List<T>> pollAll(Q request)
+      throws IOException {
+    List<Outcome<T>> outcomes = new ArrayList<>(host.peers().queryAll(request).values());
     outcomes.add(call(LOCAL, request));
-    List<EventRange> lost = new ArrayList<>();
-    for (Outcome<LostEvents> outcome : outcomes) {
-      Optional<LostEvents> result = outcome.orThrow();
+    List<T> results = new ArrayList<>();
+    for (Outcome<T> outcome : outcomes) {
+      Optional<T> result = outcome.orThrow();
       if (result.isEmpty()) {
         return Optional.empty();
       }
-      lost.addAll(result.get().ranges());
+      results.add(result.get());
     }
-    return Optional.of(EventRange.merge(lost));
+    return Optional.of(results);
   }
 
   /** Informs all nodes that respond. */

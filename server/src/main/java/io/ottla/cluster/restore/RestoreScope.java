@@ -8,7 +8,6 @@ import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.Snapshot;
 import io.ottla.cluster.restore.SnapshotFiles.StoredSegment;
 import io.ottla.state.datagroup.CheckpointedLog;
-import io.ottla.state.metadata.ClusterView;
 import io.ottla.storage.segment.SegmentSalvage;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -67,16 +66,10 @@ public record RestoreScope(
   /**
    * Downloads the segments in this scope, and returns a scope that does without their damaged
    * batches.
-   *
-   * @param readsOffloaded whether the restore downloads offloaded segments. Otherwise only those
-   *     are examined that are missing, truncated or known to be corrupt
    */
-  public RestoreScope acceptingLoss(
-      SelectedBackup backup, boolean readsOffloaded, RestoreProgress progress) throws IOException {
+  public RestoreScope acceptingLoss(SelectedBackup backup, RestoreProgress progress)
+      throws IOException {
     ClusterArchive archive = backup.point().archive();
-    ClusterView view = backup.readMetadata();
-    Set<String> suspects = new HashSet<>(archive.findAbsent(backup.objects()));
-    view.backupDamage().objects().forEach(object -> suspects.add(object.key()));
     var examined =
         new ProgressCounter(progress, "looking for damage", backup.summary().sizeBytes());
     Set<String> keys = new HashSet<>();
@@ -89,12 +82,10 @@ public record RestoreScope(
         for (StoredSegment segment :
             includes(log.metadata().topicId()) ? files.segmentsOf(log) : List.<StoredSegment>of()) {
           ObjectRef object = segment.object();
-          if (!segment.isOffloaded() || readsOffloaded || suspects.contains(object.key())) {
-            Optional<SegmentSalvage.DamagedObject> damaged = archive.findDamaged(object);
-            if (damaged.isPresent()) {
-              keys.add(object.key());
-              ranges.addAll(findLost(log, segment.salvage(damaged.get())));
-            }
+          Optional<SegmentSalvage.DamagedObject> damaged = archive.findDamaged(object);
+          if (damaged.isPresent()) {
+            keys.add(object.key());
+            ranges.addAll(findLost(log, segment.salvage(damaged.get())));
           }
           examined.add(object.sizeBytes());
         }

@@ -11,7 +11,7 @@ import io.ottla.platform.concurrent.ParallelIo;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
-import io.ottla.state.metadata.BackupDamage;
+import io.ottla.state.metadata.BackupDamage.DamagedObject;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.storage.bucket.ObjectStore;
@@ -26,6 +26,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
 
 /**
  * The restore point that a request has selected, by cluster and time. Immutable.
@@ -292,12 +293,26 @@ public record SelectedBackup(RestorePoint point, BackupManifest newest, List<Obj
     if (!absent.isEmpty()) {
       throw new DamagedArchiveException(absent.getFirst(), "is missing or truncated");
     }
-    BackupDamage known = readMetadata().backupDamage();
+    Set<String> known = knownDamage();
     for (ObjectRef object : objects) {
-      if (known.find(object.key()).isPresent()) {
+      if (known.contains(object.key())) {
         point.archive().verify(object);
       }
     }
+  }
+
+  /** Restore points share their segments, so damage that was found later concerns this one too. */
+  private Set<String> knownDamage() throws IOException {
+    List<DamagedObject> known = new ArrayList<>(readMetadata().backupDamage().objects());
+    if (newest.number() != point.manifest().number()) {
+      try {
+        known.addAll(
+            useOther(newest.number(), SelectedBackup::readMetadata).backupDamage().objects());
+      } catch (DamagedArchiveException e) {
+        // An earlier restore point is the way out of that damage, and must not depend on it.
+      }
+    }
+    return known.stream().map(DamagedObject::key).collect(Collectors.toSet());
   }
 
   /** Throws if a manifest has appeared since this backup was selected. */

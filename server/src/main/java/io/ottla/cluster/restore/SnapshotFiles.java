@@ -131,7 +131,8 @@ final class SnapshotFiles {
       if (isIncluded ? scope.damagedKeys().contains(key) : !segment.isOffloaded()) {
         DamagedObject source =
             isIncluded
-                ? new DamagedObject(archive::open, key, archive.sizeBytesOf(key).orElse(0L))
+                ? new DamagedObject(
+                    archive::openForSalvage, key, archive.sizeBytesOf(key).orElse(0L))
                 : DamagedObject.EMPTY;
         SegmentSummary written =
             write(segment, source, disk, brokerDirectory.resolve(checkpointed.directory()));

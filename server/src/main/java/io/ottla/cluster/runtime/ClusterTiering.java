@@ -54,8 +54,8 @@ final class ClusterTiering {
     }
 
     @Override
-    public void onFailure(RemoteSegment segment, boolean isCorrupt) {
-      cluster.backup().reportDamage(segment.key(), isCorrupt);
+    public void onFailure(RemoteSegment segment) {
+      cluster.backup().reportDamage(segment.key());
     }
 
     @Override

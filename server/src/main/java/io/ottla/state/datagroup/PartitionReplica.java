@@ -151,6 +151,11 @@ public final class PartitionReplica {
     return log.tiering().offloadedSegments();
   }
 
+  /** See {@link LogTiering#obsoleteFileOf}. */
+  public Optional<LogTiering.ObsoleteFile> obsoleteFileOf(String objectKey) throws IOException {
+    return log.tiering().obsoleteFileOf(objectKey);
+  }
+
   /** Returns the segments that {@link DataCommand.OffloadSegment} accepts, in offset order. */
   public List<SegmentSummary> offloadableSegments() {
     return config.compacted() ? List.of() : log.tiering().offloadableSegments();

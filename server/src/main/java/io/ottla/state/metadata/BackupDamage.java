@@ -39,7 +39,15 @@ public record BackupDamage(
     @JsonProperty("truncated")
     TRUNCATED,
     @JsonProperty("corrupt")
-    CORRUPT;
+    CORRUPT,
+    /** The store keeps failing to read it, while it serves other objects. */
+    @JsonProperty("unreadable")
+    UNREADABLE;
+
+    /** Returns whether a listing of the bucket does not show this damage. */
+    public boolean needsDownload() {
+      return this == CORRUPT || this == UNREADABLE;
+    }
 
     /** Returns the name in the HTTP API. */
     public String text() {
@@ -93,9 +101,15 @@ public record BackupDamage(
         .toList();
   }
 
-  /** Returns whether an offset is in one of the {@link #unavailableRanges}. */
+  /**
+   * Returns whether an offset is in one of the {@link #unavailableRanges}, and waiting will not
+   * help. A store may read an unreadable object again, such as when it stops throttling.
+   */
   public boolean isUnavailable(UUID topicId, int partition, long offset) {
-    return unavailableRanges(topicId, partition).stream()
+    return objects.stream()
+        .filter(object -> object.reason != Reason.UNREADABLE)
+        .flatMap(object -> object.unavailable.stream())
+        .filter(range -> range.topicId.equals(topicId) && range.partition == partition)
         .anyMatch(range -> range.firstOffset <= offset && offset < range.nextOffset);
   }
 
@@ -114,7 +128,10 @@ public record BackupDamage(
     String consequence;
     if (objects.stream().anyMatch(object -> object.unavailable.isPresent())) {
       consequence =
-          "offloaded events are unavailable; recover their objects from earlier versions,"
+          "offloaded events are unavailable; "
+              + (first.reason == Reason.UNREADABLE
+                  ? "check the objects' storage class, key and permissions,"
+                  : "recover their objects from earlier versions,")
               + " or give them up with: ottla backup now --accept-loss";
     } else if (first.isCurrent) {
       consequence = "the newest restore point is unusable until its data has been uploaded again";

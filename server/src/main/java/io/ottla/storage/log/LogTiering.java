@@ -1,15 +1,20 @@
 package io.ottla.storage.log;
 
 import io.ottla.platform.concurrent.ParallelIo;
+import io.ottla.platform.disk.Disk;
+import io.ottla.platform.disk.DiskFile;
 import io.ottla.storage.record.BatchFormat;
+import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.segment.RemoteSegment;
 import io.ottla.storage.segment.Segment;
+import io.ottla.storage.segment.SegmentObjects;
 import io.ottla.storage.segment.SegmentSalvage;
 import io.ottla.storage.segment.SegmentSummary;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -67,6 +72,42 @@ public final class LogTiering {
                     Math.max(segment.baseOffset(), log.startOffset()),
                     segment.nextOffset()))
         .toList();
+  }
+
+  /**
+   * The file that an offloaded segment had, which may be deleted at any time. Immutable.
+   *
+   * @param trailer what follows its bytes in the object; see {@link SegmentObjects}
+   */
+  @SuppressWarnings("ArrayRecordComponent") // instances are never compared
+  public record ObsoleteFile(Disk disk, Path path, long sizeBytes, byte[] trailer) {}
+
+  /**
+   * Returns the file of the offloaded segment with this object, unless it has been deleted. Reads
+   * the whole file.
+   *
+   * @throws CorruptBatchException if the file is corrupt
+   */
+  public Optional<ObsoleteFile> obsoleteFileOf(String objectKey) throws IOException {
+    for (Segment remote : log.currentSegments()) {
+      if (remote.remoteObject().filter(object -> object.key().equals(objectKey)).isEmpty()) {
+        continue;
+      }
+      for (Segment local : log.segmentsOnDisk()) {
+        if (!local.isRemote() && local.baseOffset() == remote.baseOffset()) {
+          return Optional.of(describe(local));
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
+  private ObsoleteFile describe(Segment local) throws IOException {
+    try (DiskFile file = log.disk().open(local.path(), Disk.OpenMode.READ)) {
+      byte[] trailer =
+          SegmentObjects.trailer(file, local.path(), local.summary(), local.nextOffset());
+      return new ObsoleteFile(log.disk(), local.path(), local.summary().sizeBytes(), trailer);
+    }
   }
 
   /** Returns the size and the end of the offloaded segments. */

@@ -435,7 +435,11 @@ public final class PartitionLog implements AutoCloseable {
     return new BatchVerifier(currentEpochs, startOffset);
   }
 
-  private List<Segment> segmentsOnDisk() {
+  Disk disk() {
+    return disk;
+  }
+
+  List<Segment> segmentsOnDisk() {
     List<Segment> onDisk = new ArrayList<>(segments);
     synchronized (obsoleteSegments) {
       onDisk.addAll(obsoleteSegments);

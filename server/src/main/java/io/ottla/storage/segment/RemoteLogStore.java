@@ -34,12 +34,8 @@ public interface RemoteLogStore {
   void read(RemoteSegment segment, ByteBuffer target, long positionBytes, boolean waits)
       throws BucketUnavailableException;
 
-  /**
-   * Reports that an object could not be read. Does not block.
-   *
-   * @param isCorrupt whether its data failed a checksum, as opposed to a request that failed
-   */
-  default void onFailure(RemoteSegment segment, boolean isCorrupt) {}
+  /** Reports that an object could not be read, or was corrupt. Does not block. */
+  default void onFailure(RemoteSegment segment) {}
 
   /** Deletes any cached parts of an object. */
   default void evict(RemoteSegment segment) {}

@@ -48,7 +48,7 @@ final class RemoteSegmentReader {
             indexes(segment, waits));
       } catch (CorruptBatchException e) {
         if (isRetry || System.nanoTime() - nextEvictionNanos < 0) {
-          store.onFailure(object, true);
+          store.onFailure(object);
           throw new BucketUnavailableException(object.key(), "the bucket returned damaged data", e);
         }
         isRetry = true;
@@ -56,7 +56,7 @@ final class RemoteSegmentReader {
         store.evict(object);
       } catch (BucketUnavailableException e) {
         if (!(e instanceof BucketUnavailableException.DownloadPending)) {
-          store.onFailure(object, false);
+          store.onFailure(object);
         }
         throw e;
       }

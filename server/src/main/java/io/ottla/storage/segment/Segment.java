@@ -191,7 +191,7 @@ public final class Segment {
         OffsetIndex.DEFAULT_INTERVAL_BYTES);
   }
 
-  Path path() {
+  public Path path() {
     return handle != null
         ? handle.path()
         : directory.resolve(SegmentNames.fileName(summary(), SegmentNames.LOG_SUFFIX));

@@ -17,7 +17,7 @@ import java.util.List;
  * Reads what is left of a segment whose object is damaged. Batches without records take the place
  * of the lost ones, as after a compaction, so all other records keep their offsets. Thread-safe.
  *
- * <p>Invariant: a request that fails is never taken for lost data.
+ * <p>Invariant: an exception of the source is never taken for lost data.
  */
 public final class SegmentSalvage {
   /** Only a single batch makes an intact part larger, so that it fits into one journal entry. */

@@ -6,12 +6,12 @@ import io.ottla.cluster.archive.BackupManifest;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.ObjectRef;
 import io.ottla.cluster.archive.RestorePoint;
-import io.ottla.cluster.backup.DamageReports.Suspect;
 import io.ottla.state.metadata.BackupDamage;
 import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.FaultyStore;
 import io.ottla.storage.bucket.FaultyStore.Fault;
 import io.ottla.storage.bucket.MemoryStore;
+import io.ottla.storage.bucket.Operation;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -112,7 +112,7 @@ class DamageMonitorTest {
   void suspicionOfAnotherNodeIsConfirmedOnlyOnceTheBucketAnswers() throws IOException {
     scrub();
     flipBit(walKey);
-    cluster.participant(2).damageReports().add(new Suspect(walKey, true));
+    cluster.participant(2).damageReports().add(walKey);
     otherNode.runOnce();
     store.inject(Fault.UNAVAILABLE);
     assertThat(cluster.monitorDamage().objects()).isEmpty();
@@ -120,6 +120,31 @@ class DamageMonitorTest {
     store.heal();
 
     assertThat(cluster.monitorDamage().find(walKey)).isPresent();
+  }
+
+  @Test
+  void objectThatTheStoreCannotReadIsDamagedAndRepaired() throws IOException {
+    store.inject(Fault.UNAVAILABLE, request -> isDownloadOf(request, walKey));
+
+    assertThat(scrub().describe().orElseThrow()).contains(walKey + " is unreadable");
+
+    BackupManifest repaired = cluster.round().orElseThrow();
+    assertThat(cluster.monitorDamage().objects()).isEmpty();
+    assertThat(SimulatedCluster.restore(ClusterArchive.of(store, cluster.identity()), repaired))
+        .isEqualTo(cluster.history);
+  }
+
+  @Test
+  void storeThatListsButReadsNothingHasAnOutage() {
+    scrub();
+    store.inject(Fault.UNAVAILABLE, request -> isDownloadOf(request, ""));
+    cluster.participant(1).damageReports().add(walKey);
+
+    assertThat(cluster.monitorDamage().objects()).isEmpty();
+  }
+
+  private static boolean isDownloadOf(FaultyStore.Request request, String key) {
+    return request.operation() == Operation.GET && request.key().endsWith(key);
   }
 
   @Test

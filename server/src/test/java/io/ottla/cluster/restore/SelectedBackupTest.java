@@ -44,6 +44,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.BeforeEach;
@@ -168,15 +169,32 @@ class SelectedBackupTest {
 
   @ParameterizedTest
   @EnumSource(names = {"UNAVAILABLE", "SHORT_BODY"})
-  void failedRequestIsNeverReportedAsDamage(Fault fault) throws IOException {
+  void outageThatBeginsAtAnyObjectIsNeverReportedAsDamage(Fault fault) throws IOException {
     for (ObjectInfo object : backup.store.list("")) {
       FaultyStore store = new FaultyStore(backup.store);
-      store.inject(fault, request -> request.key().equals(object.key()));
+      var hasBegun = new AtomicBoolean();
+      store.inject(
+          fault,
+          request -> {
+            hasBegun.compareAndSet(false, request.key().equals(object.key()));
+            return hasBegun.get();
+          });
 
       assertThat(error(verify(store, NEWEST)).code())
           .as(object.key())
           .isEqualTo(ErrorCode.BUCKET_UNAVAILABLE);
     }
+  }
+
+  @Test
+  void objectThatAloneKeepsFailingIsReportedAsUnreadable() {
+    String key = ObjectKeys.manifest(3);
+    FaultyStore store = new FaultyStore(backup.store);
+    store.inject(Fault.UNAVAILABLE, request -> request.key().endsWith(key));
+
+    assertThat(error(verify(store, NEWEST)).detail())
+        .contains(key + " is unreadable")
+        .endsWith("--at 1970-01-01T00:00:02Z");
   }
 
   @Test

@@ -179,7 +179,7 @@ class BucketDamageModelTest {
       TieredTopic topic = TieredTopic.create(api, "t");
       awaitSnapshot(server, topic, 4);
       if (target.isOnlyCopy()) {
-        enableOffloading(api, "t");
+        topic.enableOffloading();
         topic.awaitOffloaded();
       }
       if (target == Target.OFFLOADED_SEGMENT) {
@@ -193,14 +193,6 @@ class BucketDamageModelTest {
     }
   }
 
-  private static void enableOffloading(Api api, String topic) {
-    api.send(
-            "PATCH",
-            "/topic/" + topic,
-            "{\"configs\":{\"remote.storage.enable\":true,\"local.retention.ms\":0}}")
-        .ok(200);
-  }
-
   /** Aborts a transaction in the last segment of the other topic, and waits for its snapshot. */
   private static void writeAbortIndex(EmbeddedDeployment server, Target target) {
     abortTransaction(server, "-1");
@@ -209,7 +201,7 @@ class BucketDamageModelTest {
     }
     boolean isOffloaded = target == Target.ABORT_INDEX_OF_OFFLOADED_SEGMENT;
     if (isOffloaded) {
-      enableOffloading(server.api(), "other");
+      new TieredTopic(server.api(), "other").enableOffloading();
     }
     ClusterArchiver archiver = DamagedBucket.archiverOf(server);
     eventually(

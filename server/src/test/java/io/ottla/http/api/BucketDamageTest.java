@@ -11,7 +11,11 @@ import io.ottla.cluster.restore.BackupVerifier;
 import io.ottla.cluster.restore.RestorePointSummary;
 import io.ottla.http.api.DamagedBucket.Damage;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.storage.bucket.FaultyStore.Fault;
+import io.ottla.storage.bucket.MemoryStore;
+import io.ottla.storage.bucket.ObjectInfo;
 import io.ottla.storage.bucket.ObjectStore;
+import io.ottla.storage.bucket.Operation;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -57,7 +61,8 @@ class BucketDamageTest {
     byte[] original;
     try (var server = DamagedBucket.create(directory, settings)) {
       Api api = server.api();
-      TieredTopic topic = TieredTopic.create(api, "t").awaitOffloaded();
+      TieredTopic topic = TieredTopic.create(api, "t");
+      DamagedBucket.awaitOnlyCopy(server, topic);
       var before = bucket.objects.copy();
       bucket.damageSegment(Damage.FLIPPED_BIT, topic, 10);
 
@@ -83,6 +88,121 @@ class BucketDamageTest {
 
       backUp(api, "").ok(200);
       assertThat(status(api).required("damage")).isEmpty();
+    }
+  }
+
+  @Test
+  void unreadableSegmentIsReportedAndCanBeGivenUp() throws IOException {
+    try (var server = DamagedBucket.create(directory, TieredTopic.eagerSettings(bucket.store))) {
+      Api api = server.api();
+      TieredTopic topic = TieredTopic.create(api, "t");
+      DamagedBucket.awaitOnlyCopy(server, topic);
+      String name = "%s/0/%020d.log".formatted(topic.id(), 10);
+      bucket.store.inject(
+          Fault.UNAVAILABLE,
+          request -> request.operation() == Operation.GET && request.key().contains(name));
+      topic.read("offset=10").problem(503, "bucket_unavailable");
+
+      eventually(
+          () -> assertThat(status(api).findValuesAsString("reason")).containsExactly("unreadable"));
+      backUp(api, "").problem(422, "damaged_backup");
+
+      JsonNode lost = backUp(api, "\"accept_loss\":true").ok(200).required("lost");
+      assertThat(lost.findValuesAsString("first_offset")).containsExactly("10");
+      assertThat(lost.findValuesAsString("last_offset")).containsExactly("19");
+    }
+  }
+
+  @Test
+  void offloadedSegmentIsRepairedFromItsFileUntilThatIsDeleted() throws IOException {
+    try (var server = DamagedBucket.create(directory, bucket.settings())) {
+      Api api = server.api();
+      TieredTopic topic = TieredTopic.create(api, "t");
+      awaitSnapshot(server, topic, 4);
+      topic.enableOffloading();
+      eventually(() -> assertThat(topic.sizes("remote_bytes")).allMatch(bytes -> bytes > 3000));
+      bucket.damageSegment(Damage.REMOVED, topic, 10);
+
+      backUp(api, "").ok(200);
+
+      topic.awaitReadableFrom(0);
+    }
+  }
+
+  @Test
+  void damageThatARestoreHasFoundIsRepairedByTheNextBackup() throws IOException {
+    try (var server = DamagedBucket.create(directory, bucket.settings())) {
+      Api api = server.api();
+      TieredTopic topic = TieredTopic.create(api, "t");
+      awaitSnapshot(server, topic, 4);
+      bucket.damageSegment(Damage.FLIPPED_BIT, topic, 10);
+      api.post("/restore?topics=t&as=copy", "{}").problem(422, "damaged_backup");
+
+      backUp(api, "").ok(200);
+
+      assertVerifies(bucket.objects.copy());
+    }
+  }
+
+  @Test
+  void missingObjectThatReturnsWithOtherContentStaysDamaged() throws IOException {
+    try (var server = DamagedBucket.create(directory, TieredTopic.eagerSettings(bucket.store))) {
+      Api api = server.api();
+      TieredTopic topic = TieredTopic.create(api, "t");
+      DamagedBucket.awaitOnlyCopy(server, topic);
+      MemoryStore before = bucket.objects.copy();
+      bucket.damageSegment(Damage.REMOVED, topic, 10);
+      backUp(api, "").problem(422, "damaged_backup");
+
+      String name = status(api).required("damage").required(0).required("object").asString();
+      String key =
+          before.list("").stream()
+              .map(ObjectInfo::key)
+              .filter(k -> k.endsWith(name))
+              .findAny()
+              .orElseThrow();
+      bucket.objects.overwrite(key, new byte[before.get(key).length]);
+
+      backUp(api, "").problem(422, "damaged_backup");
+    }
+  }
+
+  @Test
+  void wrongBucketMakesNoRangeUnavailable() throws IOException {
+    try (var server = DamagedBucket.create(directory, TieredTopic.eagerSettings(bucket.store))) {
+      TieredTopic.create(server.api(), "t").awaitOffloaded();
+    }
+
+    try (var server = DamagedBucket.open(directory, new DamagedBucket().settings())) {
+      Api api = server.api();
+      eventually(() -> assertThat(status(api).required("state").asString()).isEqualTo("fenced"));
+      var topic = new TieredTopic(api, "t");
+      topic.read("offset=10").problem(503, "bucket_unavailable");
+
+      assertThat(
+              DamagedBucket.archiverOf(server)
+                  .checkForDamage()
+                  .toOptional()
+                  .orElseThrow()
+                  .objects())
+          .isEmpty();
+    }
+  }
+
+  @Test
+  void restoreOfAnEarlierPointKnowsTheDamageThatWasFoundLater() throws IOException {
+    try (var server = DamagedBucket.create(directory, TieredTopic.eagerSettings(bucket.store))) {
+      Api api = server.api();
+      TieredTopic topic = TieredTopic.create(api, "t");
+      DamagedBucket.awaitOnlyCopy(server, topic);
+      awaitSnapshot(server, topic, 1);
+      String before = backUp(api, "").ok(200).required("time").asString();
+      bucket.damageSegment(Damage.FLIPPED_BIT, topic, 10);
+      topic.read("offset=10").problem(503, "bucket_unavailable");
+      backUp(api, "").problem(422, "damaged_backup");
+      api.send("DELETE", "/cluster/c1", "").ok(204);
+
+      api.post("/restore", "{\"at\":\"%s\"}".formatted(before)).problem(422, "damaged_backup");
     }
   }
 

@@ -2,9 +2,11 @@ package io.ottla.http.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.archive.Snapshot;
 import io.ottla.cluster.backup.ClusterArchiver;
 import io.ottla.cluster.runtime.FaultInjectingDisk;
+import io.ottla.state.datagroup.DataCommand;
 import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.FaultyStore;
 import io.ottla.storage.bucket.MemoryStore;
@@ -15,6 +17,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import tools.jackson.databind.JsonNode;
 
 /** A bucket whose stored objects a test damages, and the servers that use it. Thread-safe. */
@@ -74,6 +77,21 @@ final class DamagedBucket {
                 .singleElement()
                 .matches(partition -> partition.files().size() == segments));
     return archiver.committedSnapshot(1).orElseThrow();
+  }
+
+  /** Waits until the bucket has the only copy of a topic's closed segments. */
+  static void awaitOnlyCopy(EmbeddedDeployment server, TieredTopic topic) {
+    topic.awaitOffloaded();
+    DataGroup group = server.deployment().onlineClusters().getFirst().dataGroup(1);
+    // Files are deleted after two checkpoints with an entry between them. A snapshot takes one.
+    var noEffect = new DataCommand.RollSegment(UUID.fromString(topic.id()), 0, 0);
+    TieredTopic.eventually(
+        () -> {
+          var _ = group.accumulator().submitAndAwait(List.of(noEffect));
+          archiverOf(server).requestSnapshot(1);
+          assertThat(group.localLeader().orElseThrow().partitions())
+              .allMatch(partition -> partition.obsoleteBytes() == 0);
+        });
   }
 
   List<String> keysContaining(String text) throws IOException {

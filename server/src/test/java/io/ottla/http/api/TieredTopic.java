@@ -87,6 +87,14 @@ record TieredTopic(Api api, String name) {
     return describe().findValues(field).stream().map(JsonNode::asLong).toList();
   }
 
+  void enableOffloading() {
+    api.send(
+            "PATCH",
+            "/topic/" + name,
+            "{\"configs\":{\"remote.storage.enable\":true,\"local.retention.ms\":0}}")
+        .ok(200);
+  }
+
   /** Waits until only the active segment is local. */
   TieredTopic awaitOffloaded() {
     eventually(

@@ -38,7 +38,8 @@ class UnavailableRangeTest {
   void offloadATopic(@TempDir Path directory) throws IOException {
     server = DamagedBucket.create(directory, TieredTopic.eagerSettings(bucket.store));
     api = server.api();
-    topic = TieredTopic.create(api, "t").awaitOffloaded();
+    topic = TieredTopic.create(api, "t");
+    DamagedBucket.awaitOnlyCopy(server, topic);
   }
 
   @AfterEach

@@ -9,7 +9,8 @@ import java.io.IOException;
  */
 record EmptiedBucketIncident(Context context) implements Incident {
   @Override
-  public void inject() {
+  public void inject() throws IOException, InterruptedException {
+    context.workload().awaitOffloadedFilesDeleted();
     context.bucket().deleteAll();
   }
 
@@ -43,7 +44,7 @@ record EmptiedBucketIncident(Context context) implements Incident {
 
   @Override
   public void injectAndRestore(Backups.RestorePoint last) throws IOException, InterruptedException {
-    inject();
+    context.bucket().deleteAll();
     context.backups().requireRestoreFails(Api.object().put("take_over", true), "backup_not_found");
     context.backups().restoreCluster(Api.object().put("from", copy()));
   }

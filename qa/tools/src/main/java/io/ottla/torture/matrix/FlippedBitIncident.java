@@ -20,7 +20,8 @@ record FlippedBitIncident(Context context) implements Incident {
   }
 
   @Override
-  public void inject() throws IOException {
+  public void inject() throws IOException, InterruptedException {
+    context.workload().awaitOffloadedFilesDeleted();
     flipBit(OFFLOADED);
     flipBit(LOCAL);
   }

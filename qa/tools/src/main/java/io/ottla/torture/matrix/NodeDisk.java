@@ -3,11 +3,14 @@ package io.ottla.torture.matrix;
 import io.ottla.testkit.TmpfsDisk;
 import io.ottla.torture.run.Run;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.PathMatcher;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * The disk of one node, which it shares with other programs. It holds the data directory and the
@@ -46,6 +49,17 @@ final class NodeDisk implements AutoCloseable {
 
   Path tokenFile() {
     return disk.root().resolve("tokens.json");
+  }
+
+  /** Returns whether a partition of a topic still has the file of its first segment. */
+  boolean hasFirstSegment(String topic) throws IOException {
+    PathMatcher segment =
+        disk.root().getFileSystem().getPathMatcher("glob:**/%s-*/%020d.log".formatted(topic, 0));
+    try (Stream<Path> files = Files.walk(disk.root())) {
+      return files.anyMatch(segment::matches);
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
+    }
   }
 
   long usedBytes() throws IOException {

@@ -131,6 +131,20 @@ final class Workload implements AutoCloseable {
         });
   }
 
+  /** Waits until the bucket has the only copy of the offloaded events, two checkpoints later. */
+  void awaitOffloadedFilesDeleted() throws IOException, InterruptedException {
+    for (int id : Deployment.NODES) {
+      Await.until(
+          "node " + id + " has deleted the offloaded files",
+          () -> {
+            if (deployment.disk(id).hasFirstSegment(HISTORY_TOPIC)) {
+              throw new IOException("they still exist");
+            }
+            return id;
+          });
+    }
+  }
+
   /** Requires that the read of a history event gets an error, and not the events after it. */
   void requireUnavailable(Ledger.Position event) throws IOException, InterruptedException {
     String path =

@@ -212,7 +212,7 @@ public record BackupListing(String bucket, List<Entry> clusters, Optional<String
     BackupStatus status = cluster.backup().status();
     BackupDamage damage = cluster.backup().damage();
     if (isGone) {
-      cluster.backup().reportDamage(ObjectKeys.manifest(status.restorePoint()), false);
+      cluster.backup().reportDamage(ObjectKeys.manifest(status.restorePoint()));
     }
     State state =
         switch (status.state()) {

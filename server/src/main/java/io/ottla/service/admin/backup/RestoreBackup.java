@@ -2,6 +2,7 @@ package io.ottla.service.admin.backup;
 
 import static io.ottla.cluster.restore.RestoreRejectedException.valueOrThrow;
 
+import io.ottla.cluster.archive.DamagedArchiveException;
 import io.ottla.cluster.restore.LastRestorePoint;
 import io.ottla.cluster.restore.ReplayedCluster;
 import io.ottla.cluster.restore.RestorePointSummary;
@@ -230,7 +231,7 @@ public final class RestoreBackup {
         .restorer()
         .replay(
             backup,
-            selector.acceptsLoss() ? scope.acceptingLoss(backup, true, progress) : scope,
+            selector.acceptsLoss() ? scope.acceptingLoss(backup, progress) : scope,
             progress);
   }
 
@@ -256,12 +257,32 @@ public final class RestoreBackup {
     }
     try (ObjectStore external = selector.from().map(BucketUrl::open).orElse(null)) {
       ObjectStore store = external == null ? deployment.restorer().bucket() : external;
-      return SelectedBackup.use(store, selector.cluster(), selector.at(), operation);
+      return SelectedBackup.use(
+          store,
+          selector.cluster(),
+          selector.at(),
+          external == null ? reportingDamage(operation) : operation);
     } catch (RestoreRejectedException e) {
       return ServiceResult.rejected(RestoreRejectedException.errorOf(e));
     } finally {
       running.set(false);
     }
+  }
+
+  /**
+   * Tells the cluster that writes the backup of a damaged object, which it may be able to repair.
+   */
+  private <T> SelectedBackup.Operation<T> reportingDamage(SelectedBackup.Operation<T> operation) {
+    return backup -> {
+      try {
+        return operation.run(backup);
+      } catch (DamagedArchiveException e) {
+        deployment.onlineClusters().stream()
+            .filter(cluster -> cluster.identity().backupId().equals(backup.point().archive().id()))
+            .forEach(cluster -> cluster.backup().reportDamage(e.key()));
+        throw e;
+      }
+    };
   }
 
   private void requireSpace(Cluster cluster, ReplayedCluster backup, RestoreRequest request)

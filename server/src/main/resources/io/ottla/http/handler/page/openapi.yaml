@@ -5502,7 +5502,7 @@ components:
                     partition: {type: [integer, 'null']}
                     first_offset: {type: [integer, 'null'], format: int64}
                     last_offset: {type: [integer, 'null'], format: int64, description: Inclusive}
-                    reason: {type: string, enum: [missing, truncated, corrupt]}
+                    reason: {type: string, enum: [missing, truncated, corrupt, unreadable]}
     AuditOutcome:
       description: |
         - `changed`: administrative state was changed.
