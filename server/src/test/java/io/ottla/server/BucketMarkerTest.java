@@ -13,9 +13,11 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.slf4j.LoggerFactory;
 
 /** Tests that a server does not lose its backup together with a setting or a disk. */
+@Isolated("changes the level of a logger")
 class BucketMarkerTest {
   @Test
   void directoryThatHasHadABucketStartsWithoutOneOnlyAfterItWasTurnedOff(
