@@ -105,7 +105,8 @@ class LargestMessagesTest {
     add(MessageShape.of(1), "backup_progress");
     add(
         MessageShape.of(BackupDamage.MAX_OBJECTS),
-        "backup_report_damage backup_check backup_find_offloaded backup_give_up");
+        "backup_report_damage backup_check backup_find_offloaded backup_repair_offloaded"
+            + " backup_give_up");
     add(MessageShape.of(), "end_term check_restore_space");
     // The pools for metadata are a ninth of the heap. The cached entries have 1 MiB in all.
     long metadataBytes = HEAP_BYTES / 9 + LIMITS.of(StateKind.SCHEMAS);

@@ -56,7 +56,7 @@ import tools.jackson.databind.JsonNode;
  * Damages one object of each kind, at each stage of its life, in each way. A seed chooses the
  * object and the position. No reader reports the damage, so the server must find it.
  */
-@Tag("merge")
+@Tag("soak")
 class BucketDamageModelTest {
   private static final int EVENTS = TieredTopic.EVENTS + 2;
   private static final String ABORT_INDEX = "%020d.abortindex".formatted(TieredTopic.CLOSED_EVENTS);
@@ -72,7 +72,10 @@ class BucketDamageModelTest {
     CLOSED_SEGMENT,
     /** A closed segment that is due for offloading when the server starts. */
     DUE_SEGMENT,
-    /** A segment that the snapshot has as a file, and that the WAL offloads. */
+    /**
+     * A segment that the snapshot has as a file, and that the WAL offloads. The restart deletes its
+     * files.
+     */
     JUST_OFFLOADED_SEGMENT,
     OFFLOADED_SEGMENT,
     ABORT_INDEX_OF_ACTIVE_SEGMENT,
