@@ -1,5 +1,6 @@
 package io.ottla.system;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.testkit.Api;
@@ -10,7 +11,6 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,7 +29,9 @@ import org.junit.jupiter.api.io.TempDir;
 class ManyConnectionsIT {
   /** Unlike a health check, this makes its connection an owner's, which is never evicted. */
   private static final byte[] REQUEST =
-      "GET /caller HTTP/1.1\r\nHost: ottla\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
+      "GET /caller HTTP/1.1\r\nHost: localhost\r\n\r\n".getBytes(US_ASCII);
+
+  private static final String STATUS_LINE = "HTTP/1.1 200";
 
   @TempDir private Path directory;
 
@@ -104,7 +106,9 @@ class ManyConnectionsIT {
     socket.getOutputStream().write(REQUEST);
     InputStream in = socket.getInputStream();
     try {
-      return in.read() == 'H' && in.skip(in.available()) >= 0;
+      assertThat(in.readNBytes(STATUS_LINE.length())).asString(US_ASCII).isEqualTo(STATUS_LINE);
+      in.skipNBytes(in.available());
+      return true;
     } catch (SocketTimeoutException e) {
       return false;
     }
