@@ -56,7 +56,7 @@ import tools.jackson.databind.JsonNode;
  * Damages one object of each kind, at each stage of its life, in each way. A seed chooses the
  * object and the position. No reader reports the damage, so the server must find it.
  */
-@Tag("merge")
+@Tag("soak")
 class BucketDamageModelTest {
   private static final int EVENTS = TieredTopic.EVENTS + 2;
   private static final String ABORT_INDEX = "%020d.abortindex".formatted(TieredTopic.CLOSED_EVENTS);
@@ -72,7 +72,10 @@ class BucketDamageModelTest {
     CLOSED_SEGMENT,
     /** A closed segment that is due for offloading when the server starts. */
     DUE_SEGMENT,
-    /** A segment that the snapshot has as a file, and that the WAL offloads. */
+    /**
+     * A segment that the snapshot has as a file, and that the WAL offloads. The restart deletes its
+     * files.
+     */
     JUST_OFFLOADED_SEGMENT,
     OFFLOADED_SEGMENT,
     ABORT_INDEX_OF_ACTIVE_SEGMENT,
@@ -179,7 +182,7 @@ class BucketDamageModelTest {
       TieredTopic topic = TieredTopic.create(api, "t");
       awaitSnapshot(server, topic, 4);
       if (target.isOnlyCopy()) {
-        enableOffloading(api, "t");
+        topic.enableOffloading();
         topic.awaitOffloaded();
       }
       if (target == Target.OFFLOADED_SEGMENT) {
@@ -193,14 +196,6 @@ class BucketDamageModelTest {
     }
   }
 
-  private static void enableOffloading(Api api, String topic) {
-    api.send(
-            "PATCH",
-            "/topic/" + topic,
-            "{\"configs\":{\"remote.storage.enable\":true,\"local.retention.ms\":0}}")
-        .ok(200);
-  }
-
   /** Aborts a transaction in the last segment of the other topic, and waits for its snapshot. */
   private static void writeAbortIndex(EmbeddedDeployment server, Target target) {
     abortTransaction(server, "-1");
@@ -209,7 +204,7 @@ class BucketDamageModelTest {
     }
     boolean isOffloaded = target == Target.ABORT_INDEX_OF_OFFLOADED_SEGMENT;
     if (isOffloaded) {
-      enableOffloading(server.api(), "other");
+      new TieredTopic(server.api(), "other").enableOffloading();
     }
     ClusterArchiver archiver = DamagedBucket.archiverOf(server);
     eventually(
