@@ -100,6 +100,11 @@ public final class BackupCopier {
       }
       source.copyUnverifiedTo(target, object.key());
       return false;
+    } catch (IOException e) {
+      if (!ObjectKeys.isSegment(object.key()) || source.isIntact(object)) {
+        throw e;
+      }
+      return false; // The store works, but cannot read this object.
     }
   }
 
@@ -111,7 +116,7 @@ public final class BackupCopier {
                 copy.store(),
                 Optional.of(copy.directory()),
                 Optional.empty(),
-                backup -> RestoreScope.ALL.acceptingLoss(backup, true, progress).lost())
+                backup -> RestoreScope.ALL.acceptingLoss(backup, progress).lost())
             .toOptional()
             .filter(ranges -> !ranges.isEmpty())
             .map(ranges -> "It lacks " + EventRange.describe(ranges) + ". ")
