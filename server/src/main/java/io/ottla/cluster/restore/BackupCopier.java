@@ -17,6 +17,7 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 
 /**
  * Copies one restore point to another store, as an independent backup. Needs no server. Stateless.
@@ -43,6 +44,22 @@ public final class BackupCopier {
       Optional<String> cluster,
       Optional<Instant> at,
       RestoreProgress progress) {
+    return copy(from, to, cluster, at, progress, _ -> {});
+  }
+
+  /**
+   * Like {@link #copy(ObjectStore, ObjectStore, Optional, Optional, RestoreProgress)}, for the
+   * server that writes the source.
+   *
+   * @param onDamaged receives the key of each damaged object, on several threads
+   */
+  public static ServiceResult<RestorePointSummary> copy(
+      ObjectStore from,
+      ObjectStore to,
+      Optional<String> cluster,
+      Optional<Instant> at,
+      RestoreProgress progress,
+      Consumer<String> onDamaged) {
     return SelectedBackup.use(
         from,
         cluster,
@@ -64,7 +81,7 @@ public final class BackupCopier {
               backup.objects(),
               PARALLEL_COPIES,
               object -> {
-                if (!copyObject(source, target, object)) {
+                if (!copyObject(source, target, object, onDamaged)) {
                   damagedKeys.add(object.key());
                 }
                 copied.add(object.sizeBytes());
@@ -89,12 +106,14 @@ public final class BackupCopier {
   }
 
   /** Returns false for a damaged segment, of which a restore can still use the intact batches. */
-  private static boolean copyObject(ClusterArchive source, ClusterArchive target, ObjectRef object)
+  private static boolean copyObject(
+      ClusterArchive source, ClusterArchive target, ObjectRef object, Consumer<String> onDamaged)
       throws IOException {
     try {
       source.copyTo(target, object);
       return true;
     } catch (DamagedArchiveException e) {
+      onDamaged.accept(object.key());
       if (!ObjectKeys.isSegment(object.key())) {
         throw e;
       }
@@ -104,6 +123,7 @@ public final class BackupCopier {
       if (!ObjectKeys.isSegment(object.key()) || source.isIntact(object)) {
         throw e;
       }
+      onDamaged.accept(object.key());
       return false; // The store works, but cannot read this object.
     }
   }

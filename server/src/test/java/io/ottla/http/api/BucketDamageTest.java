@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
 /** Tests that damage in the bucket becomes known, and is then repaired or reported. */
@@ -129,14 +130,20 @@ class BucketDamageTest {
     }
   }
 
-  @Test
-  void damageThatARestoreHasFoundIsRepairedByTheNextBackup() throws IOException {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void damageThatARestoreOrCopyHasFoundIsRepairedByTheNextBackup(
+      boolean isCopy, @TempDir Path target) throws IOException {
     try (var server = DamagedBucket.create(directory, bucket.settings())) {
       Api api = server.api();
       TieredTopic topic = TieredTopic.create(api, "t");
       awaitSnapshot(server, topic, 4);
       bucket.damageSegment(Damage.FLIPPED_BIT, topic, 10);
-      api.post("/restore?topics=t&as=copy", "{}").problem(422, "damaged_backup");
+      Api.Response response =
+          isCopy
+              ? backUp(api, "\"to\":\"%s\"".formatted(target))
+              : api.post("/restore?topics=t&as=copy", "{}");
+      response.problem(422, "damaged_backup");
 
       backUp(api, "").ok(200);
 

@@ -234,7 +234,7 @@ public final class Backups {
               return uploaded instanceof ServiceResult.Rejected<?>(ServiceError error)
                       && error.code() != ErrorCode.DAMAGED_BACKUP
                   ? uploaded
-                  : copy(ClusterArchive.of(bucket.get(), cluster.identity()), to);
+                  : copy(cluster, bucket.get(), to);
             });
   }
 
@@ -246,7 +246,8 @@ public final class Backups {
     }
   }
 
-  private ServiceResult<CompletedBackup> copy(ClusterArchive source, BucketUrl to) {
+  private ServiceResult<CompletedBackup> copy(Cluster cluster, Bucket bucket, BucketUrl to) {
+    ClusterArchive source = ClusterArchive.of(bucket, cluster.identity());
     var step = new AtomicReference<>(new BackupProgress("reading the backup"));
     try (ObjectStore target = to.open();
         var _ = track(source.name(), step::get)) {
@@ -255,7 +256,8 @@ public final class Backups {
               target,
               Optional.of(source.directory()),
               Optional.empty(),
-              (phase, done, total) -> step.set(new BackupProgress(phase, done, total)))
+              (phase, done, total) -> step.set(new BackupProgress(phase, done, total)),
+              cluster.backup()::reportDamage)
           .map(
               copied ->
                   new CompletedBackup(
