@@ -44,7 +44,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.BeforeEach;
@@ -172,13 +171,7 @@ class SelectedBackupTest {
   void outageThatBeginsAtAnyObjectIsNeverReportedAsDamage(Fault fault) throws IOException {
     for (ObjectInfo object : backup.store.list("")) {
       FaultyStore store = new FaultyStore(backup.store);
-      var hasBegun = new AtomicBoolean();
-      store.inject(
-          fault,
-          request -> {
-            hasBegun.compareAndSet(false, request.key().equals(object.key()));
-            return hasBegun.get();
-          });
+      store.injectFrom(fault, request -> request.key().equals(object.key()));
 
       assertThat(error(verify(store, NEWEST)).code())
           .as(object.key())

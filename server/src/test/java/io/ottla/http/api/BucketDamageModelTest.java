@@ -146,14 +146,7 @@ class BucketDamageModelTest {
             .allMatch(object -> ObjectKeys.isDocument(object) && key.endsWith(object));
       }
 
-      assertThat(
-              BackupVerifier.verify(
-                  bucket.objects.copy(),
-                  Optional.empty(),
-                  Optional.empty(),
-                  scratch,
-                  RestoreProgress.NONE))
-          .isInstanceOf(ServiceResult.Ok.class);
+      assertVerifies();
       if (target == Target.DUE_SEGMENT) {
         eventually(
             () ->
@@ -169,6 +162,17 @@ class BucketDamageModelTest {
         assertRestorable(api, "other", range(0, TieredTopic.EVENTS));
       }
     }
+  }
+
+  private void assertVerifies() {
+    assertThat(
+            BackupVerifier.verify(
+                bucket.objects.copy(),
+                Optional.empty(),
+                Optional.empty(),
+                scratch,
+                RestoreProgress.NONE))
+        .isInstanceOf(ServiceResult.Ok.class);
   }
 
   /** Leaves a snapshot, and two restore points with WAL after it. Returns the id of topic t. */

@@ -3,6 +3,7 @@ package io.ottla.http.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.api.DataGroup;
+import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.archive.Snapshot;
 import io.ottla.cluster.backup.ClusterArchiver;
 import io.ottla.cluster.runtime.FaultInjectingDisk;
@@ -82,13 +83,14 @@ final class DamagedBucket {
   /** Waits until the bucket has the only copy of a topic's closed segments. */
   static void awaitOnlyCopy(EmbeddedDeployment server, TieredTopic topic) {
     topic.awaitOffloaded();
-    DataGroup group = server.deployment().onlineClusters().getFirst().dataGroup(1);
+    ServingCluster cluster = server.deployment().onlineClusters().getFirst();
+    DataGroup group = cluster.dataGroup(cluster.view().topic(topic.name()).orElseThrow(), 0);
     // Files are deleted after two checkpoints with an entry between them. A snapshot takes one.
     var noEffect = new DataCommand.RollSegment(UUID.fromString(topic.id()), 0, 0);
     TieredTopic.eventually(
         () -> {
           var _ = group.accumulator().submitAndAwait(List.of(noEffect));
-          archiverOf(server).requestSnapshot(1);
+          archiverOf(server).requestSnapshot(group.number());
           assertThat(group.localLeader().orElseThrow().partitions())
               .allMatch(partition -> partition.obsoleteBytes() == 0);
         });

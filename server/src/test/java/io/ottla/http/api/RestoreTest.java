@@ -198,7 +198,7 @@ class RestoreTest {
     FaultyStore faulty = new FaultyStore(store);
     try (var server = EmbeddedDeployment.open(directory, settings(BucketSettings.of(faulty)))) {
       assertThat(leftover).doesNotExist();
-      faulty.inject(Fault.SHORT_BODY, request -> request.key().contains("/wal/"));
+      faulty.injectFrom(Fault.SHORT_BODY, request -> request.key().contains("/wal/"));
       assertThat(error(restore(server.services(), NEWEST)).code())
           .isEqualTo(ErrorCode.BUCKET_UNAVAILABLE);
       faulty.heal();

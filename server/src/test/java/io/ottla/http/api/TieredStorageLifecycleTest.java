@@ -121,7 +121,8 @@ class TieredStorageLifecycleTest {
   @Test
   void lostObjectFailsOnlyItsOffsetsAndIsNamed() throws IOException {
     try (var server = open(eager)) {
-      TieredTopic topic = createTopic(server).awaitOffloaded();
+      TieredTopic topic = createTopic(server);
+      DamagedBucket.awaitOnlyCopy(server, topic);
       loseFirstSegment();
 
       assertThat(

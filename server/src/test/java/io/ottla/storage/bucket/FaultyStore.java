@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 
@@ -82,6 +83,17 @@ public final class FaultyStore implements ObjectStore {
   /** Injects a fault into the matching requests until {@link #heal}. */
   public synchronized void inject(Fault fault, Predicate<Request> condition) {
     rules.add(new Rule(fault, condition, false, healed));
+  }
+
+  /** Injects a fault into the next matching request and all later ones, until {@link #heal}. */
+  public void injectFrom(Fault fault, Predicate<Request> first) {
+    var hasBegun = new AtomicBoolean();
+    inject(
+        fault,
+        request -> {
+          hasBegun.compareAndSet(false, first.test(request));
+          return hasBegun.get();
+        });
   }
 
   /** Injects a fault into the next matching request. */
