@@ -114,9 +114,10 @@ class PartialRestoreTest {
               "/topic",
               "{\"name\":\"t\",\"partitions\":1,\"segment_bytes\":1500,\"compression\":\"none\"}")
           .ok(201);
-      String event = "{\"topic\":\"t\",\"key\":\"%s\",\"value\":%s}";
       for (int offset = 0; offset < segments; offset++) {
-        api.post("/events", event.formatted("x".repeat(1000), offset)).ok(201);
+        String event =
+            "{\"topic\":\"t\",\"key\":\"%s\",\"value\":%s}".formatted("x".repeat(1000), offset);
+        api.post("/events", event).ok(201);
       }
       var topic = new TieredTopic(api, "t");
       awaitSnapshot(server, topic, segments);

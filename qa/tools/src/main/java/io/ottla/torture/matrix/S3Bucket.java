@@ -105,6 +105,7 @@ final class S3Bucket implements AutoCloseable {
     }
   }
 
+  @SuppressWarnings("ArrayRecordComponent") // instances are never compared
   private record Response(int status, byte[] body) {
     Response(int status, String body) {
       this(status, body.getBytes(UTF_8));
@@ -146,10 +147,11 @@ final class S3Bucket implements AutoCloseable {
 
   private byte[] receive(HttpExchange exchange) throws IOException {
     var body = new ByteArrayOutputStream();
-    byte[] chunk;
-    while ((chunk = exchange.getRequestBody().readNBytes(CHUNK_BYTES)).length > 0) {
+    byte[] chunk = exchange.getRequestBody().readNBytes(CHUNK_BYTES);
+    while (chunk.length > 0) {
       awaitLink(chunk.length);
       body.write(chunk);
+      chunk = exchange.getRequestBody().readNBytes(CHUNK_BYTES);
     }
     return body.toByteArray();
   }
