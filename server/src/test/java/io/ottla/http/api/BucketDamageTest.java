@@ -184,6 +184,7 @@ class BucketDamageTest {
       Api api = server.api();
       eventually(() -> assertThat(status(api).required("state").asString()).isEqualTo("fenced"));
       var topic = new TieredTopic(api, "t");
+      topic.awaitReadableFrom(TieredTopic.CLOSED_EVENTS);
       topic.read("offset=10").problem(503, "bucket_unavailable");
 
       assertThat(
