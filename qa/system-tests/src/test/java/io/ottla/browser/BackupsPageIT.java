@@ -120,6 +120,13 @@ class BackupsPageIT {
       console.post("/events", "{'topic':'old','value':'%s'}".formatted("x".repeat(1000)), 201);
     }
     await().until(() -> describeTopic().findValue("remote_bytes").asLong() > 0);
+    // Until its file is deleted, the server would upload the segment again.
+    Path local =
+        console
+            .server()
+            .directory()
+            .resolve("data/c1/broker-1/topics/old-0/%020d.log".formatted(0));
+    await().until(() -> Files.notExists(local));
     String name = "%s/0/%020d.log".formatted(describeTopic().required("topic_id").asString(), 0);
     try (Stream<Path> files = Files.walk(console.server().directory().resolve("bucket"))) {
       return files.filter(file -> file.toString().contains(name)).max(naturalOrder()).orElseThrow();
