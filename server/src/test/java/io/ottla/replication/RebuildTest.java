@@ -50,15 +50,7 @@ class RebuildTest {
   }
 
   static long journalStartIndex(TestCluster cluster, int id) throws IOException {
-    try (var files = Files.list(journalDirectory(cluster, id))) {
-      return files
-          .map(path -> path.getFileName().toString())
-          .filter(name -> name.startsWith("log_"))
-          .map(name -> name.replace("log_inprogress_", "").replace("log_", "").split("-", 2)[0])
-          .mapToLong(Long::parseLong)
-          .min()
-          .orElse(0);
-    }
+    return TestCluster.journalStartIndex(cluster.brokerDirectory(id), cluster.network.spec(1));
   }
 
   @Test

@@ -6,6 +6,7 @@ import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.api.GroupSpec;
+import io.ottla.replication.api.ReplicaFiles;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.replication.api.ReplicationSettings;
@@ -17,6 +18,7 @@ import io.ottla.testkit.LoadPause;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -107,6 +109,19 @@ public final class TestCluster implements AutoCloseable {
   public static ReplicationSettings withStallTimeout(Duration stallTimeout) {
     ReplicationSettings defaults = TestReplicationSettings.create();
     return withTimeouts(defaults.electionTimeoutMin(), defaults.electionTimeoutMax(), stallTimeout);
+  }
+
+  /** Returns the index of the first entry in the files of a journal. */
+  public static long journalStartIndex(Path brokerDirectory, GroupSpec spec) throws IOException {
+    try (var files = Files.list(new ReplicaFiles(brokerDirectory, spec).journal())) {
+      return files
+          .map(path -> path.getFileName().toString())
+          .filter(name -> name.startsWith("log_"))
+          .map(name -> name.replace("log_inprogress_", "").replace("log_", "").split("-", 2)[0])
+          .mapToLong(Long::parseLong)
+          .min()
+          .orElse(0);
+    }
   }
 
   public static ReplicationSettings withTimeouts(

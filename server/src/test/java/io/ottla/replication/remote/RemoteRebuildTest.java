@@ -63,11 +63,16 @@ class RemoteRebuildTest {
   void replicaThatNeedsPurgedEntriesIsRebuilt() throws Exception {
     append("first");
     cluster.crash(3);
-    append("second");
+    long neededIndex = cluster.node(1).broker.status(RemoteTestCluster.GROUP).commitIndex() + 1;
+    // Journals are purged after checkpoints, which another thread takes when it gets to them.
+    int rounds = 1;
+    do {
+      append("round" + rounds++ + "-");
+    } while (Math.min(cluster.journalStartIndex(1), cluster.journalStartIndex(2)) <= neededIndex);
 
     cluster.start(3, true);
 
-    assertThat(cluster.awaitConvergence()).hasSize(2 * ENTRIES);
+    assertThat(cluster.awaitConvergence()).hasSize(rounds * ENTRIES);
     assertThat(cluster.node(3).broker.rebuildsStarted()).isPositive();
   }
 

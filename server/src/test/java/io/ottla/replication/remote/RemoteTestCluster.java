@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.replication.HangingDisk;
 import io.ottla.replication.RaftBroker;
 import io.ottla.replication.RegisterState;
+import io.ottla.replication.TestCluster;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.api.ReplicationSettings;
@@ -160,6 +161,10 @@ final class RemoteTestCluster implements AutoCloseable {
 
   void start(int id, boolean existingMember) throws IOException {
     runningNodes.put(id, new TestNode(id, existingMember));
+  }
+
+  long journalStartIndex(int id) throws IOException {
+    return TestCluster.journalStartIndex(brokerDirectory(id), spec);
   }
 
   void crash(int id) throws IOException {
