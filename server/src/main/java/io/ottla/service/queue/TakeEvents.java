@@ -10,6 +10,7 @@ import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.service.queue.WorkerWaitQueues.Reservation;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckAndTake;
+import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.TakeMode;
 import io.ottla.state.queue.QueueResult.AckAndTakeResult;
 import io.ottla.state.queue.QueueTable.QueueKey;
@@ -24,15 +25,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Applies a queue worker's acknowledgements and leases new events to it, usually in a single Raft
- * entry. Thread-safe.
+ * entry and without a query. Thread-safe.
+ *
+ * <p>A request takes events only after its acknowledgements, or in the same entry. An
+ * acknowledgement that ends a lease therefore shows that no earlier attempt has taken any. Other
+ * requests that may be retries must first ask every partition for their lease.
  */
 public final class TakeEvents {
-  /**
-   * One in this many requests starts at a random partition instead of the partition it
-   * acknowledges, so that no partition starves.
-   */
-  private static final int RANDOM_PARTITION_ONE_IN = 8;
-
+  private final PartitionRotation rotation = new PartitionRotation();
   private final WorkerWaitQueues waitQueues = new WorkerWaitQueues();
   private final QueueReader reader;
 
@@ -109,6 +109,9 @@ public final class TakeEvents {
      */
     private int offsetsToLease;
 
+    /** Whether an acknowledgement of this attempt is known to have ended a lease. */
+    private boolean hasEndedLease;
+
     private List<QueueEvent> events = List.of();
     private @Nullable ServiceError error;
 
@@ -128,28 +131,33 @@ public final class TakeEvents {
 
     /** Applies all acknowledgements and takes the events that are immediately available. */
     void acknowledgeAndTake() {
+      boolean takes = maxEvents > 0 && !queue.queue().settings().paused();
       List<QueuePartition> ackPartitions =
-          queue.filtered(partition -> !acksOf(partition).isEmpty()).partitions();
-      Reservation reservation =
-          maxEvents == 0 || queue.queue().settings().paused()
-              ? null
-              : selectPartition(ackPartitions);
-      try {
-        for (QueuePartition partition : ackPartitions) {
-          if (error == null
-              && (reservation == null || !reservation.partition().key().equals(partition.key()))) {
-            unwrapOrSaveError(partition.ack(acksOf(partition)))
-                .ifPresent(result -> ackResults.put(partition.key(), result));
-          }
+          queue.partitions().stream().filter(partition -> !acksOf(partition).isEmpty()).toList();
+      QueuePartition next =
+          takes && !ackPartitions.isEmpty()
+              ? rotation.select(queue, ackPartitions, maxEvents)
+              : null;
+      for (QueuePartition partition : ackPartitions) {
+        if (error == null && (next == null || !next.key().equals(partition.key()))) {
+          unwrapOrSaveError(partition.ack(acksOf(partition)))
+              .ifPresent(result -> onAcknowledged(partition, result));
         }
-        if (reservation != null && error == null) {
-          takeFromPartition(
-              reservation.partition(), acksOf(reservation.partition()), request.mode());
-        }
-      } finally {
-        if (reservation != null) {
-          waitQueues.release(reservation);
-        }
+      }
+      boolean mayBeRetried = request.mode() == TakeMode.WORKER_RETRY;
+      boolean takesWithAcks = next != null && !acksOf(next).isEmpty();
+      if (next != null && takesWithAcks && needsEvents()) {
+        takeInTurn(next, mayBeRetried ? TakeMode.AFTER_ACK : TakeMode.NEW);
+      }
+      if (takes && mayBeRetried && !hasEndedLease && needsEvents()) {
+        findLease().ifPresent(holder -> takeFromPartition(holder, List.of(), request.mode()));
+      }
+      if (next != null && !takesWithAcks && needsEvents()) {
+        takeInTurn(next, request.mode());
+      }
+      // Otherwise, waiting begins with the same search.
+      if (takes && needsEvents() && (next == null || !request.limits().maxWait().isPositive())) {
+        takeFromAnyPartition();
       }
     }
 
@@ -157,38 +165,49 @@ public final class TakeEvents {
       return request.acks().getOrDefault(partition.key(), List.of());
     }
 
-    private boolean hasUnappliedAcks(QueuePartition partition) {
-      return partition.query(new QueueQuery.AwaitsAck(acksOf(partition).getFirst())).orElse(false);
+    private void onAcknowledged(QueuePartition partition, AckAndTakeResult result) {
+      if (ackResults.putIfAbsent(partition.key(), result) == null) {
+        hasEndedLease |=
+            result.settledEvents() > 0
+                && acksOf(partition).stream().noneMatch(ack -> ack.type() == AckType.RENEW);
+      }
     }
 
-    /**
-     * Selects the partition to take from, or returns null if there is none. In order of preference,
-     * this is the partition leased by an earlier attempt, one with due events, or the first one
-     * being acknowledged.
-     */
-    private @Nullable Reservation selectPartition(List<QueuePartition> ackPartitions) {
-      if (request.mode() == TakeMode.WORKER_RETRY
-          && ackPartitions.stream().noneMatch(this::hasUnappliedAcks)) {
-        // Wait for all partitions, since any of them may hold the lease of an earlier attempt.
+    private void takeInTurn(QueuePartition partition, TakeMode mode) {
+      takeFromPartition(partition, acksOf(partition), mode);
+      if (events.isEmpty()) {
+        rotation.onEmpty(queue, partition);
+      }
+    }
+
+    /** Returns the partition in which an earlier attempt has leased events, if there is one. */
+    private Optional<QueuePartition> findLease() {
+      var query = new QueueQuery.HoldsLease(request.lease());
+      var holdsLease = queue.batchedQuery(query);
+      if (queue.partitions().stream().map(holdsLease).anyMatch(Optional::isEmpty)) {
+        // Wait for all partitions, since any of them may hold the lease.
         var _ = queue.awaitReady();
-        var holdsLease = queue.batchedQuery(new QueueQuery.HoldsLease(request.lease()));
-        for (QueuePartition partition : queue.partitions()) {
-          if (holdsLease.apply(partition).orElse(false)) {
-            return new Reservation(partition, 0);
-          }
+        holdsLease = queue.batchedQuery(query);
+      }
+      for (QueuePartition partition : queue.partitions()) {
+        if (holdsLease.apply(partition).orElse(false)) {
+          return Optional.of(partition);
         }
       }
-      int random = ThreadLocalRandom.current().nextInt();
-      boolean startAtRandom = ackPartitions.isEmpty() || random % RANDOM_PARTITION_ONE_IN == 0;
-      int startIndex =
-          startAtRandom
-              ? random / RANDOM_PARTITION_ONE_IN
-              : queue.partitions().indexOf(ackPartitions.getFirst());
+      return Optional.empty();
+    }
+
+    private void takeFromAnyPartition() {
+      int startIndex = ThreadLocalRandom.current().nextInt();
       Reservation reservation =
           waitQueues.reserve(preferredPartitions(), startIndex, maxEvents, true);
-      return reservation != null || ackPartitions.isEmpty()
-          ? reservation
-          : new Reservation(ackPartitions.getFirst(), 0);
+      if (reservation != null) {
+        try {
+          takeFromPartition(reservation.partition(), List.of(), request.mode());
+        } finally {
+          waitQueues.release(reservation);
+        }
+      }
     }
 
     private ServedQueue preferredPartitions() {
@@ -264,7 +283,7 @@ public final class TakeEvents {
               ThreadLocalRandom.current().nextInt(1, Integer.MAX_VALUE));
       Optional<AckAndTakeResult> result = unwrapOrSaveError(partition.ackAndTake(command));
       if (result.isPresent()) {
-        ackResults.putIfAbsent(partition.key(), result.get());
+        onAcknowledged(partition, result.get());
         events =
             unwrapOrSaveError(reader.readLeased(partition, command, result.get(), request.limits()))
                 .orElse(events);

@@ -159,6 +159,10 @@ final class WorkerWaitQueues {
         if (current == null || !waitQueueKey(current).equals(waitQueueKey(queue))) {
           break;
         }
+        Reservation local = reserveLocally(current, maxEvents);
+        if (local != null) {
+          return local;
+        }
         // Compute the sleep time before reserving, so that an event that becomes due in between is
         // either reserved or ends the sleep.
         NextCheck nextCheck = NextCheck.of(current);
@@ -171,6 +175,15 @@ final class WorkerWaitQueues {
       }
       return null;
     }
+  }
+
+  /** Tries the partitions that need no call to another node, if the queue may have others. */
+  private @Nullable Reservation reserveLocally(ServedQueue queue, int maxEvents) {
+    if (!queue.cluster().isMultiNode()) {
+      return null;
+    }
+    ServedQueue local = queue.filtered(partition -> !partition.group().hasRemoteLeader());
+    return reserve(local, ThreadLocalRandom.current().nextInt(), maxEvents, true);
   }
 
   /**

@@ -99,7 +99,7 @@ public final class QueueView {
    * Returns whether the acknowledgement would end the lease on its first event, which means that it
    * is not a duplicate. Always false for a renewal.
    */
-  public boolean isAwaitingAck(Ack ack) {
+  boolean isAwaitingAck(Ack ack) {
     DeliveryRange range = ack.type() == AckType.RENEW ? null : state.leased.ceiling(ack.first());
     return range != null && range.first() <= ack.first() && range.lease() == ack.lease();
   }
