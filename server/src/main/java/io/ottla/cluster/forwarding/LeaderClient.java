@@ -1,7 +1,6 @@
 package io.ottla.cluster.forwarding;
 
 import io.ottla.cluster.api.LeaderCallException;
-import io.ottla.cluster.forwarding.LeaderRpc.ProposalResponse;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
@@ -94,10 +93,7 @@ final class LeaderClient {
           "the leader on node " + node + " is unreachable: " + e.getMessage());
     }
     try {
-      return RpcCodec.decodeResponse(
-              ProposalResponse.class,
-              call(connection, LeaderRpc.PROPOSE, payload, PROPOSAL_TIMEOUT))
-          .toOutcome();
+      return OutcomeCodec.decode(call(connection, LeaderRpc.PROPOSE, payload, PROPOSAL_TIMEOUT));
     } catch (IOException e) {
       return new ProposalOutcome.Unknown(
           "the leader on node "

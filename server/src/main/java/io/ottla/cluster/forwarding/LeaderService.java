@@ -1,11 +1,9 @@
 package io.ottla.cluster.forwarding;
 
-import io.ottla.cluster.forwarding.LeaderRpc.ProposalResponse;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.replication.rpc.Frame;
 import io.ottla.replication.rpc.PeerService;
 import io.ottla.replication.rpc.PeerService.ConnectionHandler;
-import io.ottla.replication.rpc.RpcCodec;
 import io.ottla.replication.rpc.RpcDispatcher;
 import io.ottla.storage.segment.BucketUnavailableException;
 import java.io.IOException;
@@ -53,11 +51,10 @@ abstract class LeaderService implements PeerService {
     long term = body.getLong();
     String notLeaderMessage = "this node is not the leader in term " + term;
     if (rpc == LeaderRpc.PROPOSE) {
-      return RpcCodec.encodeResponse(
-          ProposalResponse.of(
-              isLeaderInTerm(term)
-                  ? handleProposal(term, body.slice())
-                  : new ProposalOutcome.NotAppended(notLeaderMessage)));
+      return OutcomeCodec.encode(
+          isLeaderInTerm(term)
+              ? handleProposal(term, body.slice())
+              : new ProposalOutcome.NotAppended(notLeaderMessage));
     }
     byte[] response;
     try {

@@ -13,7 +13,6 @@ import io.ottla.replication.rpc.PeerConnection;
 import io.ottla.replication.rpc.PeerServer;
 import io.ottla.replication.rpc.PeerService;
 import io.ottla.replication.rpc.PeerService.ConnectionHandler;
-import io.ottla.replication.rpc.RpcCodec;
 import io.ottla.state.datagroup.CommandResult;
 import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
@@ -128,8 +127,7 @@ class LeaderClientTest {
     public ConnectionHandler newHandler() {
       return request -> {
         receivedProposals.add(request.body().getInt(Long.BYTES));
-        return Frame.of(
-            request.kind(), RpcCodec.encodeResponse(LeaderRpc.ProposalResponse.of(APPLIED)));
+        return Frame.of(request.kind(), OutcomeCodec.encode(APPLIED));
       };
     }
   }
