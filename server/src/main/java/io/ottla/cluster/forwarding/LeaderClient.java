@@ -47,15 +47,12 @@ final class LeaderClient {
    */
   private static final long CLOSE_GRACE_MILLIS = 500;
 
-  /** A connection that has been idle this long is validated before it is used for a proposal. */
-  private static final long VALIDATE_AFTER_IDLE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
-
   private static final int MAX_CONCURRENT_READS = 8;
 
   private final int node;
   private final Leadership leadership;
   private final ConnectionFactory connectionFactory;
-  private final Deque<IdleConnection> idle = new ConcurrentLinkedDeque<>();
+  private final Deque<PeerConnection> idle = new ConcurrentLinkedDeque<>();
   private final Set<PeerConnection> connections = ConcurrentHashMap.newKeySet();
   private final Semaphore readPermits = new Semaphore(MAX_CONCURRENT_READS, true);
   private final Map<Thread, CompletableFuture<PeerConnection>> pendingConnects =
@@ -66,8 +63,6 @@ final class LeaderClient {
   interface ConnectionFactory {
     PeerConnection open() throws IOException;
   }
-
-  private record IdleConnection(PeerConnection connection, long sinceNanos) {}
 
   LeaderClient(int node, Leadership leadership, ConnectionFactory connectionFactory) {
     this.node = node;
@@ -175,7 +170,7 @@ final class LeaderClient {
       return connection.call(rpc.encodeRequest(leadership.term(), body), timeout).body();
     } finally {
       if (connection.isOpen()) {
-        idle.addFirst(new IdleConnection(connection, System.nanoTime()));
+        idle.addFirst(connection);
       } else {
         connections.remove(connection);
       }
@@ -183,16 +178,14 @@ final class LeaderClient {
   }
 
   private PeerConnection acquire(boolean validate) throws IOException {
-    for (IdleConnection pooled = idle.pollFirst();
+    for (PeerConnection pooled = idle.pollFirst();
         pooled != null && !closed;
         pooled = idle.pollFirst()) {
-      if (!validate
-          || System.nanoTime() - pooled.sinceNanos() < VALIDATE_AFTER_IDLE_NANOS
-          || pooled.connection().isAlive()) {
-        return pooled.connection();
+      if (!validate || pooled.isAlive()) {
+        return pooled;
       }
-      pooled.connection().close();
-      connections.remove(pooled.connection());
+      pooled.close();
+      connections.remove(pooled);
     }
     // A paused node accepts connections but never responds. Connect on another thread, so that
     // close() can cancel the wait.

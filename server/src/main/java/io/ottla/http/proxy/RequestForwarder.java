@@ -344,7 +344,6 @@ public final class RequestForwarder implements AutoCloseable {
   /** Ends a request's use of an upstream connection, and closes it unless it is worth keeping. */
   private void release(ClientConnection connection, Upstream upstream, boolean isReusable) {
     if (isReusable) {
-      upstream.markUsed();
       Map.Entry<Upstream, ClientConnection> oldest;
       synchronized (idle) {
         idle.put(upstream, connection);

@@ -45,13 +45,10 @@ final class Upstream implements AutoCloseable {
 
   private static final int BUFFER_BYTES = 16 * 1024;
   private static final long GRACE_NANOS = TimeUnit.MILLISECONDS.toNanos(700);
-  private static final long PROBE_AFTER_IDLE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final int node;
   private final PeerConnection connection;
   private final OutboundConnection http;
-  private long lastUsedNanos = System.nanoTime();
-  private volatile boolean closed;
   private volatile boolean isSending;
   private volatile ForwardingTarget target =
       new ForwardingTarget(OptionalInt::empty, Optional.empty(), OptionalLong.empty());
@@ -105,11 +102,10 @@ final class Upstream implements AutoCloseable {
 
   /**
    * Returns whether the connection is usable. A close by the peer is only detected by reading, so
-   * an idle connection is probed. That is safe because the peer sends nothing between requests.
+   * the connection is probed. That is safe because the peer sends nothing between requests.
    */
   boolean isAlive() {
-    return !closed
-        && (System.nanoTime() - lastUsedNanos < PROBE_AFTER_IDLE_NANOS || connection.isAlive());
+    return connection.isAlive();
   }
 
   /** Sends a request whose body has been read, and blocks for the headers of the response. */
@@ -192,14 +188,8 @@ final class Upstream implements AutoCloseable {
     return !isSending;
   }
 
-  /** Records that a request has ended and left the connection usable. */
-  void markUsed() {
-    lastUsedNanos = System.nanoTime();
-  }
-
   @Override
   public void close() {
-    closed = true;
     connection.close();
   }
 }

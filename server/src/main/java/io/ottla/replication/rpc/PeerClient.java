@@ -70,7 +70,8 @@ public final class PeerClient implements AutoCloseable {
   public PeerConnection connect(BooleanSupplier keepWaiting) throws IOException {
     long startNanos = System.nanoTime();
     PeerConnection connection =
-        PeerConnection.open(address.get(), tls, service, CONNECT_TIMEOUT, keepWaiting);
+        PeerConnection.openUninterruptible(
+            address.get(), tls, service, CONNECT_TIMEOUT, keepWaiting);
     latency.recordResponse(startNanos, System.nanoTime());
     return connection;
   }

@@ -7,6 +7,8 @@ import java.io.OutputStream;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
+import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
@@ -44,12 +46,12 @@ public final class PeerConnection implements AutoCloseable {
     this.rawSocket = rawSocket;
     this.socket = socket;
     this.name = name;
-    this.in = new DataInputStream(new BufferedInputStream(socket.getInputStream()));
-    this.out = socket.getOutputStream();
+    this.in = new DataInputStream(new BufferedInputStream(Sockets.input(socket)));
+    this.out = Sockets.output(socket);
   }
 
   /**
-   * Connects to a service.
+   * Connects to a service. Interrupting a thread that uses the connection closes it.
    *
    * @param tls this node's TLS configuration, or empty for plaintext on a private network
    * @param timeout the total timeout for connecting, the TLS handshake and the hello exchange
@@ -74,7 +76,31 @@ public final class PeerConnection implements AutoCloseable {
       Duration timeout,
       BooleanSupplier keepWaiting)
       throws IOException {
-    Socket rawSocket = new Socket();
+    return connect(SocketChannel.open().socket(), address, tls, service, timeout, keepWaiting);
+  }
+
+  /**
+   * Like {@link #open}, but the interrupt of a platform thread does not close the connection, and
+   * {@link #isAlive} must not be called.
+   */
+  static PeerConnection openUninterruptible(
+      InetSocketAddress address,
+      Optional<PeerTls> tls,
+      String service,
+      Duration timeout,
+      BooleanSupplier keepWaiting)
+      throws IOException {
+    return connect(new Socket(), address, tls, service, timeout, keepWaiting);
+  }
+
+  private static PeerConnection connect(
+      Socket rawSocket,
+      InetSocketAddress address,
+      Optional<PeerTls> tls,
+      String service,
+      Duration timeout,
+      BooleanSupplier keepWaiting)
+      throws IOException {
     String name = service + " at " + address;
     long startNanos = System.nanoTime();
     Deadline deadline =
@@ -191,19 +217,16 @@ public final class PeerConnection implements AutoCloseable {
   }
 
   /**
-   * Returns whether the remote end of the connection is still open. Blocks for a millisecond and
-   * must not be used during a call.
+   * Returns whether the remote end is still open and has sent nothing since its last response. If
+   * not, the connection must be closed. Never blocks, and must not be used during a call.
    */
   public boolean isAlive() {
+    SocketChannel channel = rawSocket.getChannel();
     try {
-      socket.setSoTimeout(1);
-      try {
-        var _ = in.read();
-        return false;
-      } catch (SocketTimeoutException e) {
-        socket.setSoTimeout(0);
-        return true;
-      }
+      channel.configureBlocking(false);
+      int bytesRead = channel.read(ByteBuffer.allocate(1));
+      channel.configureBlocking(true);
+      return bytesRead == 0;
     } catch (IOException e) {
       return false;
     }

@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Tag;
@@ -108,6 +109,35 @@ class LeaderClientTest {
     }
     assertQueryFails(client, ErrorCode.NO_LEADER, "node 2 failed");
     client.close();
+  }
+
+  @Test
+  void proposalIsNotSentOnAConnectionThatTheLeaderHasJustClosed() throws Exception {
+    List<PeerConnection> opened = new CopyOnWriteArrayList<>();
+    try (PeerServer leader =
+        PeerServer.start(new InetSocketAddress(LOOPBACK, 0), Optional.empty())) {
+      leader.register("s", new FakeLeader());
+      var client =
+          new LeaderClient(
+              2,
+              new Leadership(2, 1),
+              () -> {
+                opened.add(
+                    PeerConnection.open(
+                        leader.address(), Optional.empty(), "s", HangTimeout.DURATION));
+                return opened.getLast();
+              });
+      assertThat(client.submit(ByteBuffer.allocate(4))).isEqualTo(APPLIED);
+      assertThat(client.submit(ByteBuffer.allocate(4))).isEqualTo(APPLIED);
+      assertThat(opened).hasSize(1);
+
+      leader.unregisterAndDisconnect("s");
+      assertThat(opened.getFirst().socket().getInputStream().read()).isEqualTo(-1);
+
+      assertThat(client.submit(ByteBuffer.allocate(4)))
+          .isInstanceOf(ProposalOutcome.NotAppended.class);
+      client.close();
+    }
   }
 
   private static void assertQueryFails(LeaderClient client, ErrorCode code, String cause) {
