@@ -345,7 +345,8 @@ public final class Accumulator implements AutoCloseable {
     histograms.bytes().add(payload.remaining());
     submitted[0] = true;
     long startNanos = System.nanoTime();
-    ProposalOutcome outcome = await(new InFlightProposal(term, group.submit(term, payload)));
+    ProposalOutcome outcome =
+        await(new InFlightProposal(term, group.submitBlocking(term, payload)));
     histograms.commitNanos().addSince(startNanos);
     complete(remaining, outcome);
   }

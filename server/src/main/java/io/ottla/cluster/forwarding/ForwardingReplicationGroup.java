@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
@@ -187,11 +188,21 @@ public final class ForwardingReplicationGroup implements ReplicationGroup {
 
   @Override
   public CompletableFuture<ProposalOutcome> submit(long term, ByteBuffer payload) {
+    return submit(term, payload, Thread::startVirtualThread);
+  }
+
+  @Override
+  public CompletableFuture<ProposalOutcome> submitBlocking(long term, ByteBuffer payload) {
+    return submit(term, payload, Runnable::run);
+  }
+
+  private CompletableFuture<ProposalOutcome> submit(
+      long term, ByteBuffer payload, Executor forwarder) {
     LeaderClient remote =
         leaderClient().filter(client -> client.leadership().term() == term).orElse(null);
     return remote == null
         ? local.submit(term, payload)
-        : CompletableFuture.supplyAsync(() -> remote.submit(payload), Thread::startVirtualThread)
+        : CompletableFuture.supplyAsync(() -> remote.submit(payload), forwarder)
             .exceptionally(e -> new ProposalOutcome.Unknown(e.toString()));
   }
 

@@ -30,6 +30,15 @@ public interface ReplicationGroup {
   CompletableFuture<ProposalOutcome> submit(long term, ByteBuffer payload);
 
   /**
+   * Like {@link #submit}, for a caller that waits for the outcome anyway. This call may block until
+   * the outcome is known, which saves handing the proposal to another thread. It then returns
+   * within a second after the leader was replaced or the group was closed.
+   */
+  default CompletableFuture<ProposalOutcome> submitBlocking(long term, ByteBuffer payload) {
+    return submit(term, payload);
+  }
+
+  /**
    * Registers a listener that is called after every change of {@link #leadership}. The listener
    * must not block.
    */

@@ -63,6 +63,14 @@ class ForwardingReplicationGroupTest {
   }
 
   @Test
+  void blockingCallerForwardsItsProposalItself() {
+    group.onStatuses(Map.of(2, leaderStatus(2, 1)));
+
+    assertThat(group.submitBlocking(1, ByteBuffer.allocate(1))).isDone();
+    assertThat(peers.attempts).containsExactly("2/leader");
+  }
+
+  @Test
   void proposalFromOlderTermIsNotForwarded() throws Exception {
     group.onStatuses(Map.of(2, leaderStatus(2, 2)));
 
@@ -158,7 +166,10 @@ class ForwardingReplicationGroupTest {
           PeerConnection.open(server.address(), Optional.empty(), "leader", HangTimeout.DURATION)) {
         peers.connection = Optional.of(connection);
         group.onStatuses(Map.of(2, leaderStatus(UNRESPONSIVE_BROKER, 1)));
-        CompletableFuture<ProposalOutcome> outcome = group.submit(1, ByteBuffer.allocate(1));
+        CompletableFuture<ProposalOutcome> outcome =
+            CompletableFuture.supplyAsync(
+                () -> group.submitBlocking(1, ByteBuffer.allocate(1)).join(),
+                Thread::startVirtualThread);
         assertThat(received.await(HangTimeout.SECONDS, TimeUnit.SECONDS)).isTrue();
 
         electSuccessor.run();
