@@ -50,6 +50,8 @@ public final class TakeEvents {
    * @param limits the read limits; if {@code maxEvents} is 0, the request only acknowledges
    * @param prefersUntried whether an unordered queue delivers an event without a counted delivery,
    *     if any partition has one, instead of a retry
+   * @param isConcurrent whether the events go to independent handlers, so that an ordered queue
+   *     delivers only one
    */
   public record TakeRequest(
       long lease,
@@ -57,15 +59,16 @@ public final class TakeEvents {
       Map<QueueKey, List<Ack>> acks,
       ReadLimits limits,
       WaitingClient client,
-      boolean prefersUntried) {
-    /** Creates a request with no preference for untried events. */
+      boolean prefersUntried,
+      boolean isConcurrent) {
+    /** Creates a request for one handler, with no preference for untried events. */
     public TakeRequest(
         long lease,
         TakeMode mode,
         Map<QueueKey, List<Ack>> acks,
         ReadLimits limits,
         WaitingClient client) {
-      this(lease, mode, acks, limits, client, false);
+      this(lease, mode, acks, limits, client, false, false);
     }
   }
 
@@ -276,7 +279,7 @@ public final class TakeEvents {
           new AckAndTake(
               partition.rules(),
               request.lease(),
-              offsetsToLease,
+              request.isConcurrent() && partition.rules().ordered() ? 1 : offsetsToLease,
               mode,
               request.prefersUntried(),
               acks,

@@ -67,6 +67,19 @@ class QueuesTest {
   }
 
   @Test
+  void concurrentTakeGetsOneEventOnceTheQueueIsOrdered() {
+    createQueue(1, "");
+    publish("[{'value':0},{'value':1},{'value':2},{'value':3}]");
+    JsonNode unordered = take("'max_events':2,'concurrent':true");
+    send("PATCH", path, "{'ordered':true}").ok(200);
+
+    JsonNode ordered = take("'max_events':2,'concurrent':true,'accept':" + unordered.get("lease"));
+
+    assertThat(values(unordered)).containsExactly(0, 1);
+    assertThat(values(ordered)).containsExactly(2);
+  }
+
+  @Test
   void renewalOfAFinishedEventIsReportedAsLost() {
     createQueue(1, "");
     publish("{'value':1}");

@@ -7246,6 +7246,10 @@ components:
       additionalProperties: false
       properties:
         max_events: {type: integer, minimum: 1, maximum: 1000, default: 1}
+        concurrent:
+          description: 'Whether the events will be processed at the same time. A queue with `"ordered":true` then returns at most one.'
+          type: boolean
+          default: false
         raw: {description: 'Whether values that start with a schema id are returned as stored, instead of as JSON', type: boolean, default: false}
         wait_ms: {description: 'Maximum time to wait for an event, in milliseconds', type: integer, minimum: 0, maximum: 60000, default: 0}
         id:
