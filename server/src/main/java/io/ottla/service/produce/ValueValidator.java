@@ -309,7 +309,7 @@ final class ValueValidator {
         }
         builder.append(record.timestampMs(), record.key(), value, record.headers());
       }
-      ByteBuffer rebuilt = builder.build();
+      ByteBuffer rebuilt = builder.buildSparse(builder.recordCount());
       BatchPatch.copyProducer(batch, rebuilt);
       return ServiceResult.ok(Optional.of(rebuilt));
     } finally {

@@ -14,6 +14,12 @@ public final class RecordBatchBuilder {
   /** A batch is compressed only if its records exceed this size; smaller ones gain too little. */
   public static final int COMPRESSION_THRESHOLD_BYTES = 4 * 1024;
 
+  /** A larger batch may have to be compressed to fit into a Raft entry. */
+  private static final int MAX_UNCOMPRESSED_BYTES = 3 << 20;
+
+  /** gzip is tried if at least one in this many bytes is repeated. */
+  private static final int BYTES_PER_REPEATED_BYTE = 8;
+
   private static final int INITIAL_BYTES = 1024;
 
   /** The timestamp of an empty batch, as in Kafka. */
@@ -124,7 +130,8 @@ public final class RecordBatchBuilder {
   /**
    * Builds the batch and resets the builder. The batch has base offset 0, leader epoch -1 and no
    * producer id. It is compressed only if its records exceed {@link #COMPRESSION_THRESHOLD_BYTES}
-   * and compression reduces their size.
+   * and compression reduces their size. gzip is not tried if they have few {@link Repetitions}; the
+   * other codecs pass over such input quickly.
    *
    * @return a new buffer, owned by the caller
    * @throws IllegalStateException if no record has been appended
@@ -133,18 +140,34 @@ public final class RecordBatchBuilder {
     if (recordCount == 0) {
       throw new IllegalStateException("cannot build a batch without records");
     }
-    return buildSparse(recordCount);
+    return build(recordCount, compression != Compression.GZIP || isWorthGzip());
+  }
+
+  private boolean isWorthGzip() {
+    int recordsBytes = uncompressedSizeBytes();
+    return recordsBytes > MAX_UNCOMPRESSED_BYTES
+        || (recordsBytes > COMPRESSION_THRESHOLD_BYTES
+            && Repetitions.atLeast(
+                recordsBytes / BYTES_PER_REPEATED_BYTE,
+                ByteBuffer.wrap(uncompressed.array(), BatchFormat.HEADER_BYTES, recordsBytes)));
   }
 
   /**
    * Like {@link #build}, but the batch spans {@code offsetCount} offsets, some or all of which may
-   * have no record. The timestamps of an empty batch are -1.
+   * have no record. The timestamps of an empty batch are -1. gzip is always tried, so that a
+   * rewritten batch does not grow.
    */
   public ByteBuffer buildSparse(int offsetCount) {
+    return build(offsetCount, true);
+  }
+
+  private ByteBuffer build(int offsetCount, boolean mayCompress) {
     GrowableBuffer output = uncompressed;
     Compression actualCompression = Compression.NONE;
     int recordsBytes = uncompressedSizeBytes();
-    if (compression != Compression.NONE && recordsBytes > COMPRESSION_THRESHOLD_BYTES) {
+    if (mayCompress
+        && compression != Compression.NONE
+        && recordsBytes > COMPRESSION_THRESHOLD_BYTES) {
       GrowableBuffer candidate = compress(recordsBytes);
       if (candidate.length() < uncompressed.length()) {
         output = candidate;

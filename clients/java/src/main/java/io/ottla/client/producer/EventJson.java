@@ -11,6 +11,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.LinkedHashMap;
@@ -158,15 +159,22 @@ final class EventJson {
       separator = ",";
     }
     body.writeBytes("]}".getBytes(StandardCharsets.UTF_8));
-    return compression == Compression.GZIP && body.size() >= MIN_COMPRESS_BYTES
-        ? Request.post("events").json(gzip(body)).header("Content-Encoding", "gzip")
-        : Request.post("events").json(body.toByteArray());
+    byte[] json = body.toByteArray();
+    return compression == Compression.GZIP && isWorthGzip(json)
+        ? Request.post("events").json(gzip(json)).header("Content-Encoding", "gzip")
+        : Request.post("events").json(json);
   }
 
-  private static byte[] gzip(ByteArrayOutputStream uncompressed) {
-    ByteArrayOutputStream compressed = new ByteArrayOutputStream(uncompressed.size() / 4);
+  /** The field names of a request always repeat, and can make up a quarter of it. */
+  private static boolean isWorthGzip(byte[] json) {
+    return json.length >= MIN_COMPRESS_BYTES
+        && Repetitions.atLeast(json.length / 3, ByteBuffer.wrap(json));
+  }
+
+  private static byte[] gzip(byte[] uncompressed) {
+    ByteArrayOutputStream compressed = new ByteArrayOutputStream(uncompressed.length / 4);
     try (OutputStream out = new FastGzip(compressed)) {
-      uncompressed.writeTo(out);
+      out.write(uncompressed);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

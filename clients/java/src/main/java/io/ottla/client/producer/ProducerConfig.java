@@ -11,7 +11,7 @@ public final class ProducerConfig {
   public enum Compression {
     /** No compression. */
     NONE,
-    /** Bodies of 1 KiB and more are compressed with gzip. */
+    /** Bodies of 1 KiB and more are compressed with gzip, unless they have few repetitions. */
     GZIP
   }
 

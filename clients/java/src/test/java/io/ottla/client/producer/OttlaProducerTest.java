@@ -9,6 +9,7 @@ import io.ottla.client.wire.InMemoryServer;
 import io.ottla.client.wire.InMemoryServer.RecordedRequest;
 import io.ottla.client.wire.InMemoryServer.Reply;
 import io.ottla.testkit.HangTimeout;
+import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -17,6 +18,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
@@ -767,6 +769,21 @@ class OttlaProducerTest {
         .extracting(RecordedRequest::gzip)
         .containsExactly(false, true);
     assertThat(server.received(POST_EVENTS).get(1).rawBody()).hasSizeLessThan(1_000);
+  }
+
+  @Test
+  void doesNotCompressRandomValues() {
+    openProducer(config().linger(LONG_WAIT));
+    Random random = new Random(Seeds.current());
+    for (int i = 0; i < 100; i++) {
+      send(0, '"' + new String(random.ints(200, 'a', 'z' + 1).toArray(), 0, 200) + '"');
+    }
+
+    producer.flush();
+
+    assertThat(server.received(POST_EVENTS))
+        .extracting(RecordedRequest::gzip)
+        .containsExactly(false);
   }
 
   @Test
