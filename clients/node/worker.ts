@@ -1,11 +1,12 @@
-import { extractId, type StoredEvent } from './events.js';
+import { extractId } from './events.js';
 import { type Handler, runHandler, UnusableHandler } from './handler.js';
 import { type Job, Postpone, Rejected, RetryLater } from './job.js';
 import { type AckResponse, Lease, QueueClient } from './lease.js';
+import { partitionOf, TakeCombiner } from './takes.js';
 import { OttlaError, type Transport } from './transport.js';
 
 export interface WorkOptions {
-  /** The number of events processed at the same time, 1 to 1,000. Each uses one connection. Default: 1. */
+  /** The number of events processed at the same time, 1 to 1,000. Each uses at most one connection. Default: 1. */
   concurrency?: number;
   /** Whether values with a schema id are delivered as stored, in `value_base64`, instead of as JSON. Default: false. */
   raw?: boolean;
@@ -13,11 +14,8 @@ export interface WorkOptions {
   signal?: AbortSignal;
 }
 
-type TakeResponse<T> = AckResponse & { lease: string | null; events: (StoredEvent<T> & { delivery: number })[] };
 type Outcome = { type: 'accept' | 'reject' | 'release' | 'postpone' | 'return'; reason?: string; delay_ms?: number };
 
-/** Short, because a stop waits for the poll. Aborting it could discard a response with a lease, which would cost the event an attempt. */
-const POLL_WAIT_MS = 2000;
 /** How long a stopping worker retries an acknowledgement. */
 const FINAL_ACK_MS = 10_000;
 const MAX_REASON_CHARS = 200;
@@ -33,7 +31,9 @@ export async function work<T>(transport: Transport, queue: string, handle: Handl
   }
   const errors: unknown[] = [];
   const isStopped = () => errors.length > 0 || signal?.aborted === true;
-  const loops = Array.from({ length: concurrency }, () => new WorkerLoop(new QueueClient(transport, queue), handle, isStopped, raw));
+  const client = new QueueClient(transport, queue);
+  const takes = new TakeCombiner<T>(client, isStopped, raw);
+  const loops = Array.from({ length: concurrency }, () => new WorkerLoop(client, takes, handle, isStopped));
   await Promise.all(loops.map((loop) => loop.run().catch((error) => errors.push(error))));
   if (errors.length > 0) throw errors[0];
 }
@@ -41,19 +41,19 @@ export async function work<T>(transport: Transport, queue: string, handle: Handl
 /** Takes and processes one event at a time, as specified in docs/workers.md. */
 class WorkerLoop<T> {
   readonly #queue: QueueClient;
+  readonly #takes: TakeCombiner<T>;
   readonly #handle: Handler<Job<T>>;
   readonly #isStopped: () => boolean;
-  readonly #raw: boolean | undefined;
   /** The lease of a finished event. It is accepted with the next take, which saves a request. */
   #finished: Lease | undefined;
   /** Whether `run` is about to end, which an error can cause without a stop. */
   #exiting = false;
 
-  constructor(queue: QueueClient, handle: Handler<Job<T>>, isStopped: () => boolean, raw?: boolean) {
+  constructor(queue: QueueClient, takes: TakeCombiner<T>, handle: Handler<Job<T>>, isStopped: () => boolean) {
     this.#queue = queue;
+    this.#takes = takes;
     this.#handle = handle;
     this.#isStopped = isStopped;
-    this.#raw = raw;
   }
 
   async run(): Promise<void> {
@@ -66,34 +66,21 @@ class WorkerLoop<T> {
   }
 
   async #processUntilStopped(): Promise<void> {
+    let previous: string | undefined;
     while (!this.#isStopped()) {
-      const response = await this.#take();
-      if (!response?.lease) continue;
-      const [event] = response.events;
+      const response = await this.#takes.take(previous, this.#finished);
+      if (!response) return;
+      this.#finished = undefined;
+      const event = response.events.at(0);
+      previous = event && partitionOf(event);
+      if (!event) continue;
       extractId(event);
       const { topic, partition, offset, delivery } = event;
       const label = `queue=${this.#queue.name} topic=${topic} partition=${partition} offset=${offset} delivery=${delivery}`;
-      const lease = new Lease(this.#queue, response.lease, response.lease_ms, label);
+      const lease = new Lease(this.#queue, event.lease, response.lease_ms, label);
       const job = Object.assign(event, { leaseLost: lease.lost, acceptWith: lease.acceptWith.bind(lease) });
       await this.#process(job, lease, response.time_limit_ms);
     }
-  }
-
-  /** Polls until there is a response or the worker is stopped. Retries have the same id, so they get the event of a lost response. */
-  async #take(): Promise<TakeResponse<T> | undefined> {
-    const request = { id: crypto.randomUUID(), wait_ms: POLL_WAIT_MS, raw: this.#raw, accept: this.#finished?.token };
-    for (let failures = 0; !this.#isStopped(); failures++) {
-      try {
-        const response = await this.#queue.post<TakeResponse<T>>('take', request);
-        if (response.lost.length > 0) this.#finished?.markLost();
-        this.#finished = undefined;
-        return response;
-      } catch (error) {
-        if (!(error instanceof OttlaError && error.retriable)) throw error;
-        await this.#queue.transport.backOff(error, failures);
-      }
-    }
-    return undefined;
   }
 
   async #process(job: Job<T>, lease: Lease, timeLimitMs?: number): Promise<void> {

@@ -298,6 +298,22 @@ const cases = {
     await fixture.assertUntried(3);
   },
 
+  async 'shared-request'(fixture) {
+    fixture.concurrency = 8;
+    let dropped = false;
+    fixture.proxy.dropResponse(/"concurrent": ?true/).then(() => (dropped = true));
+    const worker = await fixture.startWorker([], { max_deliveries: 5, lease_ms: 600_000 });
+    let count = 0;
+    while (!dropped) {
+      await fixture.publish(Array(100).fill('ok'));
+      await fixture.awaitCounts({ accepted: (count += 100) });
+    }
+    await worker.stop();
+    assert.equal(await worker.exitCode, 0);
+    assert.deepEqual(worker.calls.map((call) => parseInt(call)).sort((a, b) => a - b), [...Array(count).keys()]);
+    assert.doesNotMatch(worker.log, /Lease lost/);
+  },
+
   async transaction(fixture) {
     const trace = { traceparent: `00-${'1'.repeat(32)}-${'2'.repeat(16)}-01`, tracestate: 'a=b' };
     const renewals = () => fixture.proxy.requests.filter((request) => request.includes('"renew"')).length;

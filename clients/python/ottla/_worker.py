@@ -3,20 +3,17 @@
 import math
 import threading
 import time
-import uuid
 from collections.abc import Callable
 from concurrent.futures import FIRST_COMPLETED, Future, wait
-from typing import Any
 
 from ._events import parse_event
 from ._handler import UnusableHandler, run_handler
 from ._job import Job, Postpone, Rejected, RetryLater
 from ._lease import Lease, QueueClient
+from ._takes import Partition, TakeCombiner, partition_of
 from ._threads import DaemonExecutor, run_on_new_thread
 from ._transport import LOG, OttlaError, retry_delay
 
-# Short, because a stop waits for the poll. Aborting it could discard a response with a lease, which would cost the event an attempt.
-_POLL_WAIT_MS = 2000
 # How long a stopping worker retries an acknowledgement.
 _FINAL_ACK_SECONDS = 10
 # How soon a loop notices that a renewal has shortened the time limit.
@@ -34,7 +31,7 @@ class Worker:
         self.queue = queue
         self.handle = handle
         self.concurrency = concurrency
-        self.raw = raw
+        self.takes = TakeCombiner(queue, raw, stop, self.is_stopping)
         self.stop = stop
         #: Whether `run` is about to end. `stop` cannot record that, because other workers may share it.
         self.exiting = False
@@ -76,8 +73,11 @@ class _WorkerLoop:
 
     def run(self) -> None:
         try:
-            while response := self._take():
+            previous: Partition | None = None
+            while response := self._worker.takes.take(previous, self._finished):
+                previous = self._finished = None
                 for event in response["events"]:
+                    previous = partition_of(event)
                     lease = Lease(self._queue, event, response["lease_ms"] / 1000)
                     lease.update_time_limit(response)
                     self._process(Job(**vars(parse_event(event)), delivery=event["delivery"], _lease=lease), lease)
@@ -86,29 +86,6 @@ class _WorkerLoop:
             self._release_handler_thread()
             if self._finished:
                 self._acknowledge(self._finished, "accept")
-
-    def _take(self) -> Any:
-        """Polls once, or returns None if the worker is stopped. Retries have the same id, so they get the event of a lost response."""
-        request = {"id": str(uuid.uuid4()), "wait_ms": _POLL_WAIT_MS}
-        if self._worker.raw:
-            request["raw"] = True
-        if self._finished:
-            request["accept"] = self._finished.token
-        failures = 0
-        while not self._worker.is_stopping():
-            try:
-                response = self._queue.post("take", request)
-            except OttlaError as error:
-                if not error.retriable:
-                    raise
-                failures += 1
-                self._worker.stop.wait(retry_delay(error, failures))
-            else:
-                if self._finished and response["lost"]:
-                    self._finished.mark_lost()
-                self._finished = None
-                return response
-        return None
 
     def _process(self, job: Job, lease: Lease) -> None:
         if self._worker.is_stopping():

@@ -219,9 +219,10 @@ public final class OttlaWorker implements AutoCloseable {
     executor.setRemoveOnCancelPolicy(true);
     try (Transport transport = new Transport(server)) {
       var client = new QueueClient(transport, cluster, queue, raw, warnings);
+      var takes = new TakeCombiner(client, closed);
       List<WorkerLoop> loops = new ArrayList<>();
       for (int i = 0; i < parallel; i++) {
-        loops.add(new WorkerLoop(client, executor, handler, closed));
+        loops.add(new WorkerLoop(client, takes, executor, handler, closed));
       }
       runAll(loops, executor);
     } finally {

@@ -22,6 +22,7 @@ final class PageParser {
   private final JsonParser parser;
   private final byte[] body;
   private final List<Integer> deliveries = new ArrayList<>();
+  private final List<String> leases = new ArrayList<>();
 
   private PageParser(JsonParser parser, byte[] body) {
     this.parser = parser;
@@ -32,8 +33,10 @@ final class PageParser {
    * The events of a response and its other top-level fields.
    *
    * @param deliveries the attempt number of each event; empty unless they come from a queue
+   * @param leases the lease of each event; empty unless they come from a take
    */
-  record Parsed(List<JsonEvent> events, List<Integer> deliveries, Fields otherFields) {}
+  record Parsed(
+      List<JsonEvent> events, List<Integer> deliveries, List<String> leases, Fields otherFields) {}
 
   static Parsed read(Response response) {
     return read(response.body());
@@ -62,7 +65,7 @@ final class PageParser {
         fields.put(name, Json.readValue(parser));
       }
     }
-    return new Parsed(List.copyOf(events), deliveries, new Fields(fields));
+    return new Parsed(List.copyOf(events), deliveries, leases, new Fields(fields));
   }
 
   static PartitionPage partitionPage(Response response) {
@@ -134,6 +137,9 @@ final class PageParser {
     Fields event = new Fields(fields);
     if (fields.containsKey("delivery")) {
       deliveries.add(event.integer("delivery"));
+    }
+    if (fields.containsKey("lease")) {
+      leases.add(event.text("lease"));
     }
     return new JsonEvent(
         new ConsumerRecord(

@@ -1,11 +1,10 @@
 package io.ottla.client.consumer;
 
 import io.ottla.client.OttlaException;
-import io.ottla.client.wire.Backoff;
-import io.ottla.client.wire.Fields;
+import io.ottla.client.consumer.TakeCombiner.Delivery;
 import io.ottla.client.wire.Request;
 import java.time.Duration;
-import java.util.UUID;
+import java.util.List;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -19,19 +18,13 @@ import org.jspecify.annotations.Nullable;
  * lost lease. Every lease that arrives is acknowledged before the loop ends.
  */
 final class WorkerLoop implements Runnable {
-  /**
-   * Short, because a stop waits for the poll. Aborting it could discard a response with a lease,
-   * which would cost the event an attempt.
-   */
-  private static final int LONG_POLL_MS = 2000;
-
   /** How long a closed worker retries an acknowledgement. */
   private static final Duration FINAL_ACK_TIMEOUT = Duration.ofSeconds(10);
 
   private static final int MAX_REASON_CHARS = 200;
-  private static final int FAILURES_PER_WARNING = 30;
 
   private final QueueClient queue;
+  private final TakeCombiner takes;
   private final ScheduledExecutorService timer;
   private final OttlaWorker.JobHandler handler;
   private final AtomicBoolean closed;
@@ -56,10 +49,12 @@ final class WorkerLoop implements Runnable {
 
   WorkerLoop(
       QueueClient queue,
+      TakeCombiner takes,
       ScheduledExecutorService timer,
       OttlaWorker.JobHandler handler,
       AtomicBoolean closed) {
     this.queue = queue;
+    this.takes = takes;
     this.timer = timer;
     this.handler = handler;
     this.closed = closed;
@@ -68,10 +63,14 @@ final class WorkerLoop implements Runnable {
   @Override
   public void run() {
     try {
-      for (PageParser.Parsed response = take(); response != null; response = take()) {
-        if (!response.events().isEmpty()) {
-          process(response);
+      List<Delivery> taken = takes.take(null, false);
+      while (taken != null) {
+        finished = null;
+        Delivery delivery = taken.isEmpty() ? null : taken.get(0);
+        if (delivery != null) {
+          process(delivery);
         }
+        taken = takes.take(delivery, finished != null);
       }
     } finally {
       closed.set(true);
@@ -89,50 +88,10 @@ final class WorkerLoop implements Runnable {
     }
   }
 
-  /**
-   * Polls once, or returns null if the worker is closed. Retries have the same id, so they get the
-   * event of a lost response.
-   */
-  private PageParser.@Nullable Parsed take() {
-    Request request =
-        queue
-            .request("take")
-            .field("id", UUID.randomUUID().toString())
-            .field("wait_ms", LONG_POLL_MS)
-            .field("raw", queue.raw() ? true : null)
-            .field("accept", finished == null ? null : finished.token());
-    for (int failures = 0; !closed.get(); failures++) {
-      try {
-        PageParser.Parsed response = queue.send(request);
-        if (finished != null && QueueClient.reportsLoss(response)) {
-          finished.markLost();
-        }
-        finished = null;
-        return response;
-      } catch (OttlaException e) {
-        if (!e.retriable()) {
-          throw e;
-        }
-        backOff(e, failures);
-      }
-    }
-    return null;
-  }
-
-  private void process(PageParser.Parsed response) {
-    ConsumerRecord event = response.events().get(0).record();
-    int delivery = response.deliveries().get(0);
-    String label =
-        "queue=%s topic=%s partition=%s offset=%s delivery=%s"
-            .formatted(queue.name(), event.topic(), event.partition(), event.offset(), delivery);
-    Fields fields = response.otherFields();
-    var lease =
-        new Lease(queue, fields.text("lease"), Duration.ofMillis(fields.number("lease_ms")), label);
+  private void process(Delivery delivery) {
+    Lease lease = delivery.lease();
     Outcome outcome =
-        handle(
-            new Job(response.events().get(0), delivery, lease),
-            lease,
-            fields.count("time_limit_ms"));
+        handle(new Job(delivery.event(), delivery.attempt(), lease), lease, delivery.timeLimitMs());
     if (lease.isAccepted()) {
       return;
     }
@@ -256,19 +215,8 @@ final class WorkerLoop implements Runnable {
           queue.warn("Acknowledgement failed, the event may be redelivered: " + detail);
           return;
         }
-        backOff(e, failures);
+        queue.backOff(e, failures);
       }
-    }
-  }
-
-  private void backOff(OttlaException failure, int earlierFailures) {
-    if (earlierFailures % FAILURES_PER_WARNING == 0) {
-      queue.warn("Retrying: " + failure.getMessage());
-    }
-    try {
-      TimeUnit.NANOSECONDS.sleep(Backoff.DEFAULT.delayNanos(earlierFailures + 1));
-    } catch (InterruptedException e) {
-      // Only application code interrupts here, and it meant a handler that has since returned.
     }
   }
 }

@@ -1,0 +1,176 @@
+package io.ottla.client.consumer;
+
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
+import io.ottla.client.OttlaException;
+import io.ottla.client.TopicPartition;
+import io.ottla.client.wire.Fields;
+import io.ottla.client.wire.Request;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Takes events for the loops of one worker. Loops that finish events of the same partition at about
+ * the same time share a request, which the server applies as one Raft entry. Thread-safe; the
+ * monitor guards the maps and the open batches, and is not held during a request.
+ */
+final class TakeCombiner {
+  /**
+   * Short, because a stop waits for the poll. Aborting it could discard a response with a lease,
+   * which would cost the event an attempt.
+   */
+  private static final int LONG_POLL_MS = 2000;
+
+  /** How long a finished event waits for the partition's other running handlers. */
+  private static final long LINGER_NANOS = MILLISECONDS.toNanos(2);
+
+  private final QueueClient queue;
+  private final AtomicBoolean closed;
+
+  /** The number of loops that have an event of a partition, and have not yet asked for the next. */
+  private final Map<TopicPartition, Integer> runningCounts = new HashMap<>();
+
+  private final Map<TopicPartition, Batch> openBatches = new HashMap<>();
+
+  /**
+   * An event that is leased to one loop.
+   *
+   * @param attempt the attempt number, starting at 1
+   * @param timeLimitMs the queue's time limit, or 0 if it has none
+   */
+  record Delivery(JsonEvent event, int attempt, Lease lease, long timeLimitMs) {
+    TopicPartition partition() {
+      return new TopicPartition(event.record().topic(), event.record().partition());
+    }
+  }
+
+  /** The loops that share a request. The first sends it, and the nth gets its nth event. */
+  private static final class Batch {
+    final List<Lease> finished = new ArrayList<>();
+    final CompletableFuture<@Nullable List<Delivery>> deliveries = new CompletableFuture<>();
+  }
+
+  TakeCombiner(QueueClient queue, AtomicBoolean closed) {
+    this.queue = queue;
+    this.closed = closed;
+  }
+
+  /**
+   * Polls once for a loop's next event.
+   *
+   * @param previous the event that the loop's last poll returned, if any
+   * @param accepts whether to accept that event
+   * @return at most one event, or null if the worker was closed before the server responded
+   * @throws OttlaException on a non-retriable error
+   */
+  @Nullable List<Delivery> take(@Nullable Delivery previous, boolean accepts) {
+    if (previous == null || !accepts) {
+      if (previous != null) {
+        onEnded(previous.partition());
+      }
+      return poll(List.of());
+    }
+    Batch batch;
+    int index;
+    synchronized (this) {
+      onEnded(previous.partition());
+      batch = openBatches.computeIfAbsent(previous.partition(), partition -> new Batch());
+      index = batch.finished.size();
+      batch.finished.add(previous.lease());
+    }
+    if (index == 0) {
+      send(previous.partition(), batch);
+    }
+    try {
+      List<Delivery> all = batch.deliveries.join();
+      return all == null ? null : all.stream().skip(index).limit(1).toList();
+    } catch (CompletionException e) {
+      throw e.getCause() instanceof OttlaException failure ? failure : e;
+    }
+  }
+
+  private synchronized void onEnded(TopicPartition partition) {
+    if (runningCounts.computeIfPresent(partition, (key, count) -> count == 1 ? null : count - 1)
+        == null) {
+      notifyAll();
+    }
+  }
+
+  private void send(TopicPartition partition, Batch batch) {
+    try {
+      lingerAndClose(partition);
+      batch.deliveries.complete(poll(batch.finished));
+    } catch (RuntimeException | Error e) {
+      batch.deliveries.completeExceptionally(e);
+    }
+  }
+
+  private synchronized void lingerAndClose(TopicPartition partition) {
+    long deadlineNanos = System.nanoTime() + LINGER_NANOS;
+    try {
+      while (runningCounts.containsKey(partition) && deadlineNanos - System.nanoTime() > 0) {
+        NANOSECONDS.timedWait(this, deadlineNanos - System.nanoTime());
+      }
+    } catch (InterruptedException e) {
+      // Only application code interrupts here, and it meant a handler that has since returned.
+    }
+    openBatches.remove(partition);
+  }
+
+  /** Retries have the same id, so they get the events of a lost response. */
+  private @Nullable List<Delivery> poll(List<Lease> finished) {
+    boolean isShared = finished.size() > 1;
+    Request request =
+        queue
+            .request("take")
+            .field("id", UUID.randomUUID().toString())
+            .field("wait_ms", LONG_POLL_MS)
+            .field("raw", queue.raw() ? true : null)
+            .field("max_events", isShared ? finished.size() : null)
+            .field("concurrent", isShared ? true : null)
+            .field(
+                "accept", finished.isEmpty() ? null : finished.stream().map(Lease::token).toList());
+    for (int failures = 0; !closed.get(); failures++) {
+      try {
+        PageParser.Parsed response = queue.send(request);
+        List<String> lost = response.otherFields().texts("lost");
+        finished.stream().filter(lease -> lost.contains(lease.token())).forEach(Lease::markLost);
+        return deliveriesOf(response);
+      } catch (OttlaException e) {
+        if (!e.retriable()) {
+          throw e;
+        }
+        queue.backOff(e, failures);
+      }
+    }
+    return null;
+  }
+
+  private synchronized List<Delivery> deliveriesOf(PageParser.Parsed response) {
+    Fields fields = response.otherFields();
+    List<Delivery> deliveries = new ArrayList<>();
+    for (int i = 0; i < response.events().size(); i++) {
+      ConsumerRecord event = response.events().get(i).record();
+      int attempt = response.deliveries().get(i);
+      String label =
+          "queue=%s topic=%s partition=%s offset=%s delivery=%s"
+              .formatted(queue.name(), event.topic(), event.partition(), event.offset(), attempt);
+      Duration duration = Duration.ofMillis(fields.number("lease_ms"));
+      var lease = new Lease(queue, response.leases().get(i), duration, label);
+      var delivery =
+          new Delivery(response.events().get(i), attempt, lease, fields.count("time_limit_ms"));
+      runningCounts.merge(delivery.partition(), 1, Integer::sum);
+      deliveries.add(delivery);
+    }
+    return deliveries;
+  }
+}

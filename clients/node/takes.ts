@@ -1,0 +1,100 @@
+import type { StoredEvent } from './events.js';
+import type { AckResponse, Lease, QueueClient } from './lease.js';
+import { OttlaError } from './transport.js';
+
+export type LeasedEvent<T> = StoredEvent<T> & { delivery: number; lease: string };
+export type TakeResponse<T> = AckResponse & { events: LeasedEvent<T>[] };
+
+/** The loops that share a request. The nth gets its nth event. */
+type Batch<T> = { finished: Lease[]; response: Promise<TakeResponse<T> | undefined>; endLinger(): void };
+
+/** Short, because a stop waits for the poll. Aborting it could discard a response with a lease, which would cost the event an attempt. */
+const POLL_WAIT_MS = 2000;
+
+/** How long a finished event waits for the partition's other running handlers. */
+const LINGER_MS = 2;
+
+/**
+ * Takes events for the loops of one worker. Loops that finish events of the same partition at about the same time share a request, which
+ * the server applies as one Raft entry.
+ */
+export class TakeCombiner<T> {
+  readonly #queue: QueueClient;
+  readonly #isStopped: () => boolean;
+  readonly #raw: boolean | undefined;
+  /** The number of loops that have an event of a partition, and have not yet asked for the next. */
+  readonly #runningCounts = new Map<string, number>();
+  readonly #openBatches = new Map<string, Batch<T>>();
+
+  constructor(queue: QueueClient, isStopped: () => boolean, raw?: boolean) {
+    this.#queue = queue;
+    this.#isStopped = isStopped;
+    this.#raw = raw;
+  }
+
+  /**
+   * Polls once for a loop's next event. Resolves to at most one event, or to undefined if the worker stops before the server responds.
+   *
+   * @param partition the `partitionOf` the event that the loop's last poll returned, if any
+   * @param finished the lease of that event, if it is to be accepted
+   */
+  async take(partition?: string, finished?: Lease): Promise<TakeResponse<T> | undefined> {
+    if (partition === undefined) return this.#poll([]);
+    const batch = this.#openBatches.get(partition) ?? (finished && this.#openBatch(partition));
+    // A quick handler ends before the event loop has read the responses that arrived together with its own.
+    if (this.#addRunning(partition, -1) === 0 && batch) setImmediate(() => this.#runningCounts.has(partition) || batch.endLinger());
+    if (!batch || !finished) return this.#poll([]);
+    const index = batch.finished.push(finished) - 1;
+    const response = await batch.response;
+    return response && { ...response, events: response.events.slice(index, index + 1) };
+  }
+
+  #openBatch(partition: string): Batch<T> {
+    const finished: Lease[] = [];
+    let endLinger = () => {};
+    const lingered = new Promise<void>((resolve) => (endLinger = resolve));
+    const timer = setTimeout(endLinger, LINGER_MS);
+    const response = lingered.then(() => {
+      clearTimeout(timer);
+      this.#openBatches.delete(partition);
+      return this.#poll(finished);
+    });
+    const batch = { finished, response, endLinger };
+    this.#openBatches.set(partition, batch);
+    return batch;
+  }
+
+  #addRunning(partition: string, change: number): number {
+    const count = (this.#runningCounts.get(partition) ?? 0) + change;
+    if (count === 0) this.#runningCounts.delete(partition);
+    else this.#runningCounts.set(partition, count);
+    return count;
+  }
+
+  /** Retries have the same id, so they get the events of a lost response. */
+  async #poll(finished: Lease[]): Promise<TakeResponse<T> | undefined> {
+    const request = {
+      id: crypto.randomUUID(),
+      wait_ms: POLL_WAIT_MS,
+      raw: this.#raw,
+      ...(finished.length > 0 && { accept: finished.map((lease) => lease.token) }),
+      ...(finished.length > 1 && { max_events: finished.length, concurrent: true }),
+    };
+    for (let failures = 0; !this.#isStopped(); failures++) {
+      try {
+        const response = await this.#queue.post<TakeResponse<T>>('take', request);
+        for (const lease of finished) if (response.lost.includes(lease.token)) lease.markLost();
+        for (const event of response.events) this.#addRunning(partitionOf(event), 1);
+        return response;
+      } catch (error) {
+        if (!(error instanceof OttlaError && error.retriable)) throw error;
+        await this.#queue.transport.backOff(error, failures);
+      }
+    }
+    return undefined;
+  }
+}
+
+export function partitionOf(event: StoredEvent): string {
+  return `${event.topic}/${event.partition}`;
+}
