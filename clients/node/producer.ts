@@ -1,6 +1,7 @@
 import type { NewEvent, Receipt } from './events.js';
+import { type Lane, Lanes, type Route, type Routed } from './lanes.js';
 import { addTraceContext, currentTraceContext } from './trace.js';
-import { copyError, OttlaError, type Problem, timeoutSignal, type Transport } from './transport.js';
+import { copyError, OttlaError, type Problem, type Transport } from './transport.js';
 
 export interface ProducerOptions {
   /** How long to wait for more events before sending a batch, in milliseconds. Default: 5. */
@@ -13,29 +14,35 @@ export interface ProducerOptions {
 
 type PublishResponse = { events: { partition: number; offset: number; repeated?: boolean; error?: Problem }[] };
 
-interface PendingEvent {
+interface PendingEvent extends Routed {
   json: string;
-  sizeBytes: number;
   queuedAtMs: number;
   appended: false | 'unknown';
   resolve(receipt: Receipt): void;
   reject(error: unknown): void;
 }
 
-/** Publishes events in batches. Only one request is in flight at a time, which preserves the `send` order within each partition. */
+const PARTITION_COUNT_MAX_AGE_MS = 60_000;
+
+/** Publishes events in batches, in `send` order within each partition. With a backlog, up to five requests are in flight. */
 export class Producer {
   readonly #transport: Transport;
+  readonly #topic: string;
   readonly #path: string;
   readonly #limits: Required<ProducerOptions>;
-  #batch: PendingEvent[] = [];
-  #batchBytes = 0;
+  readonly #lanes = new Lanes<PendingEvent>();
+  /** The pending flushes, oldest first. Each waits for the events below its number. */
+  readonly #flushes: { number: number; resolve(): void }[] = [];
+  #sentCount = 0;
   #bufferedBytes = 0;
-  #endLinger = () => {};
-  #lastDelivery = Promise.resolve();
+  #lingerTimer: ReturnType<typeof setTimeout> | undefined;
+  #partitionCount = 1;
+  #partitionCountExpiresAtMs = -Infinity;
 
   /** Use `Ottla.producer` to create a producer. */
   constructor(transport: Transport, topic: string, { lingerMs = 5, batchBytes = 256 << 10, bufferBytes = 8 << 20 }: ProducerOptions = {}) {
     this.#transport = transport;
+    this.#topic = topic;
     // A batch mixes callers, so its events must not get the trace headers that an instrumented `fetch` adds to the request.
     this.#path = transport.path(['events'], { topic, trace: batchBytes > 0 ? false : undefined });
     this.#limits = { lingerMs, batchBytes, bufferBytes };
@@ -47,39 +54,69 @@ export class Producer {
    */
   send(event: NewEvent): Promise<Receipt> {
     const traced = addTraceContext(event, currentTraceContext(this.#transport.options.traceContext));
-    const json = JSON.stringify({ ...traced, id: event.id ?? crypto.randomUUID() });
+    const id = event.id ?? crypto.randomUUID();
+    const json = JSON.stringify({ ...traced, id });
     const sizeBytes = new TextEncoder().encode(json).length;
     if (this.#bufferedBytes > 0 && this.#bufferedBytes + sizeBytes > this.#limits.bufferBytes) {
       throw new OttlaError({ code: 'buffer_full', detail: 'The buffer is full: await flush().', retriable: true, appended: false });
     }
-    if (this.#batch.length === 0 || this.#batchBytes + sizeBytes > this.#limits.batchBytes) this.#beginBatch();
-    this.#batchBytes += sizeBytes;
+    const route = routeOf(event, id);
     this.#bufferedBytes += sizeBytes;
-    if (this.#batchBytes >= this.#limits.batchBytes) this.#endLinger();
     return new Promise((resolve, reject) => {
-      this.#batch.push({ json, sizeBytes, queuedAtMs: performance.now(), appended: false, resolve, reject });
+      const number = this.#sentCount++;
+      const isFirst = this.#lanes.add({ json, number, sizeBytes, route, queuedAtMs: performance.now(), appended: false, resolve, reject });
+      if (isFirst || this.#lanes.waitingBytes >= this.#limits.batchBytes) this.#sendDueBatches();
     });
   }
 
   /** Sends the buffered events immediately, and resolves when all have completed. Errors are reported through the promises of `send`. */
   flush(): Promise<void> {
-    this.#endLinger();
-    return this.#lastDelivery;
+    return new Promise((resolve) => {
+      this.#flushes.push({ number: this.#sentCount, resolve });
+      this.#sendDueBatches();
+    });
   }
 
-  /** Starts a batch. It accepts events until it is full, or until its linger time has elapsed and the previous batch has completed. */
-  #beginBatch(): void {
-    const batch: PendingEvent[] = [];
-    const linger = timeoutSignal(this.#limits.lingerMs);
-    const lingered = new Promise((resolve) => (linger.signal.onabort = resolve));
-    this.#lastDelivery = Promise.all([this.flush(), lingered]).then(async () => {
-      if (this.#batch === batch) this.#batch = [];
-      await this.#deliver(batch).catch((error) => batch.forEach((event) => event.reject(error)));
-      for (const event of batch) this.#bufferedBytes -= event.sizeBytes;
-    });
-    this.#batch = batch;
-    this.#batchBytes = 0;
-    this.#endLinger = linger.end;
+  /** Completes the flushes that are done, starts the batches that are due, and sets a timer for the next. */
+  #sendDueBatches(): void {
+    clearTimeout(this.#lingerTimer);
+    while (this.#flushes.length > 0 && this.#flushes[0].number <= this.#lanes.firstIncomplete) this.#flushes.shift()!.resolve();
+    const partitionCount = this.#hasPartitionCount() ? this.#partitionCount : 1;
+    for (let lane = this.#lanes.next(partitionCount); lane; lane = this.#lanes.next(partitionCount)) {
+      const [first] = lane.waiting;
+      const lingerMs = first.queuedAtMs + this.#limits.lingerMs - performance.now();
+      const isFlushed = first.number < (this.#flushes.at(-1)?.number ?? 0);
+      if (lingerMs > 0 && !isFlushed && this.#lanes.waitingBytes < this.#limits.batchBytes) {
+        this.#lingerTimer = setTimeout(() => this.#sendDueBatches(), lingerMs);
+        return;
+      }
+      this.#lanes.beginBatch(lane, this.#limits.batchBytes);
+      void this.#sendBatch(lane);
+    }
+  }
+
+  async #sendBatch(lane: Lane<PendingEvent>): Promise<void> {
+    const batch = lane.inFlight;
+    await this.#deliver(batch).catch((error) => batch.forEach((event) => event.reject(error)));
+    for (const event of batch) this.#bufferedBytes -= event.sizeBytes;
+    if (this.#lanes.hasBacklog && !this.#hasPartitionCount()) await this.#fetchPartitionCount();
+    lane.inFlight = [];
+    this.#sendDueBatches();
+  }
+
+  #hasPartitionCount(): boolean {
+    return performance.now() < this.#partitionCountExpiresAtMs;
+  }
+
+  /** A failure only limits the producer to one request in flight, until the count expires. */
+  async #fetchPartitionCount(): Promise<void> {
+    try {
+      const topic = await this.#transport.request<{ partitions: unknown[] }>('GET', this.#transport.path(['topic', this.#topic]));
+      this.#partitionCount = topic.partitions.length;
+    } catch {
+      this.#partitionCount = 1;
+    }
+    this.#partitionCountExpiresAtMs = performance.now() + PARTITION_COUNT_MAX_AGE_MS;
   }
 
   async #deliver(batch: PendingEvent[]): Promise<void> {
@@ -112,6 +149,7 @@ export class Producer {
         const { error, partition, offset, repeated = false } = response.events[index];
         if (error) failed.set(event, new OttlaError({ ...error, status: 207 }));
         else event.resolve({ partition, offset, repeated });
+        if (!error && !repeated && this.#lanes.isMisrouted(event, partition)) this.#partitionCountExpiresAtMs = -Infinity;
       });
     } catch (error) {
       if (!(error instanceof OttlaError)) throw error;
@@ -120,4 +158,9 @@ export class Producer {
     failed.forEach((error, event) => (event.appended ||= error.appended));
     return failed;
   }
+}
+
+function routeOf({ partition, key, key_base64 }: NewEvent, id: string): Route {
+  if (partition != null) return Number(partition);
+  return key_base64 == null ? String(key ?? id) : Buffer.from(String(key_base64), 'base64');
 }

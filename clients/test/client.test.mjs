@@ -96,6 +96,36 @@ test('the Node client', async (suite) => {
     for (const values of [offsets, await stored(topic), await consumed, streamed]) assert.deepEqual(values, range(2000));
   });
 
+  await it('keeps the order of each partition although concurrent requests are lost, delayed and reordered', async ({ t, topic }) => {
+    await new Ottla(server.url).request('PATCH', `/topic/${topic}`, { partitions: 7 });
+    let seed = Number(process.env.OTTLA_SEED ?? 1);
+    const random = (bound) => (seed = (seed * 48271) % 0x7fffffff) % bound;
+    const delayed = [];
+    const held = [];
+    const replay = (body) => server.request(`/events?topic=${topic}`, JSON.parse(body));
+    let posts = 0;
+    const proxy = await startProxy(t, server.url, async (body) => {
+      if (body.length === 0 || ++posts === 1) return body;
+      // Wait for five requests in flight, and release them in reverse order.
+      if (posts <= 6) await new Promise((resolve) => held.unshift(resolve) === 5 && held.forEach((release) => release()));
+      if (delayed.length > 0 && random(3) === 0) await replay(delayed.splice(random(delayed.length), 1)[0]);
+      const fault = random(10);
+      if (fault === 0) await replay(body);
+      if (fault === 1) delayed.push(body);
+      if (fault <= 2) throw new Error('The client gets no response.');
+      return body;
+    });
+    const producer = new Ottla(proxy.url, { warn }).producer(topic, { batchBytes: 4000 });
+    const routes = (n) => [{}, { key: `ключ-${n % 97}` }, { key_base64: btoa(`\xff${n % 89}`) }, { partition: n % 7 }];
+    const sends = range(4000).map((value) => producer.send({ value, ...routes(value)[value % 4] }));
+    await producer.flush();
+    await Promise.all(delayed.map(replay));
+
+    const receipts = await Promise.all(sends);
+    const expected = range(7).flatMap((partition) => range(4000).filter((value) => receipts[value].partition === partition));
+    assert.deepEqual(await stored(topic), expected);
+  });
+
   await it('sends a batch after the linger time, when it is full, or at a flush', async ({ ottla, topic, proxy }) => {
     const lingering = ottla.producer(topic, { lingerMs: 200 });
     await Promise.all([lingering.send({ value: 1 }), sleep(10).then(() => lingering.send({ value: 2 }))]);

@@ -1,7 +1,10 @@
 """Tests the packaged Python client against a real server with TLS and tokens. qa/checks/libraries runs this file."""
 
+import itertools
 import json
 import logging
+import os
+import queue
 import random
 import re
 import socket
@@ -65,12 +68,17 @@ class Server:
 
 
 class Proxy(BaseHTTPRequestHandler):
-    """Drops one successful response for each pattern in `drop_rules`, after calling that pattern's callback."""
+    """Drops one successful response for each pattern in `drop_rules`, after calling that pattern's callback.
+
+    It also drops each request for whose body `intercept` returns true.
+    """
 
     def forward(self):
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         request = f"{self.command} {self.path} {body.decode()}"
         self.server.requests.append(request)
+        if self.server.intercept(body):
+            return
         try:
             response = server.open(self.command, self.path, body)
         except HTTPError as error:
@@ -104,7 +112,7 @@ class ClientTest(unittest.TestCase):
     def setUp(self):
         self.topic = server.request("/topic", name=self._testMethodName, partitions=2, max_record_bytes=1000)["name"]
         self.proxy = self.enterContext(ThreadingHTTPServer(("127.0.0.1", 0), Proxy))
-        self.proxy.drop_rules, self.proxy.requests = {}, []
+        self.proxy.drop_rules, self.proxy.requests, self.proxy.intercept = {}, [], lambda body: False
         threading.Thread(target=self.proxy.serve_forever, args=[0.05]).start()
         self.addCleanup(self.proxy.shutdown)
         self.url = f"http://127.0.0.1:{self.proxy.server_port}"
@@ -122,8 +130,8 @@ class ClientTest(unittest.TestCase):
     def fill(self, count):
         server.request("/events", topic=self.topic, events=[{"key": "k", "value": n} for n in range(count)])
 
-    def stored(self):
-        pages = [server.request(f"/events?topic={self.topic}&partition={partition}&max_events=100000") for partition in (0, 1)]
+    def stored(self, partitions=2):
+        pages = [server.request(f"/events?topic={self.topic}&partition={partition}&max_events=100000") for partition in range(partitions)]
         return [event["value"] for page in pages for event in page["events"]]
 
     def committed(self):
@@ -196,6 +204,38 @@ class ClientTest(unittest.TestCase):
             futures = [producer.send(n, key="k") for n in range(2000)]
         for values in [future.result().offset for future in futures], consumed.result(), streamed.result(), self.stored():
             self.assertEqual(values, list(range(2000)))
+
+    def test_keeps_the_order_of_each_partition_although_concurrent_requests_are_lost_and_delayed(self):
+        self.direct.request("PATCH", f"/topic/{self.topic}", {"partitions": 7})
+        faults, posts, delayed = random.Random(os.environ.get("OTTLA_SEED", "1")), itertools.count(1), queue.SimpleQueue()
+        buffered, five_in_flight = threading.Event(), threading.Barrier(5)
+
+        def replay(body):
+            server.open("POST", f"/events?topic={self.topic}", body).close()
+
+        def inject_fault(body):
+            buffered.wait()
+            if not body or (number := next(posts)) == 1:
+                return False
+            if number <= 6:
+                five_in_flight.wait(60)
+            if faults.randrange(3) == 0:
+                with suppress(queue.Empty):
+                    replay(delayed.get_nowait())
+            fault = faults.choice([replay, delayed.put, lambda body: None] + [None] * 7)
+            if fault:
+                fault(body)
+            return fault is not None
+
+        self.proxy.intercept = inject_fault
+        with self.ottla.producer(self.topic, batch_bytes=4000) as producer:
+            routes = ([{}, {"key": f"ключ-{n % 97}"}, {"key": b"\xff%d" % (n % 89)}, {"partition": n % 7}][n % 4] for n in range(4000))
+            futures = [producer.send(n, **route) for n, route in enumerate(routes)]
+            buffered.set()
+        while not delayed.empty():
+            replay(delayed.get())
+        self.assertFalse(five_in_flight.broken)
+        self.assertEqual(self.stored(partitions=7), sorted(range(4000), key=lambda n: futures[n].result().partition))
 
     def test_sends_a_batch_after_its_linger_when_it_is_full_or_at_a_flush(self):
         self.ottla.producer(self.topic, linger=0.1).send(0).result(60)

@@ -1,23 +1,33 @@
 """Publishing, with batching and retries."""
 
+import math
 import threading
 import time
 import uuid
-from collections import deque
 from collections.abc import Mapping
 from concurrent.futures import Future
+from contextlib import suppress
 from datetime import datetime
 from typing import Literal, Self
 
 from ._events import Headers, NewEvent, Receipt, event_fields, to_json
+from ._lanes import Lane, Lanes
 from ._transport import OttlaError, Transport, retry_delay
+
+_PARTITION_COUNT_MAX_AGE_SECONDS = 60
 
 
 class PendingEvent:
     """A serialized event that is buffered or in flight."""
 
     def __init__(self, event: NewEvent, id: str | None, trace: Mapping[str, str]) -> None:
-        self.json = to_json(event_fields(event, trace) | {"id": str(uuid.uuid4()) if id is None else id})
+        id = str(uuid.uuid4()) if id is None else id
+        self.json = to_json(event_fields(event, trace) | {"id": id})
+        self.number = 0
+        key = id if event.key is None else event.key
+        self.route: int | bytes = key if isinstance(key, bytes) else str(key).encode()
+        if isinstance(event.partition, int):
+            self.route = event.partition
         self.queued_at = time.monotonic()
         self.appended: Literal[False, "unknown"] = False
         self.future: Future[Receipt] = Future()
@@ -73,8 +83,8 @@ class Sender:
 class Producer:
     """Publishes events in batches. Created by `Ottla.producer`. Thread-safe. Leaving a `with` block flushes it.
 
-    Only one request is in flight at a time, which preserves the `send` order within each partition. The sender thread keeps the process
-    alive while events are buffered. Future callbacks run on that thread, and must not call `send` or `flush`.
+    It preserves the `send` order within each partition. With a backlog, up to five requests are in flight. The sender threads keep the
+    process alive while events are buffered. Future callbacks run on those threads, and must not call `send` or `flush`.
     """
 
     def __init__(self, transport: Transport, topic: str, linger: float, batch_bytes: int, buffer_bytes: int) -> None:
@@ -85,9 +95,12 @@ class Producer:
         self._batch_bytes = batch_bytes
         self._buffer_bytes = buffer_bytes
         self._changed = threading.Condition()  # Guards all fields below.
-        self._queue: deque[PendingEvent] = deque()
-        # Cumulative byte counts: events queued, events completed, and events to send without lingering.
-        self._queued_bytes = self._done_bytes = self._flush_bytes = 0
+        self._lanes: Lanes[PendingEvent] = Lanes()
+        self._sender_count = self._buffered_bytes = 0
+        # Cumulative event counts: events queued, and events to send without lingering.
+        self._queued_count = self._flush_count = 0
+        self._partition_count = 1
+        self._partition_count_expires_at = -math.inf
         self._failure: BaseException | None = None
 
     def __enter__(self) -> Self:
@@ -114,50 +127,88 @@ class Producer:
         )
         event = PendingEvent(content, id, self._transport.trace_context())
         with self._changed:
-            while (buffered := self._queued_bytes - self._done_bytes) and buffered + len(event.json) > self._buffer_bytes:
-                self._await_done(self._done_bytes + 1)
-            if not buffered:
-                threading.Thread(target=self._run, name="ottla-producer", daemon=False).start()
+            while self._buffered_bytes and self._buffered_bytes + len(event.json) > self._buffer_bytes:
+                self._end_linger(int(self._lanes.first_incomplete()) + 1)
+                self._changed.wait()
+            if not self._sender_count:
+                self._start_sender()
             event.queued_at = time.monotonic()
-            self._queue.append(event)
-            self._queued_bytes += len(event.json)
-            if self._is_due():
+            event.number = self._queued_count
+            self._queued_count += 1
+            self._buffered_bytes += len(event.json)
+            if self._lanes.add(event):
+                self._start_senders_for_lanes()
+            if self._lanes.waiting_bytes >= self._batch_bytes:
                 self._changed.notify_all()
         return event.future
 
     def flush(self) -> None:
         """Sends the buffered events immediately, and waits for their results. Raises the first error since the last flush."""
         with self._changed:
-            self._await_done(self._queued_bytes)
+            count = self._queued_count
+            self._end_linger(count)
+            self._changed.wait_for(lambda: self._lanes.first_incomplete() >= count)
             failure, self._failure = self._failure, None
         if failure:
             raise failure
 
-    def _await_done(self, total_bytes: int) -> None:
-        self._flush_bytes = max(self._flush_bytes, total_bytes)
-        self._changed.notify_all()
-        self._changed.wait_for(lambda: self._done_bytes >= total_bytes)
+    def _end_linger(self, count: int) -> None:
+        if count > self._flush_count:
+            self._flush_count = count
+            self._changed.notify_all()
 
-    def _is_due(self) -> bool:
-        return self._flush_bytes > self._done_bytes or self._queued_bytes - self._done_bytes >= self._batch_bytes
+    def _start_sender(self) -> None:
+        threading.Thread(target=self._run, name="ottla-producer", daemon=False).start()
+        self._sender_count += 1
+
+    def _start_senders_for_lanes(self) -> None:
+        with suppress(RuntimeError):  # No thread can start while the interpreter exits, but any sender serves any lane.
+            while self._sender_count < len(self._lanes.active()):
+                self._start_sender()
 
     def _run(self) -> None:
-        while True:
-            with self._changed:
-                self._changed.wait_for(self._is_due, self._queue[0].queued_at + self._linger - time.monotonic())
-                batch, size_bytes = [], 0
-                while self._queue and (size_bytes == 0 or size_bytes + len(self._queue[0].json) <= self._batch_bytes):
-                    batch.append(self._queue.popleft())
-                    size_bytes += len(batch[-1].json)
+        while lane := self._await_batch():
             try:
-                self._sender.deliver(batch)
+                self._sender.deliver(lane.in_flight)
             except Exception as unexpected:  # Complete every future, so that no caller blocks forever.
-                for future in (event.future for event in batch if not event.future.done()):
+                for future in (event.future for event in lane.in_flight if not event.future.done()):
                     future.set_exception(unexpected)
+            self._update_partition_count(lane.in_flight)
             with self._changed:
-                for event in batch:
+                for event in lane.in_flight:
                     self._failure = self._failure or event.future.exception()
-                self._done_bytes += size_bytes
+                    self._buffered_bytes -= len(event.json)
+                lane.in_flight = []
                 self._changed.notify_all()
-                if not self._queue:
-                    return
+
+    def _await_batch(self) -> Lane[PendingEvent] | None:
+        """Waits out the linger time, and then puts a batch in flight. Returns None if this sender must end."""
+        with self._changed:
+            while lane := self._lanes.next(self._partition_count if self._has_partition_count() else 1):
+                first = lane.waiting[0]
+                linger = first.queued_at + self._linger - time.monotonic()
+                if linger <= 0 or first.number < self._flush_count or self._lanes.waiting_bytes >= self._batch_bytes:
+                    self._lanes.begin_batch(lane, self._batch_bytes)
+                    self._start_senders_for_lanes()
+                    return lane
+                self._changed.wait(linger)
+            self._sender_count -= 1
+            return None
+
+    def _has_partition_count(self) -> bool:
+        return time.monotonic() < self._partition_count_expires_at
+
+    def _update_partition_count(self, batch: list[PendingEvent]) -> None:
+        """Fetches the count if a backlog needs it. A failure only limits the producer to one request in flight, until the count expires."""
+        receipts = [(event, event.future.result()) for event in batch if not event.future.exception()]
+        with self._changed:
+            if any(not receipt.repeated and self._lanes.is_misrouted(event, receipt.partition) for event, receipt in receipts):
+                self._partition_count_expires_at = -math.inf
+            if self._has_partition_count() or not self._lanes.has_backlog():
+                return
+        count = 1
+        with suppress(Exception):
+            count = len(self._transport.request("GET", self._transport.path("topic", self._topic))["partitions"])
+        with self._changed:
+            self._partition_count = count
+            self._partition_count_expires_at = time.monotonic() + _PARTITION_COUNT_MAX_AGE_SECONDS

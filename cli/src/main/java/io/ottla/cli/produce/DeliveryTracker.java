@@ -47,7 +47,7 @@ final class DeliveryTracker {
     if (e != null) {
       failed++;
       inDoubt |= e.appended().filter(OttlaException.Appended.UNKNOWN::equals).isPresent();
-      if (firstFailure == null) {
+      if (firstFailure == null || lineNumber < firstFailedLine) {
         firstFailure = e;
         firstFailedLine = lineNumber;
       }
@@ -82,7 +82,7 @@ final class DeliveryTracker {
     return firstFailedLine;
   }
 
-  /** Returns the first failure, or null if no event has failed. */
+  /** Returns the failure of the lowest line, or null if no event has failed. */
   synchronized @Nullable OttlaException firstFailure() {
     return firstFailure;
   }

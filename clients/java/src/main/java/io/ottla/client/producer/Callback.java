@@ -4,8 +4,8 @@ import io.ottla.client.OttlaException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Receives the result of a send. A callback must return quickly, because it delays the topic's next
- * request. Callbacks for different topics may run concurrently.
+ * Receives the result of a send. A callback must return quickly, because it delays the partition's
+ * next request. Callbacks for different partitions may run concurrently.
  */
 @FunctionalInterface
 public interface Callback {

@@ -2,6 +2,7 @@ package io.ottla.client.producer;
 
 import io.ottla.client.OttlaException;
 import io.ottla.client.OttlaException.Appended;
+import io.ottla.client.producer.TopicQueue.Lane;
 import io.ottla.client.wire.Request;
 import io.ottla.client.wire.Transactions;
 import io.ottla.client.wire.Transport;
@@ -23,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Records are appended to each partition without duplicates and in {@link #send} order, even
  * across retries. If a send fails, {@link OttlaException#appended()} indicates whether the record
- * may have been appended. Only one request per topic is in flight, so a leaderless partition delays
- * its entire topic.
+ * may have been appended. With a backlog, up to five requests per topic are in flight, but at most
+ * one per partition. A leaderless partition can delay its entire topic.
  *
  * <p>The producer uses daemon threads. If the JVM exits without {@link #close}, buffered records
  * may be lost, and a warning is printed to standard error.
@@ -167,11 +168,12 @@ public final class OttlaProducer implements AutoCloseable {
     TopicSender sender =
         senders.computeIfAbsent(
             topic, name -> new TopicSender(name, config, transport, executor::isShutdown));
-    List<PendingRecord> batch;
-    do {
-      batch = buffer.take(topic);
-      sender.deliver(batch);
-    } while (buffer.release(topic, batch));
+    for (Lane lane = buffer.take(topic, sender::currentPartitionCount);
+        lane != null;
+        lane = buffer.take(topic, sender::currentPartitionCount)) {
+      sender.deliver(lane.inFlight());
+      buffer.release(topic, lane);
+    }
   }
 
   /**

@@ -6,8 +6,8 @@ import io.ottla.client.wire.Utf8;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An encoded record whose send has not completed. Once it is buffered, only its topic's sender
- * thread modifies it.
+ * An encoded record whose send has not completed. Once it is buffered, it is modified under the
+ * buffer's lock while it waits, and then only by the thread that sends its batch.
  */
 final class PendingRecord {
   /** Estimated size of this object and of the event's partition field in the request. */
@@ -29,6 +29,12 @@ final class PendingRecord {
    * sender assigns none to a record with an id.
    */
   @Nullable Integer partition;
+
+  /** The position among the records of its topic, in the order of their sends. */
+  long number;
+
+  /** The partition by which its lane was chosen; see {@link TopicQueue}. */
+  int expectedPartition;
 
   boolean maybeAppended;
   boolean done;

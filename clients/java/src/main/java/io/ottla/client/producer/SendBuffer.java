@@ -3,36 +3,32 @@ package io.ottla.client.producer;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import io.ottla.client.OttlaException;
+import io.ottla.client.producer.TopicQueue.Lane;
 import java.time.Duration;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A memory-bounded buffer of unsent and in-flight records, with one queue per topic. A queue has
- * exactly one sender while it has incomplete records. Thread-safe; the monitor guards all state.
+ * A memory-bounded buffer of unsent and in-flight records, with one {@link TopicQueue} per topic. A
+ * topic has a sender for each lane with incomplete records, and any sender may serve any lane.
+ * Thread-safe; the monitor guards all state.
  */
 final class SendBuffer {
-  /**
-   * Maximum headers per batch; the server's limit is 100,000. The event count needs no limit of its
-   * own, because the request size bounds it.
-   */
-  private static final int MAX_HEADERS = 50_000;
-
-  /** The server's limit on events with ids per request. */
-  private static final int MAX_IDS = 20_000;
-
   private final ProducerConfig config;
   private final Consumer<String> startSender;
   private final Map<String, TopicQueue> queues = new HashMap<>();
+  private final Map<String, Integer> senderCounts = new HashMap<>();
+
+  /** The threads that have a batch in flight. */
+  private final Set<Thread> sendingThreads = new HashSet<>();
+
   private long usedBytes;
   private boolean closed;
 
@@ -41,14 +37,6 @@ final class SendBuffer {
    * positive.
    */
   private int waiters;
-
-  private static final class TopicQueue {
-    final Deque<PendingRecord> records = new ArrayDeque<>();
-    long sizeBytes;
-    long added;
-    long finished;
-    @Nullable Thread sender;
-  }
 
   SendBuffer(ProducerConfig config, Consumer<String> startSender) {
     this.config = config;
@@ -75,76 +63,86 @@ final class SendBuffer {
     if (closed) {
       throw OttlaException.of("closed", "The producer is closed.");
     }
-    TopicQueue queue = queues.computeIfAbsent(topic, name -> new TopicQueue());
-    if (queue.added == queue.finished) {
-      startSender.accept(topic);
+    TopicQueue queue = queues.computeIfAbsent(topic, name -> new TopicQueue(config.maxRequestSize));
+    if (!senderCounts.containsKey(topic)) {
+      addSender(topic);
     }
-    queue.records.add(record);
-    queue.added++;
-    queue.sizeBytes += bytes;
+    queue.add(record);
     usedBytes += bytes;
-    if (queue.sizeBytes >= config.maxRequestSize) {
+    addSendersForLanes(topic, queue);
+    if (queue.hasFullBatch()) {
       notifyAll();
     }
   }
 
-  /**
-   * Waits out the linger time, and then removes and returns the topic's next batch. Either no
-   * record in a batch has an id or all have distinct ids, because the server does not accept ids
-   * together with a sequence number, and identifies a rejected record by its id.
-   */
-  synchronized List<PendingRecord> take(String topic) {
-    TopicQueue queue = queues.get(topic);
-    queue.sender = Thread.currentThread();
-    PendingRecord first = queue.records.element();
+  private void addSender(String topic) {
+    startSender.accept(topic);
+    senderCounts.merge(topic, 1, Integer::sum);
+  }
+
+  private void addSendersForLanes(String topic, TopicQueue queue) {
     try {
-      await(
-          () -> closed || waiters > 0 || queue.sizeBytes >= config.maxRequestSize,
-          first.createdNanos + NANOSECONDS.convert(config.linger));
-    } catch (InterruptedException e) {
-      // The producer is aborting, which the sender checks next.
-    }
-    List<PendingRecord> batch = new ArrayList<>();
-    Set<String> ids = new HashSet<>();
-    int bytes = 0;
-    int headerCount = 0;
-    while (!queue.records.isEmpty()) {
-      PendingRecord next = queue.records.element();
-      bytes += next.sizeBytes();
-      headerCount += next.headerCount;
-      boolean compatible =
-          next.id == null ? first.id == null : first.id != null && ids.add(next.id);
-      boolean fits =
-          bytes <= config.maxRequestSize && headerCount <= MAX_HEADERS && ids.size() <= MAX_IDS;
-      if (!batch.isEmpty() && !(compatible && fits)) {
-        break;
+      while (senderCounts.getOrDefault(topic, 0) < queue.activeLaneCount()) {
+        addSender(topic);
       }
-      batch.add(queue.records.remove());
-      queue.sizeBytes -= next.sizeBytes();
+    } catch (RejectedExecutionException e) {
+      // The producer is aborting. The remaining senders fail the records of all lanes.
     }
-    return batch;
   }
 
   /**
-   * Releases the memory of a completed batch. Returns true if the sender must take another batch.
+   * Waits out the linger time, and then puts a batch of the topic in flight.
+   *
+   * @param partitionCount returns the topic's partition count, or 1 if it is unknown
+   * @return the batch's lane, or null if the sender must end
    */
-  synchronized boolean release(String topic, List<PendingRecord> batch) {
+  synchronized @Nullable Lane take(String topic, IntSupplier partitionCount) {
     TopicQueue queue = queues.get(topic);
-    queue.sender = null;
-    queue.finished += batch.size();
-    usedBytes -= batch.stream().mapToLong(PendingRecord::sizeBytes).sum();
+    for (Lane lane = queue.nextLane(); lane != null; lane = queue.nextLane()) {
+      long ageNanos = System.nanoTime() - lane.firstWaiting().createdNanos;
+      long lingerNanos = NANOSECONDS.convert(config.linger) - ageNanos;
+      int count = partitionCount.getAsInt();
+      if (lingerNanos > 0 && !closed && waiters == 0 && !queue.hasFullBatch()) {
+        awaitChange(lingerNanos);
+      } else if (queue.mustDrain(count)) {
+        awaitChange(Long.MAX_VALUE);
+      } else if (queue.reroute(count)) {
+        addSendersForLanes(topic, queue);
+        notifyAll();
+      } else {
+        queue.beginBatch(lane);
+        sendingThreads.add(Thread.currentThread());
+        return lane;
+      }
+    }
+    senderCounts.computeIfPresent(topic, (name, count) -> count == 1 ? null : count - 1);
+    return null;
+  }
+
+  private void awaitChange(long timeoutNanos) {
+    try {
+      NANOSECONDS.timedWait(this, timeoutNanos);
+    } catch (InterruptedException e) {
+      // The producer is closed and aborting, which the sender checks before each request.
+    }
+  }
+
+  /** Releases the memory of a lane's completed batch. */
+  synchronized void release(String topic, Lane lane) {
+    usedBytes -= lane.inFlight().stream().mapToLong(PendingRecord::sizeBytes).sum();
+    queues.get(topic).endBatch(lane);
+    sendingThreads.remove(Thread.currentThread());
     notifyAll();
-    return !queue.records.isEmpty();
   }
 
   /** Blocks until all previously added records have completed or the timeout expires. */
   synchronized void flush(Duration timeout) throws InterruptedException {
     Map<TopicQueue, Long> flushTargets = new HashMap<>();
-    queues.values().forEach(queue -> flushTargets.put(queue, queue.added));
+    queues.values().forEach(queue -> flushTargets.put(queue, queue.addedCount()));
     awaitWithoutLinger(
         () ->
-            flushTargets.keySet().stream()
-                .allMatch(queue -> queue.finished >= flushTargets.get(queue)),
+            flushTargets.entrySet().stream()
+                .allMatch(target -> target.getKey().hasCompleted(target.getValue())),
         timeout);
   }
 
@@ -168,7 +166,7 @@ final class SendBuffer {
 
   /** Returns whether the caller is on a sender thread, as callbacks are. */
   synchronized boolean isSenderThread() {
-    return queues.values().stream().anyMatch(queue -> Thread.currentThread().equals(queue.sender));
+    return sendingThreads.contains(Thread.currentThread());
   }
 
   /**
@@ -177,9 +175,7 @@ final class SendBuffer {
    */
   synchronized long countAbandoned(Duration grace) throws InterruptedException {
     await(() -> closed || usedBytes == 0, System.nanoTime() + grace.toNanos());
-    return closed
-        ? 0
-        : queues.values().stream().mapToLong(queue -> queue.added - queue.finished).sum();
+    return closed ? 0 : queues.values().stream().mapToLong(TopicQueue::incompleteCount).sum();
   }
 
   synchronized void close() {

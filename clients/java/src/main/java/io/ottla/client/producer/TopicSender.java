@@ -18,6 +18,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
@@ -25,8 +27,8 @@ import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the batches of one topic, with retries. Each batch completes before the next starts, which
- * preserves order. Not thread-safe.
+ * Sends the batches of one topic, with retries. Thread-safe; {@link TopicQueue} determines which
+ * batches may be sent concurrently.
  *
  * <p>Records with ids are always safe to retry. Other records are sent with a sequence number, and
  * their request must be resent byte for byte while any unacknowledged record in it may have been
@@ -47,18 +49,21 @@ final class TopicSender {
   private final Backoff backoff;
 
   // Cached topic metadata. A partition count of 0 forces a refresh.
-  private String cluster = "";
-  private int partitionCount;
-  private long lastRefreshNanos;
+  private volatile String cluster = "";
+  private volatile int partitionCount;
+  private volatile long lastRefreshNanos;
 
-  private @Nullable Long producerId;
-  private long sequence;
+  /** Concurrent batches may each register an id. Any of them serves for later batches. */
+  private volatile @Nullable Long producerId;
+
+  private final AtomicLong sequence = new AtomicLong();
 
   /**
    * Used in place of the hash for records with neither key nor id. Incremented for each new
    * request.
    */
-  private int roundRobinCounter = ThreadLocalRandom.current().nextInt();
+  private final AtomicInteger roundRobinCounter =
+      new AtomicInteger(ThreadLocalRandom.current().nextInt());
 
   TopicSender(String topic, ProducerConfig config, Transport transport, BooleanSupplier aborted) {
     this.topic = topic;
@@ -66,6 +71,15 @@ final class TopicSender {
     this.transport = transport;
     this.aborted = aborted;
     this.backoff = new Backoff(config.retryBackoff, config.retryBackoff.multipliedBy(10));
+  }
+
+  /** Returns the topic's partition count, or 1 if the next batch has to fetch it. */
+  int currentPartitionCount() {
+    return Math.max(1, cachedPartitionCount());
+  }
+
+  private int cachedPartitionCount() {
+    return System.nanoTime() - lastRefreshNanos > METADATA_MAX_AGE_NANOS ? 0 : partitionCount;
   }
 
   /** Blocks until every record has been appended or has failed. */
@@ -171,26 +185,29 @@ final class TopicSender {
     }
 
     private void choosePartitions() {
-      if (partitionCount == 0
-          || System.nanoTime() - lastRefreshNanos > METADATA_MAX_AGE_NANOS
+      int cachedCount = cachedPartitionCount();
+      int count = cachedCount;
+      if (count == 0
           || incomplete().stream()
-              .anyMatch(record -> record.partition != null && record.partition >= partitionCount)) {
+              .anyMatch(record -> record.partition != null && record.partition >= cachedCount)) {
         Fields metadata = send(Request.get("topic", topic).query("cluster", config.cluster));
-        producerId = metadata.text("cluster").equals(cluster) ? producerId : null;
-        cluster = metadata.text("cluster");
-        partitionCount = metadata.objects("partitions").size();
+        if (!metadata.text("cluster").equals(cluster)) {
+          producerId = null;
+          cluster = metadata.text("cluster");
+        }
+        count = metadata.objects("partitions").size();
+        partitionCount = count;
         lastRefreshNanos = System.nanoTime();
       }
-      roundRobinCounter++;
+      int roundRobin = roundRobinCounter.incrementAndGet();
       for (PendingRecord record : incomplete()) {
         if (record.partition == null && hasIds) {
           continue;
         }
         if (record.partition == null) {
           record.partition =
-              Murmur2.partition(
-                  record.hash == null ? roundRobinCounter : record.hash, partitionCount);
-        } else if (record.partition < 0 || record.partition >= partitionCount) {
+              Murmur2.partition(record.hash == null ? roundRobin : record.hash, count);
+        } else if (record.partition < 0 || record.partition >= count) {
           String message = "Topic " + topic + " has no partition " + record.partition + ".";
           record.fail(OttlaException.of("partition_out_of_range", message));
         }
@@ -206,12 +223,14 @@ final class TopicSender {
         envelope.put("results", "partitions");
       }
       if (sequenced) {
-        if (producerId == null) {
+        Long id = producerId;
+        if (id == null) {
           Request register = Request.post("producer").field("name", config.clientId);
-          producerId = send(register.field("cluster", cluster)).number("producer_id");
+          id = send(register.field("cluster", cluster)).number("producer_id");
+          producerId = id;
         }
-        envelope.put("producer_id", producerId);
-        envelope.put("sequence", ++sequence);
+        envelope.put("producer_id", id);
+        envelope.put("sequence", sequence.incrementAndGet());
       }
       return EventJson.buildRequest(envelope, records, config.compression);
     }
@@ -258,10 +277,11 @@ final class TopicSender {
 
     /** Returns whether the server chose another partition than the cached count selects. */
     private boolean isPartitionCountOutdated(PendingRecord record, int chosenPartition) {
+      int count = partitionCount;
       return record.partition == null
           && record.hash != null
-          && partitionCount > 0
-          && Murmur2.partition(record.hash, partitionCount) != chosenPartition;
+          && count > 0
+          && Murmur2.partition(record.hash, count) != chosenPartition;
     }
 
     private void handleRequestFailure(OttlaException failure) {

@@ -1,0 +1,117 @@
+"""The division of a producer's events among concurrent requests."""
+
+import math
+import struct
+from collections import deque
+from typing import Generic, Protocol, TypeVar
+
+_MAX_LANES = 5
+
+# The backlog that is worth several requests.
+_SPLIT_BYTES = 64 << 10
+
+
+class Routed(Protocol):
+    json: bytes
+    #: The position among the producer's events, in the order of their sends.
+    number: int
+    #: What determines the partition: its number, or the key or id that the server hashes.
+    route: int | bytes
+
+
+_E = TypeVar("_E", bound=Routed)
+
+
+class Lane(Generic[_E]):
+    """The events of some partitions."""
+
+    def __init__(self) -> None:
+        self.waiting: deque[_E] = deque()
+        self.in_flight: list[_E] = []
+
+
+class Lanes(Generic[_E]):
+    """The incomplete events of a producer, in FIFO queues called lanes. Not thread-safe.
+
+    Invariant: a lane has at most one batch in flight, and all events of a partition are in the same lane. Requests may therefore be lost,
+    retried and reordered without changing the order within a partition. Events change lanes only while nothing is in flight. One lane
+    holds all events unless there is a backlog, so that a low rate needs few requests.
+    """
+
+    def __init__(self) -> None:
+        self._lanes: list[Lane[_E]] = [Lane() for _ in range(_MAX_LANES)]
+        self._split_count = 1  # The partition count by which events are assigned to lanes; 1 puts all into the first.
+        self.waiting_bytes = 0
+
+    def has_backlog(self) -> bool:
+        return self.waiting_bytes >= _SPLIT_BYTES
+
+    def active(self) -> list[Lane[_E]]:
+        """Returns the lanes with incomplete events."""
+        return [lane for lane in self._lanes if lane.in_flight or lane.waiting]
+
+    def first_incomplete(self) -> float:
+        """Returns the number of the oldest incomplete event, or infinity."""
+        return min((lane.in_flight[0].number if lane.in_flight else lane.waiting[0].number for lane in self.active()), default=math.inf)
+
+    def add(self, event: _E) -> bool:
+        """Adds an event, and returns whether it is the only one that waits in its lane."""
+        self.waiting_bytes += len(event.json)
+        waiting = self._lane_of(event).waiting
+        waiting.append(event)
+        return len(waiting) == 1
+
+    def _lane_of(self, event: _E) -> Lane[_E]:
+        return self._lanes[_partition_of(event.route, self._split_count) % _MAX_LANES if self._split_count > 1 else 0]
+
+    def is_misrouted(self, event: _E, partition: int) -> bool:
+        """Returns whether the server has stored an event in another partition than its lane assumes."""
+        return self._split_count > 1 and _partition_of(event.route, self._split_count) != partition
+
+    def next(self, partition_count: int) -> Lane[_E] | None:
+        """Returns the lane with the oldest event that may be sent now.
+
+        If nothing is in flight, first splits or merges the lanes to suit the backlog. Otherwise, no lane may send while they are based on
+        an outdated count. `partition_count` is 1 if the count is unknown.
+        """
+        if not any(lane.in_flight for lane in self._lanes):
+            self._reroute(partition_count if self.has_backlog() else 1)
+        elif self._split_count != partition_count:
+            return None
+        ready = [lane for lane in self.active() if not lane.in_flight]
+        return min(ready, key=lambda lane: lane.waiting[0].number) if ready else None
+
+    def _reroute(self, split_count: int) -> None:
+        if split_count != self._split_count:
+            events = sorted((event for lane in self._lanes for event in lane.waiting), key=lambda event: event.number)
+            self._split_count = split_count
+            for lane in self._lanes:
+                lane.waiting.clear()
+            for event in events:
+                self._lane_of(event).waiting.append(event)
+
+    def begin_batch(self, lane: Lane[_E], max_bytes: int) -> None:
+        """Puts a lane's next batch in flight. It has at least one event."""
+        size_bytes = 0
+        while lane.waiting and (size_bytes == 0 or size_bytes + len(lane.waiting[0].json) <= max_bytes):
+            lane.in_flight.append(lane.waiting.popleft())
+            size_bytes += len(lane.in_flight[-1].json)
+        self.waiting_bytes -= size_bytes
+
+
+def _partition_of(route: int | bytes, partition_count: int) -> int:
+    return route if isinstance(route, int) else (_murmur2(route) & 0x7FFFFFFF) % partition_count
+
+
+def _murmur2(data: bytes) -> int:
+    """Computes Austin Appleby's 32-bit MurmurHash2, with the seed of Kafka's clients."""
+    m, mask = 0x5BD1E995, 0xFFFFFFFF
+    words, tail_bytes = divmod(len(data), 4)
+    result = 0x9747B28C ^ len(data)
+    for word in struct.unpack_from(f"<{words}I", data):
+        k = word * m & mask
+        result = (result * m ^ (k ^ k >> 24) * m) & mask
+    if tail_bytes:
+        result = (result ^ int.from_bytes(data[-tail_bytes:], "little")) * m & mask
+    result = (result ^ result >> 13) * m & mask
+    return result ^ result >> 15
