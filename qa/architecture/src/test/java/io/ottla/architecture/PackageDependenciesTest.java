@@ -305,9 +305,11 @@ class PackageDependenciesTest {
     "com.google.re2j, content.schema service",
     "com.networknt, content.schema",
     "com.nimbusds, security",
+    "com.rabbitmq, benchmarks",
     "com.squareup, content.schema",
     "dev.cel, content.filter",
     "io.github.bucket4j, security",
+    "io.nats, benchmarks",
     "io.prometheus, http",
     "net.jpountz, storage.record",
     "net.logstash, server",
@@ -315,6 +317,7 @@ class PackageDependenciesTest {
     "org.apache.kafka, kafka benchmarks torture",
     "org.apache.ratis, replication",
     "org.pcollections, state.metadata state.schema",
+    "org.postgresql, benchmarks",
     "org.eclipse.jetty, http.wire http.proxy http.server",
     "org.slf4j, platform.concurrent platform.time security storage.bucket storage.catalog"
         + " storage.log storage.record storage.segment replication state.datagroup cluster"

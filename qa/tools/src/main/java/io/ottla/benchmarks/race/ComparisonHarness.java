@@ -18,7 +18,8 @@ final class ComparisonHarness {
   /** How a load reaches the servers. Each protocol has its own code for the JVM to compile. */
   enum Protocol {
     KAFKA,
-    HTTP
+    HTTP,
+    JOBS
   }
 
   /** Measures a workload for about the given time. */

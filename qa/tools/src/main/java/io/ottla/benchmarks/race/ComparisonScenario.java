@@ -5,7 +5,7 @@ import java.io.IOException;
 /** A workload and its measurements. Implementations are immutable. */
 interface ComparisonScenario {
   default boolean appliesTo(Entrant entrant) {
-    return true;
+    return entrant.speaksKafka();
   }
 
   /** Runs the warm-up and all rounds, and saves their metrics with the harness. */

@@ -1,5 +1,6 @@
 package io.ottla.benchmarks.race;
 
+import java.util.List;
 import java.util.Locale;
 
 /**
@@ -13,7 +14,13 @@ enum Entrant {
   /** Three Kafka brokers with {@code log.flush.interval.messages=1}. */
   KAFKA_FSYNC("Kafka with fsync"),
   /** One Ottla process that contains three brokers. */
-  OTTLA_SINGLE("Ottla, one process");
+  OTTLA_SINGLE("Ottla, one process"),
+  /** A primary and two standbys, of which one must fsync each commit. */
+  POSTGRES("PostgreSQL"),
+  /** Three nodes with quorum queues and publisher confirms. */
+  RABBITMQ("RabbitMQ"),
+  /** Three JetStream servers with {@code sync_interval: always}. */
+  NATS("NATS with fsync");
 
   private final String title;
 
@@ -28,6 +35,24 @@ enum Entrant {
 
   boolean isKafka() {
     return this == KAFKA || this == KAFKA_FSYNC;
+  }
+
+  boolean isOttla() {
+    return this == OTTLA || this == OTTLA_SINGLE;
+  }
+
+  boolean speaksKafka() {
+    return isKafka() || isOttla();
+  }
+
+  /** Returns the command that prints the version of an installed server; empty for the others. */
+  List<String> versionCommand() {
+    return switch (this) {
+      case POSTGRES -> List.of("postgres", "--version");
+      case RABBITMQ -> List.of("rabbitmqctl", "version");
+      case NATS -> List.of("nats-server", "--version");
+      case KAFKA, KAFKA_FSYNC, OTTLA, OTTLA_SINGLE -> List.of();
+    };
   }
 
   int nodes() {

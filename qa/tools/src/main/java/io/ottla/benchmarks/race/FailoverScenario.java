@@ -22,7 +22,7 @@ record FailoverScenario(Fault fault, boolean loaded) implements ComparisonScenar
 
   @Override
   public boolean appliesTo(Entrant entrant) {
-    return entrant.nodes() > 1;
+    return entrant.speaksKafka() && entrant.nodes() > 1;
   }
 
   @Override

@@ -21,7 +21,7 @@ record HttpScenario() implements ComparisonScenario {
 
   @Override
   public boolean appliesTo(Entrant entrant) {
-    return !entrant.isKafka();
+    return entrant.isOttla();
   }
 
   @Override

@@ -9,6 +9,11 @@ import java.util.Map;
 /** Measures servers that have at least one topic, and no clients. */
 record IdleScenario() implements ComparisonScenario {
   @Override
+  public boolean appliesTo(Entrant entrant) {
+    return true;
+  }
+
+  @Override
   public void run(ComparisonHarness harness) throws IOException, InterruptedException {
     SystemUnderTest system = harness.system();
     ProducerScenario.ensureTopic(system, SystemUnderTest.BROKERS);

@@ -8,6 +8,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -27,10 +30,14 @@ import picocli.CommandLine.Spec;
     name = "race",
     hidden = true, // qa/benchmarks/race downloads Kafka first
     description =
-        "Compares three Ottla nodes with three Kafka brokers. Takes about 20 minutes by default,"
-            + " and requires Linux.")
+        "Compares three Ottla nodes with Kafka and other systems. Takes about 20 minutes by"
+            + " default, and requires Linux.")
 public final class KafkaComparisonBench implements Callable<Integer> {
   private static final String RESULTS_FILE = "results.tsv";
+  private static final Pattern VERSION = Pattern.compile("\\d+(\\.\\d+)+");
+
+  /** The clients of PostgreSQL, RabbitMQ and NATS, which only the measuring copy loads. */
+  private static final String CLIENT_JARS = "qa/tools/target/race-clients/*";
 
   /** Gives {@code ip netns} a private directory, and then runs the remaining arguments. */
   private static final String NAMESPACE_SETUP =
@@ -54,9 +61,11 @@ public final class KafkaComparisonBench implements Callable<Integer> {
       paramLabel = "<name>",
       split = ",",
       description =
-          "Systems to measure, in order: kafka, ottla, kafka-fsync (log.flush.interval.messages=1)"
-              + " or ottla-single (one process). Default: all.")
-  private List<Entrant> entrants = List.of(Entrant.values());
+          "Systems to measure, in order. Default: kafka, ottla, kafka-fsync"
+              + " (log.flush.interval.messages=1) and ottla-single (one process). The others are"
+              + " postgres, rabbitmq and nats, whose programs must be on the PATH.")
+  private List<Entrant> entrants =
+      Stream.of(Entrant.values()).filter(Entrant::speaksKafka).toList();
 
   @Mixin private RaceOptions options;
 
@@ -70,7 +79,7 @@ public final class KafkaComparisonBench implements Callable<Integer> {
       names = "--update-docs",
       description =
           "Replace the table and the chart of docs/performance.md. Requires the standard scenarios"
-              + " of all entrants.")
+              + " of the default entrants.")
   private boolean updateDocs;
 
   /** Set in the copy that measures one entrant: the entrant, and the directory of the run. */
@@ -110,10 +119,11 @@ public final class KafkaComparisonBench implements Callable<Integer> {
     // Builds Ottla if necessary, which may need the network.
     Commands.run(List.of(options.launcher.toAbsolutePath().toString(), "serve", "--help"));
     Commands.run(List.of("bash", "-c", "hash unshare ip nft tc ping python3"));
+    String description = options.describeRun() + describeVersions();
     Path parent = Files.createDirectories(Path.of("ottla-data").toAbsolutePath());
     Path directory = Files.createTempDirectory(parent, "race-");
     Path file = directory.resolve(RESULTS_FILE);
-    Results.create(file, options.describeRun());
+    Results.create(file, description);
     System.err.println("writing results to " + file);
     for (Entrant entrant : entrants) {
       Process process = new ProcessBuilder(measureCommand(entrant, directory)).inheritIO().start();
@@ -140,7 +150,7 @@ public final class KafkaComparisonBench implements Callable<Integer> {
     command.addAll(List.of("sh", "-c", NAMESPACE_SETUP, "sh"));
     JavaProgram self =
         new JavaProgram(
-            System.getProperty("java.class.path"),
+            System.getProperty("java.class.path") + ":" + RaceOptions.HOME.resolve(CLIENT_JARS),
             spec.root().userObject().getClass().getName(),
             List.of(
                 "-Xms512m",
@@ -151,6 +161,32 @@ public final class KafkaComparisonBench implements Callable<Integer> {
     command.addAll(self.command(spec.root().commandLine().getParseResult().originalArgs()));
     command.addAll(List.of("--measure", entrant + "=" + directory));
     return command;
+  }
+
+  private SystemUnderTest newSystem(Entrant entrant, MachineNetwork network, Path directory) {
+    return switch (entrant) {
+      case KAFKA, KAFKA_FSYNC -> new KafkaBrokers(entrant, network, directory, options);
+      case OTTLA, OTTLA_SINGLE -> new OttlaNodes(entrant, network, directory, options.launcher);
+      case POSTGRES -> new PostgresNodes(network, directory);
+      case RABBITMQ -> new RabbitNodes(network, directory);
+      case NATS -> new NatsNodes(network, directory);
+    };
+  }
+
+  /** Names the versions of the installed servers. Throws if one is missing. */
+  private String describeVersions() throws IOException, InterruptedException {
+    StringBuilder text = new StringBuilder();
+    for (Entrant entrant : entrants) {
+      if (!entrant.versionCommand().isEmpty()) {
+        String output = Commands.run(entrant.versionCommand());
+        Matcher version = VERSION.matcher(output.strip().lines().toList().getLast());
+        if (!version.find()) {
+          throw new IOException(entrant.versionCommand() + " printed no version: " + output);
+        }
+        text.append(" %s: version %s.".formatted(entrant.title(), version.group()));
+      }
+    }
+    return text.toString();
   }
 
   /** Returns whether all scenarios succeeded. A failed scenario does not stop the others. */
@@ -164,10 +200,7 @@ public final class KafkaComparisonBench implements Callable<Integer> {
     Path own = Files.createDirectories(directory.resolve(entrant.toString()));
     boolean succeeded = true;
     try (MachineNetwork network = MachineNetwork.create(entrant.nodes());
-        SystemUnderTest system =
-            entrant.isKafka()
-                ? new KafkaBrokers(entrant, network, own, options)
-                : new OttlaNodes(entrant, network, own, options.launcher)) {
+        SystemUnderTest system = newSystem(entrant, network, own)) {
       system.start();
       ComparisonHarness harness =
           new ComparisonHarness(system, options, directory.resolve(RESULTS_FILE));

@@ -17,6 +17,7 @@ enum Metric {
   ROUND_TRIP("round trip between nodes, ms"),
   RELAY_CPU("delay relay CPU, % of a core"),
   GROUP_JOIN("time to join the group, ms"),
+  FIRST_WRITE("time from the start until a write, ms"),
   KAFKA_OUTAGE("time until a Kafka write, ms"),
   HTTP_OUTAGE("time until an HTTP write, ms");
 

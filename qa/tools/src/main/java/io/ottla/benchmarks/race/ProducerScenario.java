@@ -5,7 +5,6 @@ import io.ottla.benchmarks.race.ProducerLoad.Client;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Set;
 
 /**
  * Measures one producer, and what it costs the servers. The producer runs without a pause through
@@ -27,13 +26,19 @@ record ProducerScenario(ProducerLoad load, int partitions, boolean firstMinute)
   static String ensureTopic(SystemUnderTest system, int partitions)
       throws IOException, InterruptedException {
     String topic = "records-" + partitions;
-    system.topics().ensureExists(topic, partitions);
+    system.ensureTopic(topic, partitions);
     return topic;
   }
 
   @Override
   public boolean appliesTo(Entrant entrant) {
-    return load.client() != Client.OTTLA || !entrant.isKafka();
+    if (!entrant.speaksKafka()) {
+      // These systems use their own clients, and have neither partitions nor compression.
+      return load.client() == Client.KAFKA
+          && partitions == SystemUnderTest.BROKERS
+          && load.valueBytes() != ProducerLoad.JSON_LINES;
+    }
+    return load.client() != Client.OTTLA || entrant.isOttla();
   }
 
   @Override
@@ -41,7 +46,7 @@ record ProducerScenario(ProducerLoad load, int partitions, boolean firstMinute)
     SystemUnderTest system = harness.system();
     String topic = ensureTopic(system, partitions);
     double bytesBefore = system.device().bytesWritten();
-    long recordsBefore = system.topics().recordCount(topic);
+    long recordsBefore = system.recordCount(topic);
     RunningProducer producer = RunningProducer.start(harness, topic, load);
     try (producer) {
       if (firstMinute) {
@@ -54,12 +59,12 @@ record ProducerScenario(ProducerLoad load, int partitions, boolean firstMinute)
     }
     double bytes = system.device().bytesWritten() - bytesBefore;
     // Transaction markers have offsets too, so there may be more offsets than records.
-    long stored = system.topics().recordCount(topic) - recordsBefore;
+    long stored = system.recordCount(topic) - recordsBefore;
     if (stored < producer.acknowledged()) {
       throw new IOException(
           producer.acknowledged() + " records were acknowledged, but only " + stored + " stored");
     }
-    double leaderNodes = Set.copyOf(system.topics().leaderHosts(topic)).size();
+    double leaderNodes = system.leaderNodeCount(topic);
     harness.save(
         Map.of(
             Metric.DEVICE_PER_RECORD,

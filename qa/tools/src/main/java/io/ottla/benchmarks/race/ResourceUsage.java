@@ -5,14 +5,17 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
- * The counters of the server processes at one instant, as described in proc(5). Immutable.
+ * The counters of the server processes and their descendants at one instant, as described in
+ * proc(5). Immutable.
  *
  * @param nanos when they were read, by {@link System#nanoTime}
  * @param clientCpu CPU time of this process, which generates the load
@@ -26,25 +29,31 @@ record ResourceUsage(
     long residentKibibytes) {
   private static final Pattern SWITCHES = Pattern.compile("ctxt_switches:\\s+(\\d+)");
   private static final Pattern RESIDENT = Pattern.compile("VmRSS:\\s+(\\d+)");
+  private static final Pattern PROPORTIONAL = Pattern.compile("(?m)^Pss:\\s+(\\d+)");
 
   static ResourceUsage read(List<ProcessHandle> servers) throws IOException {
     Map<String, Long> switches = new HashMap<>();
     long residentKibibytes = 0;
+    Duration cpu = Duration.ZERO;
     for (ProcessHandle server : servers) {
-      Path process = Path.of("/proc", Long.toString(server.pid()));
-      residentKibibytes += sumStatusFields(process, RESIDENT);
-      try (DirectoryStream<Path> threads = Files.newDirectoryStream(process.resolve("task"))) {
-        for (Path thread : threads) {
-          try {
-            switches.put(thread.getFileName().toString(), sumStatusFields(thread, SWITCHES));
-          } catch (IOException e) {
-            // The thread has exited.
+      List<ProcessHandle> family = Stream.concat(Stream.of(server), server.descendants()).toList();
+      for (ProcessHandle member : family) {
+        Path process = Path.of("/proc", Long.toString(member.pid()));
+        try {
+          cpu = cpu.plus(cpuTimeWithEndedChildren(process));
+          // The processes of PostgreSQL share their buffers, which must count only once.
+          residentKibibytes +=
+              family.size() == 1
+                  ? sumFields(process.resolve("status"), RESIDENT)
+                  : sumFields(process.resolve("smaps_rollup"), PROPORTIONAL);
+          readSwitches(process, switches);
+        } catch (IOException e) {
+          if (member.equals(server) || member.isAlive()) {
+            throw e;
           }
         }
       }
     }
-    Duration cpu =
-        servers.stream().map(ResourceUsage::cpuTime).reduce(Duration.ZERO, Duration::plus);
     return new ResourceUsage(
         System.nanoTime(),
         cpu,
@@ -53,13 +62,34 @@ record ResourceUsage(
         residentKibibytes);
   }
 
+  private static void readSwitches(Path process, Map<String, Long> switches) throws IOException {
+    try (DirectoryStream<Path> threads = Files.newDirectoryStream(process.resolve("task"))) {
+      for (Path thread : threads) {
+        try {
+          switches.put(
+              thread.getFileName().toString(), sumFields(thread.resolve("status"), SWITCHES));
+        } catch (IOException e) {
+          // The thread has exited.
+        }
+      }
+    }
+  }
+
+  /** Sums the fields utime, stime, cutime and cstime, which count hundredths of a second. */
+  private static Duration cpuTimeWithEndedChildren(Path process) throws IOException {
+    String stat = Files.readString(process.resolve("stat"));
+    String[] afterName = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
+    return Duration.ofMillis(
+        10 * Arrays.stream(afterName, 11, 15).mapToLong(Long::parseLong).sum());
+  }
+
   static Duration cpuTime(ProcessHandle process) {
     return process.info().totalCpuDuration().orElseThrow();
   }
 
-  private static long sumStatusFields(Path directory, Pattern field) throws IOException {
+  private static long sumFields(Path file, Pattern field) throws IOException {
     return field
-        .matcher(Files.readString(directory.resolve("status")))
+        .matcher(Files.readString(file))
         .results()
         .mapToLong(match -> Long.parseLong(match.group(1)))
         .sum();

@@ -7,7 +7,7 @@ import java.util.Map;
 record RestartScenario() implements ComparisonScenario {
   @Override
   public boolean appliesTo(Entrant entrant) {
-    return entrant.nodes() > 1;
+    return entrant.speaksKafka() && entrant.nodes() > 1;
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.ottla.benchmarks.race;
 
-import io.ottla.benchmarks.race.ProducerLoad.Client;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -30,14 +29,9 @@ final class RunningProducer implements AutoCloseable {
   private RunningProducer() {}
 
   static RunningProducer start(ComparisonHarness harness, String topic, ProducerLoad load)
-      throws IOException {
+      throws IOException, InterruptedException {
     List<byte[]> values = load.values();
-    SystemUnderTest system = harness.system();
-    RecordSender sender =
-        load.client() == Client.OTTLA
-            ? RecordSender.ofOttla(system.url(1), topic, load)
-            : KafkaSender.open(
-                system.bootstrapServers(), topic, load, harness.options().producerSettings);
+    RecordSender sender = harness.system().openSender(topic, load, harness.options());
     RunningProducer producer = new RunningProducer();
     producer.thread.execute(() -> producer.sendUntilClosed(sender, values, load.perSecond()));
     return producer;

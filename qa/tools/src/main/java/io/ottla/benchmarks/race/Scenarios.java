@@ -1,11 +1,13 @@
 package io.ottla.benchmarks.race;
 
 import io.ottla.benchmarks.race.FailoverScenario.Fault;
+import io.ottla.benchmarks.race.JobScenario.Kind;
 import io.ottla.benchmarks.race.ProducerLoad.Client;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /** All scenarios, and named sets of them. Iterates over the names, for the help. Immutable. */
@@ -18,6 +20,14 @@ final class Scenarios implements Iterable<String> {
   static final String DELAYED_FULL_SPEED = "delay-produce-200";
   static final String DELAYED_MEDIUM_RATE = "delay-rate-2000";
   static final String HTTP = "http";
+  static final String JOBS = "jobs-16";
+
+  private static final String FIRST_WRITE = "first-write";
+  private static final String FIRST_MINUTE_JOBS = "first-minute-jobs";
+
+  /** The scenarios that need new servers. Only {@link #FIRST_WRITE} may precede the others. */
+  private static final Set<String> ON_NEW_SERVERS =
+      Set.of(FIRST_WRITE, FIRST_MINUTE, FIRST_MINUTE_JOBS);
 
   private final Map<String, ComparisonScenario> scenarios = new LinkedHashMap<>();
   private final Map<String, List<String>> sets = new LinkedHashMap<>();
@@ -57,13 +67,25 @@ final class Scenarios implements Iterable<String> {
     scenarios.put("end-to-end", new EndToEndScenario());
     scenarios.put("consume", new ConsumeScenario());
     scenarios.put("share", new ShareGroupScenario());
+    addJobScenarios();
+    scenarios.put(FIRST_WRITE, new FirstWriteScenario());
+  }
+
+  private void addJobScenarios() {
+    scenarios.put(FIRST_MINUTE_JOBS, new JobScenario(16, Kind.FIRST_MINUTE));
+    scenarios.put(JOBS, new JobScenario(16, Kind.WARM));
+    scenarios.put("jobs-256", new JobScenario(256, Kind.WARM));
+    scenarios.put("job-delay", new JobDelayScenario());
+    sets.put("jobs", List.of(FIRST_MINUTE_JOBS, JOBS, "jobs-256", "job-delay"));
+    scenarios.put("ottla-worker-16", new JobScenario(16, Kind.LIBRARY));
+    scenarios.put("ottla-worker-256", new JobScenario(256, Kind.LIBRARY));
   }
 
   /**
    * Returns the named scenarios and the members of the named sets, in order.
    *
    * @throws IllegalArgumentException if a name is unknown or applies to none of the entrants, or if
-   *     a scenario is repeated or precedes {@code first-minute}
+   *     a scenario is repeated or precedes one that needs new servers
    */
   Map<String, ComparisonScenario> select(List<String> names, List<Entrant> entrants) {
     Map<String, ComparisonScenario> selected = new LinkedHashMap<>();
@@ -75,7 +97,8 @@ final class Scenarios implements Iterable<String> {
           throw new IllegalArgumentException(
               "unknown scenario " + name + "; expected one of " + String.join(", ", this));
         }
-        if (member.equals(FIRST_MINUTE) && !selected.isEmpty()) {
+        if (ON_NEW_SERVERS.contains(member)
+            && !Set.of(FIRST_WRITE).containsAll(selected.keySet())) {
           throw new IllegalArgumentException(name + " must come first");
         }
         if (selected.put(member, scenario) != null) {

@@ -1,5 +1,6 @@
 package io.ottla.benchmarks.race;
 
+import io.ottla.benchmarks.race.ProducerLoad.Client;
 import io.ottla.testkit.MachineNetwork;
 import java.io.IOException;
 import java.net.URI;
@@ -7,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -28,6 +30,7 @@ abstract class SystemUnderTest implements AutoCloseable {
   private final MachineNetwork network;
   private final Path directory;
   private final Process[] processes;
+  private long firstLaunchNanos;
 
   SystemUnderTest(Entrant entrant, MachineNetwork network, Path directory) {
     this.entrant = entrant;
@@ -84,6 +87,34 @@ abstract class SystemUnderTest implements AutoCloseable {
     return new TopicAdmin(bootstrapServers());
   }
 
+  /** Creates a topic, or its closest equivalent, with three replicas unless it exists. */
+  void ensureTopic(String topic, int partitions) throws IOException, InterruptedException {
+    topics().ensureExists(topic, partitions);
+  }
+
+  /** Returns the number of records in a topic that nothing consumes. */
+  long recordCount(String topic) throws IOException, InterruptedException {
+    return topics().recordCount(topic);
+  }
+
+  /** Returns the number of nodes that order the writes to a topic. */
+  int leaderNodeCount(String topic) throws IOException, InterruptedException {
+    return Set.copyOf(topics().leaderHosts(topic)).size();
+  }
+
+  /** Connects a producer to a topic or queue. */
+  RecordSender openSender(String topic, ProducerLoad load, RaceOptions options)
+      throws IOException, InterruptedException {
+    return load.client() == Client.OTTLA
+        ? RecordSender.ofOttla(url(1), topic, load)
+        : KafkaSender.open(bootstrapServers(), topic, load, options.producerSettings);
+  }
+
+  /** Returns the time since the first node was first launched. */
+  Duration age() {
+    return Duration.ofNanos(System.nanoTime() - firstLaunchNanos);
+  }
+
   BlockDevice device() {
     return new BlockDevice(directory);
   }
@@ -106,13 +137,21 @@ abstract class SystemUnderTest implements AutoCloseable {
   void launch() throws IOException {
     for (int node : nodes()) {
       if (processes[node - 1] == null || !processes[node - 1].isAlive()) {
-        processes[node - 1] =
-            new ProcessBuilder(Commands.prefixed(network.launcher(node), command(node)))
-                .redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.appendTo(file(node, "log").toFile()))
-                .start();
+        launch(node);
       }
     }
+  }
+
+  /** Starts a node that is not running, without waiting for it. The first node must come first. */
+  void launch(int node) throws IOException {
+    if (processes[0] == null) {
+      firstLaunchNanos = System.nanoTime();
+    }
+    processes[node - 1] =
+        new ProcessBuilder(Commands.prefixed(network.launcher(node), command(node)))
+            .redirectErrorStream(true)
+            .redirectOutput(ProcessBuilder.Redirect.appendTo(file(node, "log").toFile()))
+            .start();
   }
 
   /** Sends SIGKILL to a node, and waits until it has exited. */

@@ -26,6 +26,19 @@ class ScenariosTest {
   }
 
   @Test
+  void systemsWithoutKafkasProtocolRunTheSameJobsAndProducerLoads() {
+    for (Entrant entrant : List.of(Entrant.POSTGRES, Entrant.RABBITMQ, Entrant.NATS)) {
+      assertThat(schedule(entrant, "first-write", "jobs"))
+          .isEqualTo(schedule(Entrant.OTTLA, "first-write", "jobs"));
+      assertThat(schedule(entrant, "standard")).isEqualTo(schedule(Entrant.KAFKA, "standard"));
+    }
+    assertThatThrownBy(() -> schedule(Entrant.NATS, "failover"))
+        .hasMessage("failover does not apply to [nats]");
+    assertThatThrownBy(() -> schedule(Entrant.NATS, "first-minute", "jobs"))
+        .hasMessage("jobs must come first");
+  }
+
+  @Test
   void selectionThatCannotBeMeasuredIsRejected() {
     assertThatThrownBy(() -> schedule(Entrant.OTTLA, "idel"))
         .hasMessageStartingWith("unknown scenario idel");
