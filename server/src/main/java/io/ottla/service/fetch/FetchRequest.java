@@ -13,6 +13,7 @@ import java.util.UUID;
  * @param topicId the expected topic id; if empty, the topic that currently has this name is read
  * @param until the exclusive end of the read; empty for none. It is resolved once, and is capped at
  *     the partition's end offset at that time
+ * @param isResumed whether the offset is an id from an earlier stream, so that it once existed
  */
 public record FetchRequest(
     Optional<String> cluster,
@@ -23,7 +24,8 @@ public record FetchRequest(
     Optional<StartFrom> from,
     Optional<StartFrom> until,
     Optional<Filter> filter,
-    ReadLimits limits) {
+    ReadLimits limits,
+    boolean isResumed) {
   /** Creates an unbounded request without an expected topic id or a filter. */
   public FetchRequest(
       Optional<String> cluster,
@@ -41,6 +43,7 @@ public record FetchRequest(
         from,
         Optional.empty(),
         Optional.empty(),
-        limits);
+        limits,
+        false);
   }
 }

@@ -176,6 +176,13 @@ public final class PartitionTailer implements AutoCloseable {
     return untilOffset.isPresent() && nextOffset.orElse(-1) >= untilOffset.getAsLong();
   }
 
+  /** Continues at another offset after a read, and returns the offset that was due next. */
+  public long seek(long offset) {
+    long previous = nextOffset.orElseThrow();
+    nextOffset = OptionalLong.of(offset);
+    return previous;
+  }
+
   /** Attempts one read. Returns empty if no replica is available. */
   private Optional<ServiceResult<FetchResult>> tryRead() {
     callError = Optional.empty();

@@ -238,6 +238,53 @@ class StreamsTest {
   }
 
   @Test
+  void partitionStreamReportsDeletedEventsAndContinues() throws IOException {
+    publish(0, 1, 2, 3);
+    api.delete("/topic/" + topic + "/events?partition=0&before=2").ok(200);
+    String path = "/events?topic=" + topic + "&partition=0";
+
+    try (EventSource source = openSse(path, "1")) {
+      assertSkipped(source, 1, 2);
+      assertThat(source.lastId()).isEqualTo("2");
+      assertThat(values(readEvents(source, 1))).containsExactly(3);
+    }
+    try (LineStream lines = openNdjson(path + "&offset=0&follow=true")) {
+      assertThat(readJsonLine(lines).at("/skipped/0/to").asInt()).isEqualTo(2);
+      assertThat(readJsonLine(lines).get("value").asInt()).isEqualTo(3);
+    }
+    api.get(path + "&offset=0").problem(410, "offset_out_of_range");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0,1", "all,0"})
+  void resumedStreamOfARecreatedTopicReportsItsLostPositionAndContinues(
+      String partition, int resumeOffset) throws IOException {
+    publish(0, 1, 2, 3);
+    String path = "/events?topic=" + topic + "&partition=" + partition;
+    String lastId;
+    try (EventSource source = openSse(path, "")) {
+      readEvents(source, 3);
+      lastId = source.lastId();
+    }
+    api.delete("/topic/" + topic).ok(204);
+    api.post("/topic", "{\"name\":\"" + topic + "\"}").ok(201);
+    publish(0, 0);
+
+    try (EventSource source = openSse(path, lastId)) {
+      assertSkipped(source, 3, resumeOffset);
+      publish(0, 1);
+      assertThat(values(readEvents(source, 1))).containsExactly(resumeOffset);
+    }
+  }
+
+  private static void assertSkipped(EventSource source, int from, int to) throws IOException {
+    Event event = source.readEvent(HangTimeout.DURATION).orElseThrow();
+    assertThat(event.type()).isEqualTo("skipped");
+    assertThat(event.json().at("/skipped/0/from").asInt()).isEqualTo(from);
+    assertThat(event.json().at("/skipped/0/to").asInt()).isEqualTo(to);
+  }
+
+  @Test
   void rejectsMismatchedTopicId() {
     String path = "/events?topic=" + topic + "&partition=0&topic_id=";
     String id = api.get("/topic/" + topic).ok(200).get("topic_id").asString();

@@ -302,7 +302,8 @@ class ConsumeTest {
             Optional.empty(),
             Optional.empty(),
             Optional.empty(),
-            ConsumerFixture.DEFAULT_LIMITS);
+            ConsumerFixture.DEFAULT_LIMITS,
+            false);
     assertThat(value(fixture.fetchService.fetch(requestById)).records()).hasSize(1);
 
     value(new Topics(fixture.deployment.deployment()).delete(Optional.empty(), topic));

@@ -433,8 +433,9 @@ class StreamsTest {
             value(fixture.streamService.open(request(Poll.subscribe(topic), true)))) {
       cluster.dataGroup(1).accumulator().submit(List.of(trim)).join();
 
-      assertThat(error(next(partitionStream)).code()).isEqualTo(ErrorCode.OFFSET_OUT_OF_RANGE);
       Chunk chunk = value(next(stream));
+      assertThat(value(next(partitionStream)).skipped()).isEqualTo(chunk.skipped());
+      assertThat(read(partitionStream, 1)).containsExactly("c");
       assertThat(texts(chunk)).containsExactly("c");
       assertThat(chunk.skipped())
           .containsExactly(new PollResult.Skipped(new PollResult.NamedPartition(topic, 0), 0, 2));

@@ -260,7 +260,8 @@ final class EventsQuery {
         from,
         fields.startFrom("until"),
         filter,
-        limits());
+        limits(),
+        !lastEventId.isEmpty());
   }
 
   private Optional<UUID> topicId() throws InvalidJsonException {

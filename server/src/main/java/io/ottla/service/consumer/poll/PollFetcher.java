@@ -283,6 +283,13 @@ final class PollFetcher {
     }
   }
 
+  /** Reports that the start position replaces one in an earlier topic with the same name. */
+  void reportLostPosition(TopicPartition partition, long lostOffset) {
+    if (positions.containsKey(partition)) {
+      skipped.put(partition, new RemovedOffsets(lostOffset, positions.get(partition)));
+    }
+  }
+
   private void skipTo(TopicPartition partition, long offset) {
     skipped.merge(
         partition,

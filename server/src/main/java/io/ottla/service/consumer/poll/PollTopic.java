@@ -22,6 +22,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.function.Predicate;
 
 /**
@@ -75,7 +76,7 @@ public final class PollTopic {
 
   /** Returns the next events, blocking up to the request's maximum wait if there are none. */
   public ServiceResult<TopicEvents> poll(TopicRequest request) throws InterruptedException {
-    return switch (open(request)) {
+    return switch (open(request, false)) {
       case ServiceResult.Ok<TopicTailer>(TopicTailer tailer) -> {
         try (tailer) {
           yield tailer.next(request.limits().maxWait());
@@ -85,14 +86,21 @@ public final class PollTopic {
     };
   }
 
-  /** Opens a tailer at the requested position. The caller must close it. */
+  /**
+   * Opens a tailer for a stream. The caller must close it. If the cursor's topic has been deleted,
+   * the stream reports its positions as skipped, and starts as it would without a cursor.
+   */
   public ServiceResult<TopicTailer> open(TopicRequest request) {
+    return open(request, true);
+  }
+
+  private ServiceResult<TopicTailer> open(TopicRequest request, boolean isStream) {
     return resolver
         .topic(request.cluster(), request.topic(), request.filter())
         .then(source -> request.limits().reserveReaderMemory(memoryBytes(source)).map(_ -> source))
         .then(
             source ->
-                firstFetcher(source, request)
+                firstFetcher(source, request, isStream)
                     .map(
                         fetcher ->
                             new TopicTailer(
@@ -103,11 +111,43 @@ public final class PollTopic {
     return source.filter().memoryBytes() + PARTITION_BYTES * source.topic().partitions();
   }
 
-  private ServiceResult<PollFetcher> firstFetcher(ReadableTopic source, TopicRequest request) {
-    if (request.cursor().isPresent()) {
-      return decode(request.cursor().get(), source)
-          .map(cursor -> resume(source, cursor, request.limits()));
+  private ServiceResult<PollFetcher> firstFetcher(
+      ReadableTopic source, TopicRequest request, boolean isStream) {
+    if (request.cursor().isEmpty()) {
+      return start(source, request);
     }
+    Cursor cursor =
+        Cursor.decode(request.cursor().get())
+            .filter(decoded -> decoded.memberId().equals(TopicTailer.NO_MEMBER))
+            .orElse(null);
+    if (cursor == null) {
+      return ServiceResult.rejected(invalidCursor());
+    }
+    if (isStream && !cursor.positions().isEmpty()) {
+      UUID topicId = cursor.positions().firstKey().topicId();
+      if (!source.cluster().canResolve(view -> view.topic(topicId).isPresent())) {
+        return ServiceResult.rejected(source.cluster().staleViewError());
+      }
+      if (source.cluster().view().topic(topicId).isEmpty()) {
+        return start(source, request).map(fetcher -> withLostPositions(fetcher, source, cursor));
+      }
+    }
+    return validate(cursor, source).map(_ -> resume(source, cursor, request.limits()));
+  }
+
+  private static PollFetcher withLostPositions(
+      PollFetcher fetcher, ReadableTopic source, Cursor cursor) {
+    cursor
+        .positions()
+        .forEach(
+            (lost, position) ->
+                fetcher.reportLostPosition(
+                    new TopicPartition(source.topic().id(), lost.partition()),
+                    position.nextOffset()));
+    return fetcher;
+  }
+
+  private ServiceResult<PollFetcher> start(ReadableTopic source, TopicRequest request) {
     Map<TopicPartition, StartFrom> starts = new HashMap<>();
     for (int partition = 0; partition < source.topic().partitions(); partition++) {
       starts.put(new TopicPartition(source.topic().id(), partition), request.from());
@@ -144,17 +184,12 @@ public final class PollTopic {
   }
 
   /** Cursors are not signed, so each partition must be checked against the authorized topic. */
-  private static ServiceResult<Cursor> decode(String text, ReadableTopic source) {
-    Optional<Cursor> cursor =
-        Cursor.decode(text).filter(decoded -> decoded.memberId().equals(TopicTailer.NO_MEMBER));
-    if (cursor.isEmpty()) {
-      return ServiceResult.rejected(invalidCursor());
-    }
-    return cursor.get().positions().keySet().stream()
+  private static ServiceResult<Cursor> validate(Cursor cursor, ReadableTopic source) {
+    return cursor.positions().keySet().stream()
         .flatMap(partition -> checkPartition(partition, source).stream())
         .findFirst()
         .<ServiceResult<Cursor>>map(ServiceResult::rejected)
-        .orElseGet(() -> ServiceResult.ok(cursor.get()));
+        .orElseGet(() -> ServiceResult.ok(cursor));
   }
 
   private static Optional<ServiceError> checkPartition(

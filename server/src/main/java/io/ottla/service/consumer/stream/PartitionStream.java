@@ -2,12 +2,15 @@ package io.ottla.service.consumer.stream;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.poll.EventIds;
 import io.ottla.service.consumer.poll.PollEvents.PollResult;
+import io.ottla.service.consumer.poll.PollEvents.PollResult.NamedPartition;
 import io.ottla.service.consumer.poll.PollEvents.PollResult.PartitionRecords;
 import io.ottla.service.consumer.stream.EventStream.Chunk;
+import io.ottla.service.fetch.FetchRequest;
 import io.ottla.service.fetch.FetchResult;
 import io.ottla.service.fetch.PartitionTailer;
 import java.time.Duration;
@@ -15,9 +18,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** A stream of one partition's events, without a consumer. */
+/**
+ * A stream of one partition's events, without a consumer. If its position no longer exists, it
+ * reports that and continues, because a browser cannot change the id with which it reconnects.
+ */
 final class PartitionStream implements EventStream {
   private final PartitionTailer tailer;
+  private final NamedPartition partition;
+  private final boolean isResumed;
   private final StreamLinger linger;
   private long lastChunkNanos = System.nanoTime();
 
@@ -31,8 +39,10 @@ final class PartitionStream implements EventStream {
   private boolean reportedBeyondEnd;
   private volatile boolean cancelled;
 
-  PartitionStream(PartitionTailer tailer, StreamLinger linger) {
+  PartitionStream(PartitionTailer tailer, FetchRequest request, StreamLinger linger) {
     this.tailer = tailer;
+    this.partition = new NamedPartition(request.topic(), request.partition());
+    this.isResumed = request.isResumed();
     this.linger = linger;
   }
 
@@ -69,9 +79,17 @@ final class PartitionStream implements EventStream {
       Duration remaining = maxWait.minusNanos(System.nanoTime() - startNanos);
       switch (tailer.next(remaining)) {
         case ServiceResult.Ok<FetchResult>(FetchResult result) -> {
-          return ServiceResult.ok(toChunk(result));
+          return ServiceResult.ok(
+              isResumed && result.isBeyondEnd()
+                  ? skipTo(result.offsets().lastStableOffset())
+                  : toChunk(result));
         }
         case ServiceResult.Rejected<FetchResult>(ServiceError error) -> {
+          for (ErrorDetail detail : error.attributes()) {
+            if (detail instanceof ErrorDetail.StartOffset(long startOffset)) {
+              return ServiceResult.ok(skipTo(startOffset));
+            }
+          }
           if (!error.code().retriable()) {
             return ServiceResult.rejected(error);
           }
@@ -84,11 +102,16 @@ final class PartitionStream implements EventStream {
     }
   }
 
+  private Chunk skipTo(long offset) {
+    var skipped = new PollResult.Skipped(partition, tailer.seek(offset), offset);
+    emptyChunk = new Chunk(List.of(), new FixedIds(new OffsetIds(offset).start()), List.of());
+    return new Chunk(List.of(), emptyChunk.ids(), List.of(skipped));
+  }
+
   private Chunk toChunk(FetchResult result) {
     long startOffset = result.runs().isEmpty() ? result.nextOffset() : result.startOffset();
     OffsetIds ids = new OffsetIds(startOffset);
     emptyChunk = new Chunk(List.of(), new FixedIds(ids.after(0, result.nextOffset())), List.of());
-    var partition = new PollResult.NamedPartition(result.topic().name(), result.partition());
     if (result.runs().isEmpty()) {
       boolean shouldReport = result.isBeyondEnd() && !reportedBeyondEnd;
       reportedBeyondEnd = result.isBeyondEnd();

@@ -72,7 +72,7 @@ public final class StreamEvents {
   /** Opens a partition stream. The request's limits apply to each chunk. */
   public ServiceResult<EventStream> open(FetchRequest request) {
     return PartitionTailer.open(readResolver, request, batchReader)
-        .then(tailer -> ServiceResult.ok(new PartitionStream(tailer, linger)));
+        .then(tailer -> ServiceResult.ok(new PartitionStream(tailer, request, linger)));
   }
 
   /** Opens a topic stream, which takes ownership of the tailer. */

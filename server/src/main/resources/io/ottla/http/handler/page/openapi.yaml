@@ -1706,7 +1706,7 @@ paths:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [filter_differs, group_protocol, poll_superseded]
         '410':
-          description: '`offset_out_of_range`: the events at this offset were deleted. Continue at `start_offset`.'
+          description: '`offset_out_of_range`: the events at this offset were deleted. Continue at `start_offset`. A stream does so by itself.'
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
@@ -6557,7 +6557,7 @@ components:
           partition: {type: integer}
           from: {type: integer, format: int64}
           to:
-            description: The offset at which reading resumes. If it is lower than `from`, the end of the partition was lost in a recovery.
+            description: The offset at which reading resumes. It can be lower than `from` after a recovery, or if the topic was recreated.
             type: integer
             format: int64
 
