@@ -7,7 +7,7 @@ import { Jobs } from './jobs.js';
 import { Producer, type ProducerOptions } from './producer.js';
 import { type Page, type PageOptions, read, stream, type StreamOptions } from './reader.js';
 import type * as types from './resource-types.js';
-import { Resources, Webhooks } from './resources.js';
+import { Resources, Topics, Webhooks } from './resources.js';
 import { commitTransaction, type TransactionEvent, type TransactionReceipt } from './transaction.js';
 import { type Options, Transport } from './transport.js';
 import { work, type WorkOptions } from './worker.js';
@@ -20,7 +20,7 @@ export type { ClearedKey, Jobs } from './jobs.js';
 export { Producer, type ProducerOptions } from './producer.js';
 export type { Page, PageOptions, ReadOptions, StreamOptions } from './reader.js';
 export type * from './resource-types.js';
-export type { AttemptConditions, ResentEvents, Resources, TimeRange, WebhookConditions, Webhooks } from './resources.js';
+export type { AttemptConditions, ResentEvents, Resources, TimeRange, Topics, WebhookConditions, Webhooks } from './resources.js';
 export { type TraceContext, traceContextOf, withTraceContext } from './trace.js';
 export type { TransactionEvent, TransactionReceipt } from './transaction.js';
 export { type Options, OttlaError } from './transport.js';
@@ -28,7 +28,7 @@ export type { WorkOptions } from './worker.js';
 
 /** A client for one deployment. It does not need to be closed. */
 export class Ottla {
-  readonly topics: Resources<types.Topic, types.TopicSettings, types.TopicSettings>;
+  readonly topics: Topics;
   readonly queues: Resources<types.Queue, types.NewQueue, types.QueueChanges>;
   readonly jobs: Jobs;
   readonly webhooks: Webhooks;
@@ -41,7 +41,7 @@ export class Ottla {
    */
   constructor(urls: string, options: Options = {}) {
     this.#transport = new Transport(urls, options);
-    this.topics = new Resources(this.#transport, 'topic');
+    this.topics = new Topics(this.#transport, 'topic');
     this.queues = new Resources(this.#transport, 'queue');
     this.jobs = new Jobs(this.#transport);
     this.webhooks = new Webhooks(this.#transport, 'webhook');

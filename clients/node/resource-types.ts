@@ -62,7 +62,7 @@ export interface Queue extends Required<QueueChanges> {
   name: string;
   cluster: string;
   webhook: boolean;
-  status: 'paused' | 'losing_events' | 'no_workers' | 'stalled' | 'unreadable' | 'failing' | 'blocked' | 'dead_letters' | 'retrying' | 'ok';
+  status: QueueStatus;
   new: number;
   scheduled: number;
   in_flight: number;
@@ -72,6 +72,7 @@ export interface Queue extends Required<QueueChanges> {
   dead: number;
   accepted: number;
   cancelled: number;
+  discarded: number;
   filtered: number;
   expired: number;
   dropped: number;
@@ -81,6 +82,20 @@ export interface Queue extends Required<QueueChanges> {
   blocked_by: (Position & { deliveries: number; due_at: string | null })[];
   blocked_keys: (Position & { blocked: number; key?: string; key_base64?: string })[];
 }
+
+/** See docs/jobs.md. */
+export type QueueStatus =
+  | 'no_topic'
+  | 'losing_events'
+  | 'paused'
+  | 'no_workers'
+  | 'stalled'
+  | 'unreadable'
+  | 'failing'
+  | 'blocked'
+  | 'dead_letters'
+  | 'retrying'
+  | 'ok';
 
 export type JobState = 'ready' | 'scheduled' | 'in_flight' | 'retrying' | 'blocked' | 'unscanned' | 'dead';
 

@@ -1,4 +1,4 @@
-import type { DeliveryAttempt, NewWebhook, Position, Webhook, WebhookChanges } from './resource-types.js';
+import type { DeliveryAttempt, NewWebhook, Position, Topic, TopicSettings, Webhook, WebhookChanges } from './resource-types.js';
 import { copyError, OttlaError, type Transport } from './transport.js';
 
 type Kind = 'topic' | 'queue' | 'webhook' | 'incoming-webhook';
@@ -60,6 +60,14 @@ export class Resources<Description, Settings extends object, Changes extends obj
       yield* page[field] as Item[];
       after = page.next;
     } while (after);
+  }
+}
+
+/** Manages topics. */
+export class Topics extends Resources<Topic, TopicSettings, TopicSettings> {
+  /** Deletes a topic, without retries. Without `force`, fails with `data_loss_not_allowed` while a queue has unfinished jobs in it. */
+  override async delete(name: string, { force }: { force?: boolean } = {}): Promise<void> {
+    await this.transport.request('DELETE', this.transport.path(['topic', name], { force }));
   }
 }
 

@@ -96,6 +96,17 @@ test('the Node client in a backend', async (suite) => {
     await assert.rejects(ottla.jobs.cancel(name, 'absent'), { code: 'job_not_found' });
   });
 
+  await it('deletes a topic with unfinished jobs only by force', async ({ ottla, name }) => {
+    await ottla.queues.create(name, { topics: [name] });
+    await fill(name, range(2));
+
+    await assert.rejects(ottla.topics.delete(name), { code: 'data_loss_not_allowed' });
+    await ottla.topics.delete(name, { force: true });
+
+    const { status, expired } = await ottla.queues.describe(name);
+    assert.deepEqual([status, expired], ['no_topic', 2]);
+  });
+
   await it('keeps the order of each key with concurrent handlers, while one key fails', async ({ ottla, name, stop }) => {
     await ottla.queues.create(name, { topics: [name], ordered: 'key', retry_backoff_ms: 3_600_000 });
     for (const key of ['bad', 'a', 'b']) await fill(name, range(10), { key });

@@ -135,6 +135,17 @@ class BackendTest(unittest.IsolatedAsyncioTestCase):
         self.assertEqual([job.state for job in changed], ["ready", "scheduled", "cancelled"])
         self.assertEqual([changed[1].due_at, scheduled[150].due_at], [tomorrow, tomorrow])
 
+    async def test_deletes_a_topic_with_unfinished_jobs_only_by_force(self):
+        await self.ottla.queues.create(self.name, [self.name])
+        await self.fill(range(2))
+
+        with self.assertRaises(OttlaError) as raised:
+            await self.ottla.topics.delete(self.name)
+        await self.ottla.topics.delete(self.name, force=True)
+
+        queue = await self.ottla.queues.describe(self.name)
+        self.assertEqual([raised.exception.code, queue["status"], queue["expired"]], ["data_loss_not_allowed", "no_topic", 2])
+
     async def test_clears_a_key_and_redrives_it(self):
         await self.ottla.queues.create(self.name, [self.name], ordered="key")
         await self.fill(range(3), key=b"\xff")

@@ -403,6 +403,15 @@ groups:
           summary: Queue {{ $labels.queue }} cannot reach new events, because blocked, scheduled or retrying events fill its memory.
           description: GET /queue/{{ $labels.queue }} lists the blocked keys. Fix their jobs, clear such a key, or raise --memory.
 
+      - alert: OttlaQueueWithoutTopic
+        expr: ottla_queue_condition{condition="no_topic"} > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: None of the topics of queue {{ $labels.queue }} exists.
+          description: Restore or create its topic, give it other topics, or delete it.
+
       - alert: OttlaQueueEventsExpired
         expr: increase(ottla_queue_outcomes_total{outcome="expired"}[1h]) > 0
         for: 1m

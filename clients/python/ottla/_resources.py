@@ -73,6 +73,10 @@ class Topics(_Resources[models.Topic]):
         """Changes the given settings, and keeps the others."""
         return self._alter(name, changes)
 
+    def delete(self, name: str, *, force: bool = False) -> None:
+        """Deletes a topic, without retries. Without `force`, fails with `data_loss_not_allowed` while a queue has unfinished jobs in it."""
+        self._transport.request("DELETE", self._path(name, force="true" if force else None))
+
     def list(self) -> Iterator[models.Topic]:
         """Yields the topics, including internal ones."""
         return self._items("topics")

@@ -109,7 +109,7 @@ class Queue(QueueChanges):
     cluster: str
     webhook: bool
     status: Literal[
-        "paused", "losing_events", "no_workers", "stalled", "unreadable", "failing", "blocked", "dead_letters", "retrying", "ok"
+        "no_topic", "losing_events", "paused", "no_workers", "stalled", "unreadable", "failing", "blocked", "dead_letters", "retrying", "ok"
     ]
     new: int
     scheduled: int
@@ -120,6 +120,7 @@ class Queue(QueueChanges):
     dead: int
     accepted: int
     cancelled: int
+    discarded: int
     filtered: int
     expired: int
     dropped: int

@@ -205,7 +205,8 @@ var Lists;
 
 /**
  * @typedef {{new: number, in_flight: number, scheduled: number, retrying: number, blocked: number, unscanned: number, dead: number,
- *   accepted: number, cancelled: number, filtered: number, expired: number, dropped: number, stalled: boolean, oldest_at: ?string}}
+ *   accepted: number, cancelled: number, discarded: number, filtered: number, expired: number, dropped: number,
+ *   stalled: boolean, oldest_at: ?string}}
  */
 var QueueCounts;
 

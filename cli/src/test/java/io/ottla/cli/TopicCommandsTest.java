@@ -158,6 +158,13 @@ class TopicCommandsTest {
   }
 
   @Test
+  void deletePassesForce() {
+    shell.server.stub("DELETE /topic/liked?force=true", 204, "");
+
+    assertThat(shell.run("topic", "delete", "liked", "--force").exitCode()).isZero();
+  }
+
+  @Test
   void deleteEventsShowsRemainingOffsetRange() {
     String response =
         "{\"topic\":\"liked\",\"partitions\":[{\"partition\":1,\"start_offset\":17,"

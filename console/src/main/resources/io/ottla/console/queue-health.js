@@ -9,17 +9,27 @@ import { HealthStatus } from './ui.js';
 
 /**
  * The conditions of a queue or webhook by their API names, most severe first. The overview reports those with `singular` and
- * `plural`, which complete a sentence.
+ * `plural`, which complete a sentence. Those with `isLoss` take precedence over the state of an endpoint.
  */
 export const CONDITIONS = [
   {
+    name: 'no_topic',
+    isLoss: true,
+    tone: 'error',
+    text: 'No topic',
+    singular: 'has no topic',
+    plural: 'have no topic',
+    explanation: 'None of its topics exists. Restore or create a topic, or choose other topics.',
+  },
+  {
     name: 'losing_events',
+    isLoss: true,
     tone: 'error',
     text: 'Losing events',
     singular: 'is losing events',
     plural: 'are losing events',
     explanation:
-      'Unfinished events expired or were dropped in the last hour. Check the retention of the topics, and the limits of the cluster.',
+      'Unfinished events expired or were dropped in the last hour. Check for deleted topics, short retention and cluster limits.',
   },
   {
     name: 'down',
@@ -91,9 +101,10 @@ export const CONDITIONS = [
   { name: 'ok', tone: 'good', text: 'Healthy' },
 ];
 
-/** Returns the condition of a queue or webhook. As in `GET /webhook?condition=`, the state of an endpoint takes precedence. */
+/** Returns the condition of a queue or webhook. It is the same as in `GET /webhook?condition=`. */
 export function conditionOf(queue) {
-  const name = queue.state && queue.state !== 'sending' ? queue.state : queue.status;
+  const isLoss = CONDITIONS.some((condition) => condition.isLoss && condition.name === queue.status);
+  const name = queue.state && queue.state !== 'sending' && !isLoss ? queue.state : queue.status;
   return CONDITIONS.find((condition) => condition.name === name) ?? { name, tone: 'warning', text: name };
 }
 

@@ -212,6 +212,7 @@ export function QueueSettings({ queue }) {
   const totals = [
     ['Succeeded', queue.accepted],
     ['Cancelled', queue.cancelled],
+    ['Discarded', queue.discarded],
     ['Filtered out', queue.filtered],
     ['Expired', queue.expired],
     ['Dropped', queue.dropped],

@@ -64,6 +64,7 @@ export function QueueSummary({ queue, stats, properties }) {
   const losses = [
     ['Expired', queue.expired],
     ['Dropped', queue.dropped],
+    ['Discarded', queue.discarded],
   ].filter(([, count]) => count > 0);
   return [
     explanation && h(Notice, { tone }, explanation),

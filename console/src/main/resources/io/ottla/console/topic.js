@@ -248,7 +248,8 @@ function DeleteTopic({ cluster, topic: { name, partitions } }) {
   const summary = 'Deleting a topic deletes its events on all brokers.';
   return h(
     DeleteSection,
-    { noun: 'topic', name, path: pathOf('topic', name), cluster, summary, onDeleted: () => navigate(['topics'], { cluster }) },
+    // The dialog counts the jobs that are lost.
+    { noun: 'topic', name, path: pathOf('topic', name), cluster, force: true, summary, onDeleted: () => navigate(['topics'], { cluster }) },
     h(
       'p',
       null,

@@ -55,6 +55,7 @@ final class QueueTables {
         .addRow("lease ms", queue.leaseMs())
         .addRow("time limit ms", queue.timeLimitMs() == 0 ? null : queue.timeLimitMs())
         .printSection(console);
+    printUnhandled(console, queue);
     printBlockedKeys(console, queue);
     printFailures(console, queue);
   }
@@ -99,6 +100,7 @@ final class QueueTables {
       table.addRow("secret", webhook.secret());
     }
     table.printSection(console);
+    printUnhandled(console, webhook.queue());
     printBlockedKeys(console, webhook.queue());
     printFailures(console, webhook.queue());
   }
@@ -167,6 +169,20 @@ final class QueueTables {
         .addRow("ordered", queue.ordered())
         .addRow("max deliveries", queue.maxDeliveries())
         .addRow("backoff ms", queue.retryBackoffMs() + "-" + queue.retryBackoffMaxMs());
+  }
+
+  private static void printUnhandled(Console console, QueueDescription queue) {
+    Table table = new Table("NOT HANDLED", "EVENTS");
+    addUnlessZero(table, "expired", queue.expired());
+    addUnlessZero(table, "dropped", queue.dropped());
+    addUnlessZero(table, "discarded", queue.discarded());
+    table.printSection(console);
+  }
+
+  private static void addUnlessZero(Table table, String name, long count) {
+    if (count > 0) {
+      table.addRow(name, count);
+    }
   }
 
   private static void printBlockedKeys(Console console, QueueDescription queue) {

@@ -133,12 +133,21 @@ public final class TopicCommands {
 
   @Command(name = "delete", description = "Deletes a topic and its events.")
   static final class TopicDelete extends TopicSubcommand {
+    @Option(
+        names = "--force",
+        description = "Delete it even if queues or webhooks have unfinished jobs in it.")
+    private boolean force;
+
     @Mixin private Confirmation confirmation;
 
     @Override
     protected void run(OttlaAdmin admin) {
       confirm(confirmation, () -> "delete topic " + name + " and all its events?");
-      admin.deleteTopic(cluster.name(), name);
+      if (force) {
+        admin.forceDeleteTopic(cluster.name(), name);
+      } else {
+        admin.deleteTopic(cluster.name(), name);
+      }
       report("deleted topic " + name);
     }
   }

@@ -52,7 +52,7 @@ class BackupsPageIT {
     assertThat(console.text("Cluster c1 is backed up as of")).isVisible();
     assertThat(console.rows("Owners of c1")).containsText("(this deployment)");
     console.open("nowhere");
-    console.api().delete("/topic/orders").expect(204);
+    console.api().delete("/topic/orders?force=true").expect(204);
     console.post("/cluster/c1/backup", "{}", 200);
     console.open("backups");
 

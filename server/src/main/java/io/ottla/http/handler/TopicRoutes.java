@@ -214,8 +214,9 @@ public final class TopicRoutes {
 
   /** {@code DELETE /topic/{name}}: deletes a topic and its records. */
   private Reply delete(Request request) throws InvalidJsonException, ProblemException {
-    Optional<String> cluster = request.fields(Set.of("cluster")).text("cluster");
-    orProblem(services.topics().delete(cluster, request.pathParameter(0)));
+    Fields fields = request.fields(Set.of("cluster", "force"));
+    boolean isForced = fields.bool("force").orElse(false);
+    orProblem(services.topics().delete(fields.text("cluster"), request.pathParameter(0), isForced));
     return Reply.noContent();
   }
 

@@ -27,7 +27,7 @@ public enum ErrorCode {
   DELAY_EXCEEDS_RETENTION(Category.UNPROCESSABLE, false),
   INTERNAL_TOPIC(Category.NOT_PERMITTED, false),
   PARTITIONS_CANNOT_SHRINK(Category.UNPROCESSABLE, false),
-  /** A manifest has a change that can delete data, and the request does not allow that. */
+  /** A change can delete data or unfinished jobs, and the request does not allow that. */
   DATA_LOSS_NOT_ALLOWED(Category.CONFLICT, false),
   PARTITION_OUT_OF_RANGE(Category.UNPROCESSABLE, false),
   KEY_REQUIRED(Category.UNPROCESSABLE, false),

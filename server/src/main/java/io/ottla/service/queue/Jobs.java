@@ -338,6 +338,10 @@ public final class Jobs {
         count = count.then(sum -> partition.ack(acks).map(result -> sum + result.settledEvents()));
       }
     }
+    if (type == AckType.DISCARD) {
+      long discarded = count.toOptional().orElse(0L);
+      QueueLosses.logDiscarded(queue.cluster(), queue.queue(), "discard", discarded);
+    }
     return audit
         .with("jobs", selected.isEmpty() ? "all" : positions)
         .with("count", count.toOptional())

@@ -2,6 +2,7 @@ package io.ottla.service.queue;
 
 import com.fasterxml.jackson.annotation.JsonValue;
 import io.ottla.state.metadata.Queue;
+import io.ottla.state.metadata.Queue.QueueSource;
 import io.ottla.state.queue.QueueActivity.LastSeen;
 import io.ottla.state.queue.QueueState.QueueCounts;
 import java.util.Locale;
@@ -9,9 +10,11 @@ import java.util.Optional;
 
 /** Summarizes the condition of a queue. The first constant that applies is reported. */
 public enum QueueHealth {
-  PAUSED,
+  /** None of the queue's topics exists. */
+  NO_TOPIC,
   /** Events have expired or were dropped in the last hour. */
   LOSING_EVENTS,
+  PAUSED,
   /** Jobs are ready, none is in flight, and no worker has asked for any for a minute. */
   NO_WORKERS,
   /** The queue has no memory to scan further events. */
@@ -32,19 +35,27 @@ public enum QueueHealth {
   private static final long ACCEPT_PERIOD_MS = 300_000;
 
   /**
-   * Evaluates a queue at a time in epoch milliseconds.
+   * Evaluates a queue at the current time.
    *
    * @param lastSeen empty to skip the conditions that depend on it
    */
   public static QueueHealth of(
-      Queue queue, QueueCounts counts, Optional<LastSeen> lastSeen, boolean isBlocked, long nowMs) {
-
+      ServedQueue served, QueueCounts counts, Optional<LastSeen> lastSeen, boolean isBlocked) {
+    Queue queue = served.queue();
+    long nowMs = served.cluster().clock().millis();
     LastSeen seen = lastSeen.orElse(new LastSeen(nowMs, nowMs, 0, 0));
+    if (!served.hasTopic()) {
+      return NO_TOPIC;
+    }
+    long lossMs =
+        queue.sources().stream()
+            .mapToLong(QueueSource::expiredAtMs)
+            .reduce(seen.lossMs(), Math::max);
+    if (nowMs - lossMs < LOSS_PERIOD_MS) {
+      return LOSING_EVENTS;
+    }
     if (queue.settings().paused()) {
       return PAUSED;
-    }
-    if (nowMs - seen.lossMs() < LOSS_PERIOD_MS) {
-      return LOSING_EVENTS;
     }
     boolean needsWorker = queue.webhook().isEmpty() && counts.ready() > 0 && counts.inFlight() == 0;
     if (needsWorker && nowMs - seen.workerMs() > WORKER_PERIOD_MS) {
@@ -66,6 +77,11 @@ public enum QueueHealth {
       return DEAD_LETTERS;
     }
     return counts.retrying() > 0 ? RETRYING : OK;
+  }
+
+  /** Returns whether this condition loses work, so that no other state may hide it. */
+  public boolean isLoss() {
+    return compareTo(PAUSED) < 0;
   }
 
   /** Returns the name used in the HTTP API. */

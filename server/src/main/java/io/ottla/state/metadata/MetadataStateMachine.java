@@ -456,9 +456,18 @@ public final class MetadataStateMachine implements ReplicatedState {
       return new Transition(view, new MetadataResult.TopicUnknown());
     }
     Topic topic = existing.get();
-    return topic.internal()
-        ? new Transition(view, new MetadataResult.TopicInternal(topic))
-        : new Transition(view.without(topic, nowMs), new MetadataResult.TopicDeleted(topic));
+    if (topic.internal()) {
+      return new Transition(view, new MetadataResult.TopicInternal(topic));
+    }
+    ClusterView updated = view.without(topic, nowMs);
+    for (Map.Entry<Long, Long> loss : command.expiredBySource().entrySet()) {
+      Optional<Queue> queue =
+          updated
+              .queueOfSource(loss.getKey())
+              .map(before -> before.plusExpired(loss.getKey(), loss.getValue(), nowMs));
+      updated = queue.isEmpty() ? updated : updated.withQueue(queue.get().name(), queue);
+    }
+    return new Transition(updated, new MetadataResult.TopicDeleted(topic));
   }
 
   private static Transition registerConsumer(

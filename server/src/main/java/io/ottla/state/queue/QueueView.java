@@ -284,6 +284,7 @@ public final class QueueView {
         state.aborted,
         state.dropped,
         state.cancelled,
+        state.discarded,
         scan().map(ScanView::counts));
   }
 

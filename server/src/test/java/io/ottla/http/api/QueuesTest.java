@@ -242,7 +242,7 @@ class QueuesTest {
     api.delete("/topic/" + name + "/events?partition=1&before=2").ok(200);
     assertThat(counts()).isEqualTo("expired=2");
 
-    api.delete("/topic/" + name);
+    api.delete("/topic/" + name + "?force=true").ok(204);
     send("POST", "/topic", "{'name':'$','partitions':1}").ok(201);
     publish("{'value':3}");
 

@@ -522,7 +522,7 @@ class RestoreTest {
         post(api, "/events", "{'topic':'t','value':1,'partition':" + partition + "}").ok(201);
       }
       eventually(() -> backUpNow(controller));
-      api.delete("/topic/t").ok(204);
+      api.delete("/topic/t?force=true").ok(204);
       eventually(() -> backUpNow(controller));
       List<Long> terms = await().until(() -> terms(controller), known -> known.size() == 3);
 

@@ -268,7 +268,8 @@ class ScheduledEventsTest {
   }
 
   private void delete(String pathPrefix) {
-    assertThat(api.delete(pathPrefix + name).status()).isEqualTo(204);
+    String query = pathPrefix.equals("/topic/") ? "?force=true" : "";
+    assertThat(api.delete(pathPrefix + name + query).status()).isEqualTo(204);
   }
 
   private Api.Response alter(String fields) {

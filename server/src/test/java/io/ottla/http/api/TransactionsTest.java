@@ -194,7 +194,7 @@ class TransactionsTest {
   void deletingTheInputTopicDoesNotChangeWhatWasCommitted() {
     String request = poll(false) + "," + EVENTS;
     transact(request).ok(201);
-    deployment.api().delete("/topic/" + name);
+    deployment.api().delete("/topic/" + name + "?force=true");
 
     transact(request).problem(409, "already_committed");
     transact(request.replace("'k'", "'other'")).problem(409, "stale_cursor");

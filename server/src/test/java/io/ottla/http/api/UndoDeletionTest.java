@@ -129,6 +129,7 @@ class UndoDeletionTest {
     assertThat(values(get("/queue/$/dead"))).containsExactly("dead");
     assertThat(get("/queue/$/dead").findValuesAsString("reason")).containsExactly("why");
     assertThat(get("/queue/$").get("accepted").asInt()).isOne();
+    assertThat(get("/queue/$").get("expired").asInt()).isZero();
     assertThat(restored.at("/restored_queues/0").asString()).isEqualTo(name);
     assertThat(restored.propertyNames()).doesNotContain("continued_queues", "scheduled_events");
   }
@@ -208,7 +209,11 @@ class UndoDeletionTest {
   }
 
   private void delete(String target) {
-    assertThat(api.delete(target.replace("$", name)).status()).isEqualTo(204);
+    assertThat(
+            api.delete(
+                    target.replace("$", name) + (target.startsWith("/topic") ? "?force=true" : ""))
+                .status())
+        .isEqualTo(204);
   }
 
   private JsonNode get(String target) {

@@ -65,7 +65,7 @@ class WebhooksTest {
 
   @AfterEach
   void stop() {
-    deployment.api().delete("/topic/" + name);
+    deployment.api().delete("/topic/" + name + "?force=true");
     endpoint.stop(0);
   }
 

@@ -117,7 +117,9 @@ class MetadataCodecTest {
             "compression.type":"zstd","max.message.bytes":"1000","retention.bytes":"1048576","segment.bytes":"4096"},\
             "replication_factor":0},"partitions":4,"first_group":2}\
             """,
-            "{\"kind\":\"delete_topic\",\"id\":\"00000000-0000-0001-0000-000000000002\"}",
+            """
+            {"kind":"delete_topic","id":"00000000-0000-0001-0000-000000000002","expired_by_source":{}}\
+            """,
             "{\"kind\":\"register_consumer\",\"group\":null,\"owner\":\"anonymous\"}",
             "{\"kind\":\"register_consumer\",\"group\":\"g1 \\\"ü\\\""
                 + " \uD83D\uDE00\",\"owner\":\"anonymous\"}",

@@ -12,6 +12,7 @@ import io.ottla.state.queue.QueueResult.AckAndTakeResult;
 import io.ottla.state.queue.QueueState.QueueCounts;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.storage.record.Delay;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -49,7 +50,7 @@ class QueueStateTest {
     }
 
     assertThat(worker.counts())
-        .isEqualTo(new QueueCounts(0, 0, 0, 0, 20, 30, 100, 0, 0, 0, 0, Optional.empty()));
+        .isEqualTo(new QueueCounts(0, 0, 0, 0, 20, 30, 100, 0, 0, 0, 0, 0, Optional.empty()));
   }
 
   @ParameterizedTest
@@ -103,7 +104,7 @@ class QueueStateTest {
 
     assertThat(worker.apply(take).delivered()).isEqualTo(first);
     assertThat(worker.counts())
-        .isEqualTo(new QueueCounts(7, 3, 0, 0, 0, 0, 0, 0, 0, 0, 0, Optional.empty()));
+        .isEqualTo(new QueueCounts(7, 3, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, Optional.empty()));
   }
 
   @Test
@@ -166,7 +167,7 @@ class QueueStateTest {
     assertThat(table.schedules().checkSchedule(TOPIC, 100)).isEmpty();
     worker.process(10, _ -> AckType.ACCEPT);
     assertThat(worker.counts())
-        .isEqualTo(new QueueCounts(0, 0, 1, 0, 0, 100, 0, 0, 0, 0, 0, Optional.empty()));
+        .isEqualTo(new QueueCounts(0, 0, 1, 0, 0, 100, 0, 0, 0, 0, 0, 0, Optional.empty()));
   }
 
   @Test
@@ -216,7 +217,7 @@ class QueueStateTest {
     table.trim(TOPIC, 0, endOffset);
 
     assertThat(worker.counts())
-        .isEqualTo(new QueueCounts(0, 0, 0, 0, 0, 0, 0, 2, 3, 0, 0, Optional.empty()));
+        .isEqualTo(new QueueCounts(0, 0, 0, 0, 0, 0, 0, 2, 3, 0, 0, 0, Optional.empty()));
     assertThat(table.heapBytes()).isZero();
   }
 
@@ -251,7 +252,7 @@ class QueueStateTest {
     assertThat(counts.accepted()).isEqualTo(3000);
     assertThat(counts.dropped()).isPositive().isEqualTo(3000 - counts.retrying());
     assertThat(small.counts())
-        .isEqualTo(new QueueCounts(0, 0, 0, 100, 0, 5900, 100, 0, 0, 0, 0, Optional.empty()));
+        .isEqualTo(new QueueCounts(0, 0, 0, 100, 0, 5900, 100, 0, 0, 0, 0, 0, Optional.empty()));
     assertThat(table.heapBytes()).isLessThanOrEqualTo(8000);
   }
 
@@ -295,7 +296,7 @@ class QueueStateTest {
     }
 
     assertThat(worker.counts())
-        .isEqualTo(new QueueCounts(0, 0, 0, 0, 0, 1000, 0, 0, 0, 0, 0, Optional.empty()));
+        .isEqualTo(new QueueCounts(0, 0, 0, 0, 0, 1000, 0, 0, 0, 0, 0, 0, Optional.empty()));
   }
 
   @Test
@@ -401,6 +402,22 @@ class QueueStateTest {
     }
 
     assertThat(worker.counts().retrying()).isEqualTo(1_000_000);
+  }
+
+  @Test
+  void resetCountsWhatItPassesOverAndLossesSurviveItAndARestart() throws IOException {
+    endOffset = 10;
+    table.trim(TOPIC, 0, 1);
+    worker.take(2).forEach(range -> worker.ack(ackOf(AckType.ACCEPT, range)));
+    worker.take(1).forEach(range -> worker.ack(ackOf(AckType.REJECT, range)));
+
+    table.apply(worker.key, new QueueCommand.Open(6, true, 1), 1, endOffset);
+
+    assertThat(worker.counts())
+        .isEqualTo(new QueueCounts(4, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 3, Optional.empty()));
+    QueueTable restarted = new QueueTable(() -> limits, () -> 10);
+    restarted.load(table.toBytes());
+    assertThat(restarted.lossesBySource()).containsEntry(1L, new QueueTable.Losses(1, 0, nowMs));
   }
 
   private static AckType failEveryOther(DeliveryRange range) {

@@ -263,13 +263,24 @@ public final class OttlaAdmin implements AutoCloseable {
   }
 
   /**
-   * Deletes a topic and its records.
+   * Deletes a topic and its records. Fails with {@code data_loss_not_allowed} while a queue has
+   * unfinished jobs or dead letters in it.
    *
    * @param cluster the cluster name; may be null if unambiguous
    * @param topic the topic name
    */
   public void deleteTopic(@Nullable String cluster, String topic) {
     send(Request.delete("topic", topic).query("cluster", cluster));
+  }
+
+  /**
+   * Deletes a topic and its records, even if queues have unfinished jobs or dead letters in it.
+   *
+   * @param cluster the cluster name; may be null if unambiguous
+   * @param topic the topic name
+   */
+  public void forceDeleteTopic(@Nullable String cluster, String topic) {
+    send(Request.delete("topic", topic).query("cluster", cluster).query("force", true));
   }
 
   /**

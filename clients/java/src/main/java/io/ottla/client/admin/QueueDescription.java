@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  * @param dead the number of dead-lettered events
  * @param expired the total of unfinished events and dead letters removed from their topic
  * @param dropped the total of unfinished events and dead letters evicted at the server's limit
+ * @param discarded the total of unfinished events and dead letters that requests have given up
  * @param recentFailures the latest failure for each of the latest reasons, newest first
  * @param blockedBy the events that block partitions of an ordered queue
  * @param blockedKeys the keys with the most blocked events
@@ -57,6 +58,7 @@ public record QueueDescription(
     long dead,
     long expired,
     long dropped,
+    long discarded,
     List<Failure> recentFailures,
     List<BlockingEvent> blockedBy,
     List<BlockedKey> blockedKeys,
@@ -155,6 +157,7 @@ public record QueueDescription(
         fields.number("dead"),
         fields.number("expired"),
         fields.number("dropped"),
+        fields.count("discarded"),
         fields.objects("recent_failures", Failure::of),
         fields.objects("blocked_by", BlockingEvent::of),
         fields.objects("blocked_keys", BlockedKey::of),

@@ -28,10 +28,9 @@ final class DeadLetterFeature extends Feature {
   @Override
   List<Executable> checksAfter(Operation operation) {
     return switch (operation) {
-      case RETENTION, DELETE_RECORDS ->
-          List.of(() -> isGone(Map.of("expired", 1)), this::newDeadLettersBlockNothing);
+      case RETENTION, DELETE_RECORDS, RECREATE_TOPIC ->
+          List.of(this::hasExpired, this::newDeadLettersBlockNothing);
       case COMPACTION -> List.of(this::compactionIsRejected, this::canBeRedriven);
-      case RECREATE_TOPIC -> List.of(() -> isGone(Map.of()), this::newDeadLettersBlockNothing);
       case ADD_PARTITIONS,
           RESTORE,
           RESTORE_CLUSTER,
@@ -59,10 +58,10 @@ final class DeadLetterFeature extends Feature {
     queue.assertCounts(Map.of("accepted", 1));
   }
 
-  private void isGone(Map<String, Integer> expectedCounts) throws Exception {
+  private void hasExpired() throws Exception {
     assertThat(valuesOf(deadLetters())).isEmpty();
     admin.ok(redriveRequest());
-    queue.assertCounts(expectedCounts);
+    queue.assertCounts(Map.of("expired", 1));
   }
 
   private void newDeadLettersBlockNothing() throws Exception {

@@ -70,7 +70,7 @@ final class QueueFeature extends Feature {
     JsonNode response = admin.ok("POST %s/ack {'accept':'%s'}".formatted(queue.path(), lease));
 
     assertThat(response.required("lost")).hasSize(1);
-    queue.assertCounts(Map.of("accepted", 1, "in_flight", 1));
+    queue.assertCounts(Map.of("accepted", 1, "in_flight", 1, "expired", 3));
   }
 
   private void partitionsCountAgainstLimit() throws Exception {

@@ -106,12 +106,19 @@ enum Metric {
       "Partitions in which undeliverable events prevent a queue from scanning further events.",
       "cluster",
       "queue"),
+  QUEUE_CONDITION(
+      GAUGE,
+      "ottla_queue_condition",
+      "1 if a queue or webhook has this condition: no_topic.",
+      "cluster",
+      "queue",
+      "condition"),
   QUEUE_OUTCOMES(
       COUNTER,
       "ottla_queue_outcomes_total",
-      "Queue events by outcome: accepted, filtered, failed, expired (removed from the topic"
-          + " unfinished), aborted (part of an aborted transaction) or dropped (at the queue_state"
-          + " limit).",
+      "Queue events by outcome: accepted, filtered, failed, cancelled, discarded, expired"
+          + " (removed from the topic unfinished), aborted (part of an aborted transaction) or"
+          + " dropped (at the queue_state limit).",
       "cluster",
       "queue",
       "outcome"),

@@ -1,6 +1,7 @@
 package io.ottla.http.handler.metrics;
 
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.service.queue.QueueHealth;
 import io.ottla.service.queue.ServedQueue;
 import io.ottla.service.webhook.WebhookState;
 import io.ottla.service.webhook.Webhooks;
@@ -32,6 +33,7 @@ final class QueueMetrics {
           Metric.QUEUE_EVENTS,
           Metric.QUEUE_OLDEST,
           Metric.QUEUE_STALLED,
+          Metric.QUEUE_CONDITION,
           Metric.QUEUE_OUTCOMES);
 
   private static final int MAX_NAMED = 200;
@@ -76,7 +78,7 @@ final class QueueMetrics {
   }
 
   private void addNamed(ServedQueue queue) {
-    Optional<QueueCounts> counts = queue.counts().toOptional();
+    Optional<QueueCounts> counts = queue.totalCounts().toOptional();
     if (counts.isPresent()) {
       String name = queue.queue().name();
       addGauges(queue, name, counts.get());
@@ -90,7 +92,7 @@ final class QueueMetrics {
     Map<UUID, Optional<QueueCounts>> countsById = new HashMap<>();
     List<ServedQueue> unfinished = new ArrayList<>();
     for (ServedQueue queue : queues) {
-      Optional<QueueCounts> counts = queue.counts().toOptional();
+      Optional<QueueCounts> counts = queue.totalCounts().toOptional();
       countsById.put(queue.queue().id(), counts);
       counts.ifPresent(available -> addGauges(queue, Scrape.OTHER, available));
       if (counts.isPresent() && counts.get().unfinished() > 0) {
@@ -109,6 +111,7 @@ final class QueueMetrics {
     addEvents(label, "scheduled", counts.scheduled());
     addEvents(label, "retrying", counts.retrying());
     addEvents(counts.dead() > 0 ? labelWith("dead", queue, label) : label, "dead", counts.dead());
+    addCondition(queue, label, QueueHealth.NO_TOPIC, !queue.hasTopic());
     if (counts.scan().isPresent()) {
       ScanCounts scan = counts.scan().get();
       addEvents(label, "blocked", scan.blocked());
@@ -117,6 +120,12 @@ final class QueueMetrics {
       String stalledLabel = stalled > 0 ? labelWith("stalled", queue, label) : label;
       scrape.add(Metric.QUEUE_STALLED, stalled, cluster.name(), stalledLabel);
     }
+  }
+
+  private void addCondition(ServedQueue queue, String label, QueueHealth health, boolean applies) {
+    String condition = health.publicName();
+    String name = applies ? labelWith(condition, queue, label) : label;
+    scrape.add(Metric.QUEUE_CONDITION, applies ? 1 : 0, cluster.name(), name, condition);
   }
 
   private void addEvents(String label, String state, long count) {

@@ -24,6 +24,7 @@ final class QueueOutcomeTotals {
     outcomes.put("accepted", counts.accepted());
     outcomes.put("failed", counts.failed());
     outcomes.put("cancelled", counts.cancelled());
+    outcomes.put("discarded", counts.discarded());
     outcomes.put("expired", counts.expired());
     outcomes.put("aborted", counts.aborted());
     outcomes.put("dropped", counts.dropped());

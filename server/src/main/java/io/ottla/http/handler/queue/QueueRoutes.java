@@ -86,10 +86,9 @@ public final class QueueRoutes {
         byTopic.put(topic.name(), CountsJson.of(servedQueue.forTopic(topic)));
       }
       QueueSettings settings = queue.settings();
-      QueueCounts counts = orProblem(servedQueue.counts());
+      QueueCounts counts = orProblem(servedQueue.totalCounts());
       FailuresJson failures = FailuresJson.of(servedQueue);
       LastSeen lastSeen = orProblem(servedQueue.lastSeen());
-      long nowMs = servedQueue.cluster().clock().millis();
       return new QueueJson(
           queue.name(),
           servedQueue.cluster().name(),
@@ -105,7 +104,7 @@ public final class QueueRoutes {
           queue.webhook().isPresent(),
           queue.owner().id(),
           QueueHealth.of(
-              queue, counts, Optional.of(lastSeen), !failures.blockedBy().isEmpty(), nowMs),
+              servedQueue, counts, Optional.of(lastSeen), !failures.blockedBy().isEmpty()),
           Optional.of(lastSeen.workerMs())
               .filter(timeMs -> timeMs > 0 && queue.webhook().isEmpty())
               .map(Instant::ofEpochMilli),
@@ -126,6 +125,7 @@ public final class QueueRoutes {
       long dead,
       long accepted,
       long cancelled,
+      long discarded,
       long expired,
       long aborted,
       long dropped,
@@ -147,6 +147,7 @@ public final class QueueRoutes {
           counts.dead(),
           counts.accepted(),
           counts.cancelled(),
+          counts.discarded(),
           counts.expired(),
           counts.aborted(),
           counts.dropped(),

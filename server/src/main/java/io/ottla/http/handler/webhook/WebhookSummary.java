@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 /**
  * The conditions and backlogs of many webhooks, so that a client need not page through them. The
  * <em>condition</em> of a webhook is its {@link WebhookState}, or its {@link QueueHealth} while it
- * is sending. Immutable once built.
+ * is sending or loses work. Immutable once built.
  */
 final class WebhookSummary {
   private static final List<String> CONDITIONS =
@@ -79,8 +79,9 @@ final class WebhookSummary {
       lagByTopic.merge(webhook.cluster().name() + "/" + topic.name(), backlogOf(counts), Math::max);
       total = total.plus(counts);
     }
+    QueueHealth health = healthOf(webhook, total);
     String condition =
-        state == WebhookState.SENDING ? healthOf(webhook, total).publicName() : state.text();
+        state == WebhookState.SENDING || health.isLoss() ? health.publicName() : state.text();
     conditionsById.put(webhook.queue().id(), condition);
     backlog += backlogOf(total);
   }
@@ -101,11 +102,10 @@ final class WebhookSummary {
             && !FailuresJson.of(webhook).blockedBy().isEmpty();
     boolean dependsOnActivity = counts.unfinished() + counts.expired() + counts.dropped() > 0;
     return QueueHealth.of(
-        webhook.queue(),
+        webhook,
         counts,
         dependsOnActivity ? Optional.of(orProblem(webhook.lastSeen())) : Optional.empty(),
-        isBlocked,
-        webhook.cluster().clock().millis());
+        isBlocked);
   }
 
   private static long backlogOf(QueueCounts counts) {

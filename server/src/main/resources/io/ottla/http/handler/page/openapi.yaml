@@ -938,12 +938,22 @@ paths:
         to it.
       parameters:
         - $ref: '#/components/parameters/Cluster'
+        - name: force
+          in: query
+          description: Delete the topic even if queues or webhooks have unfinished jobs or dead letters in it. They count as `expired`.
+          schema: {type: boolean, default: false}
       responses:
         '204': {description: The topic was deleted}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/TopicNotFound'}
+        '409':
+          description: '`data_loss_not_allowed`: the topic has unfinished jobs or dead letters, and `force` is not set'
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [data_loss_not_allowed]
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
@@ -3161,10 +3171,10 @@ paths:
           schema: {type: string, enum: [sending, throttled, down, paused]}
         - name: condition
           in: query
-          description: Only webhooks in this condition, which is their `state`, or their `status` while they are sending. Implies `with_summary`.
+          description: Only webhooks in this condition, which is their `state`, or their `status` while they are sending or lose work. Implies `with_summary`.
           schema:
             type: string
-            enum: [down, throttled, paused, losing_events, stalled, unreadable, failing, blocked, dead_letters, retrying, ok]
+            enum: [down, throttled, no_topic, losing_events, paused, stalled, unreadable, failing, blocked, dead_letters, retrying, ok]
         - name: with_summary
           in: query
           description: Whether to return `summary`, for which the server examines the partitions of every matching webhook
@@ -7123,6 +7133,7 @@ components:
         dead: {description: Dead letters, type: integer, format: int64}
         accepted: {description: Total number of accepted events, type: integer, format: int64}
         cancelled: {description: Total number of cancelled jobs, type: integer, format: int64}
+        discarded: {description: Unfinished events and dead letters that a request has given up, type: integer, format: int64}
         expired: {description: Unfinished events and dead letters removed by retention or deletion, type: integer, format: int64}
         aborted: {description: Skipped records of aborted transactions, type: integer, format: int64}
         dropped: {description: Unfinished events and dead letters evicted at the `queue_state` limit, type: integer, format: int64}
@@ -7157,6 +7168,7 @@ components:
         dead: {description: Dead letters, type: integer, format: int64}
         accepted: {description: Total number of accepted events, type: integer, format: int64}
         cancelled: {description: Total number of cancelled jobs, type: integer, format: int64}
+        discarded: {description: Unfinished events and dead letters that a request has given up, type: integer, format: int64}
         expired: {description: Unfinished events and dead letters removed by retention or deletion, type: integer, format: int64}
         aborted: {description: Skipped records of aborted transactions, type: integer, format: int64}
         dropped: {description: Unfinished events and dead letters evicted at the `queue_state` limit, type: integer, format: int64}
@@ -7377,7 +7389,7 @@ components:
     QueueStatus:
       description: The first of these conditions that applies
       type: string
-      enum: [paused, losing_events, no_workers, stalled, unreadable, failing, blocked, dead_letters, retrying, ok]
+      enum: [no_topic, losing_events, paused, no_workers, stalled, unreadable, failing, blocked, dead_letters, retrying, ok]
 
     DeadLetters:
       type: object
@@ -7499,6 +7511,7 @@ components:
         dead: {description: Dead letters, type: integer, format: int64}
         accepted: {description: Total number of accepted events, type: integer, format: int64}
         cancelled: {description: Total number of cancelled jobs, type: integer, format: int64}
+        discarded: {description: Unfinished events and dead letters that a request has given up, type: integer, format: int64}
         expired: {description: Unfinished events and dead letters removed by retention or deletion, type: integer, format: int64}
         aborted: {description: Skipped records of aborted transactions, type: integer, format: int64}
         dropped: {description: Unfinished events and dead letters evicted at the `queue_state` limit, type: integer, format: int64}

@@ -153,6 +153,19 @@ class ShareConsumersTest {
   }
 
   @Test
+  void topicWithUnfinishedRecordsCannotBeDeleted() throws Exception {
+    try (var consumer = consumer()) {
+      poll(consumer);
+    }
+
+    assertThatThrownBy(() -> admin.deleteTopics(List.of(name)).all().get())
+        .hasCauseInstanceOf(PolicyViolationException.class)
+        .hasMessageContaining("4 unfinished jobs");
+    admin.deleteShareGroups(List.of(name)).all().get();
+    admin.deleteTopics(List.of(name)).all().get();
+  }
+
+  @Test
   void adminClientDescribesResetsAndDeletesShareGroup() throws Exception {
     TopicPartition partition = new TopicPartition(name, 0);
     try (var consumer = consumer()) {
@@ -188,6 +201,7 @@ class ShareConsumersTest {
             .get(partition);
     assertThat(List.of(offsetInfo.startOffset(), offsetInfo.lag().orElseThrow()))
         .containsExactly(3L, 1L);
+    assertThat(counts().discarded()).isEqualTo(3);
     admin.deleteShareGroupOffsets(name, Set.of(name)).all().get();
     assertThat(counts()).isEqualTo(QueueCounts.NONE);
     assertThat(listShareGroups()).containsOnlyOnce(name);

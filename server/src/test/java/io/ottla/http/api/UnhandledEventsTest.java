@@ -1,0 +1,131 @@
+package io.ottla.http.api;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.time.Instant;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import tools.jackson.databind.JsonNode;
+
+/** Tests that an event which leaves a queue unhandled is counted, logged and shown. */
+class UnhandledEventsTest {
+  @RegisterExtension static final SharedDeployment deployment = new SharedDeployment();
+
+  @RegisterExtension final QueueFixture queue = new QueueFixture(deployment.api());
+
+  @BeforeAll
+  static void createCluster() {
+    deployment.api().post("/cluster", "{\"name\":\"c1\",\"num_brokers\":1}").ok(201);
+    deployment.api().post("/topic", "{\"name\":\"other\",\"partitions\":1}").ok(201);
+  }
+
+  @Test
+  void topicWithUnfinishedJobsIsDeletedOnlyByForce() {
+    createQueueWithOneDeadAndTwoUnfinished();
+
+    JsonNode problem = queue.send("DELETE", "/topic/$", "").problem(409, "data_loss_not_allowed");
+
+    assertThat(problem.get("detail").asString())
+        .contains("2 unfinished jobs and 1 dead letter", "force");
+    queue.awaitFields("new=1 scheduled=1 dead=1");
+    queue.send("DELETE", "/topic/$?force=true", "").ok(204);
+    queue.awaitFields("status=no_topic expired=3");
+    queue.awaitWarning("expired=3");
+    queue.assertMetric("outcome='expired'", 3);
+    queue.assertMetric("condition='no_topic'", 1);
+    queue.send("POST", "/topic", "{'name':'$','partitions':1}").ok(201);
+    queue.awaitFields("status=losing_events expired=3");
+  }
+
+  @Test
+  void topicWithoutUnfinishedJobsNeedsNoForceButLeavesItsQueueUnhealthy() {
+    queue.send("POST", "/queue", "{'name':'$','topics':['$']}").ok(201);
+    queue.publish("{'value':1}");
+    queue.settleNext("accept");
+
+    queue.send("DELETE", "/topic/$", "").ok(204);
+
+    queue.awaitFields("status=no_topic expired=0");
+    queue.awaitWarning("expired=0");
+  }
+
+  @Test
+  void webhookProtectsItsTopicAndItsStateDoesNotHideALoss() {
+    queue
+        .send("POST", "/webhook", "{'name':'$','topics':['$','other'],'url':'http://127.0.0.1:1'}")
+        .ok(201);
+    queue.send("PATCH", "/webhook/$", "{'paused':true}").ok(200);
+    queue.publish("{'value':1}");
+
+    queue.send("DELETE", "/topic/$", "").problem(409, "data_loss_not_allowed");
+    queue.send("DELETE", "/topic/$?force=true", "").ok(204);
+
+    assertThat(queue.get("/webhook?search=$&condition=losing_events").at("/webhooks/0/expired"))
+        .hasToString("1");
+  }
+
+  @Test
+  void deletedEventsExpireAlsoInAPausedQueue() {
+    createQueueWithOneDeadAndTwoUnfinished();
+    queue.send("PATCH", "/queue/$", "{'paused':true}").ok(200);
+
+    queue.send("DELETE", "/topic/$/events", "").ok(200);
+
+    queue.awaitFields("status=losing_events expired=3");
+    queue.awaitWarning("expiredTotal=3");
+    queue.assertMetric("outcome='expired'", 3);
+  }
+
+  @Test
+  void removingATopicFromAQueueDiscardsItsJobs() {
+    createQueueWithOneDeadAndTwoUnfinished();
+
+    queue.send("PATCH", "/queue/$", "{'topics':['other']}").ok(200);
+
+    queue.awaitFields("discarded=3");
+    queue.awaitWarning("discarded=3");
+    queue.assertMetric("outcome='discarded'", 3);
+  }
+
+  @Test
+  void discardedDeadLetterIsCounted() {
+    createQueueWithOneDeadAndTwoUnfinished();
+
+    queue.send("DELETE", "/queue/$/dead", "").ok(200);
+
+    queue.awaitFields("dead=0 discarded=1");
+    queue.awaitWarning("discarded=1");
+  }
+
+  @Test
+  void deletingAQueueLogsWhatItDiscards() {
+    createQueueWithOneDeadAndTwoUnfinished();
+
+    queue.send("DELETE", "/queue/$", "").ok(204);
+
+    queue.awaitWarning("discarded=3");
+  }
+
+  @Test
+  void deadLetterExpiresWithItsSegmentWhateverItsTimestamp() {
+    queue.send("PATCH", "/topic/$", "{'retention_hours':24}").ok(200);
+    queue.send("POST", "/queue", "{'name':'$','topics':['$']}").ok(201);
+    Instant before = Instant.ofEpochMilli(deployment.clusterTimeMs());
+    queue.publish("{'value':1,'timestamp':1000000000000}");
+    Instant after = Instant.ofEpochMilli(deployment.clusterTimeMs());
+    queue.settleNext("reject");
+
+    String expiry = queue.get("/queue/$/dead").at("/events/0/expires_at").asString();
+
+    assertThat(Instant.parse(expiry).minus(Duration.ofHours(24))).isBetween(before, after);
+  }
+
+  private void createQueueWithOneDeadAndTwoUnfinished() {
+    queue.send("POST", "/queue", "{'name':'$','topics':['$']}").ok(201);
+    queue.publish("{'value':1},{'value':2},{'value':3},{'value':4,'delay_ms':3600000}");
+    queue.settleNext("accept");
+    queue.settleNext("reject");
+  }
+}
