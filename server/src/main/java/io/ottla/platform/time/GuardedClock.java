@@ -163,10 +163,7 @@ public final class GuardedClock implements InstantSource {
    */
   public long ageMs(long atMs) {
     long uptimeMs = uptimeMs();
-    long clampedMs = Math.max(MIN_TIME_MS, atMs);
-    for (Gap period : backupPeriods) {
-      clampedMs += period.lengthAfterMs(atMs);
-    }
+    long clampedMs = ageOriginMs(atMs);
     long ageMs = startMs + uptimeMs - clampedMs;
     if (clampedMs >= startMs) {
       return ageMs;
@@ -178,6 +175,18 @@ public final class GuardedClock implements InstantSource {
       }
     }
     return ageMs;
+  }
+
+  /**
+   * Returns the time from which {@link #ageMs} counts once all downtime is trusted. It is later
+   * than the timestamp by the backup periods since then.
+   */
+  public long ageOriginMs(long atMs) {
+    long originMs = Math.max(MIN_TIME_MS, atMs);
+    for (Gap period : backupPeriods) {
+      originMs += period.lengthAfterMs(atMs);
+    }
+    return originMs;
   }
 
   private static boolean isTrusted(Gap gap, long lengthMs, long uptimeMs) {

@@ -17,7 +17,7 @@ import java.util.Optional;
 public record Job(QueueEvent event, JobState state, List<Entry> history) {
   /** Returns when a waiting job is due. Empty if the queue knows only that it is due already. */
   public Optional<Instant> dueAt() {
-    long dueMs = event.range().dueMs();
+    long dueMs = event.partition().rules().dueMs(event.range());
     if (state == JobState.UNSCANNED && dueMs == 0) {
       dueMs = DueTime.of(event.record().headers());
     }

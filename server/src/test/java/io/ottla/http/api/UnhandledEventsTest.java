@@ -122,6 +122,22 @@ class UnhandledEventsTest {
     assertThat(Instant.parse(expiry).minus(Duration.ofHours(24))).isBetween(before, after);
   }
 
+  @Test
+  void dueTimeAfterAnExpiredLeaseIsTheOneThatATakeThenApplies() {
+    String settings = "'lease_ms':1000,'retry_backoff_ms':3600000";
+    queue.send("POST", "/queue", "{'name':'$','topics':['$']," + settings + "}").ok(201);
+    queue.publish("{'value':1}");
+    queue.send("POST", "/queue/$/take", "{'wait_ms':50000}").ok(200);
+    queue.awaitFields("retrying=1");
+    JsonNode predicted = queue.get("/queue/$/jobs?state=retrying").at("/events/0/due_at");
+
+    queue.send("POST", "/queue/$/take", "{'wait_ms':0}").ok(200);
+
+    JsonNode job = queue.get("/queue/$/jobs?state=retrying").at("/events/0");
+    assertThat(job.get("last_error").asString()).isEqualTo("no worker finished it");
+    assertThat(job.get("due_at")).isEqualTo(predicted);
+  }
+
   private void createQueueWithOneDeadAndTwoUnfinished() {
     queue.send("POST", "/queue", "{'name':'$','topics':['$']}").ok(201);
     queue.publish("{'value':1},{'value':2},{'value':3},{'value':4,'delay_ms':3600000}");

@@ -35,14 +35,16 @@ public record FailuresJson(List<FailureJson> recentFailures, List<BlockingJson> 
   record BlockingJson(
       String topic, int partition, long offset, int deliveries, Optional<Instant> dueAt) {
     static BlockingJson of(QueuePartition partition, DeliveryRange event) {
-      boolean isWaiting =
-          event.lease() == 0 && event.dueMs() > partition.cluster().clock().millis();
+      long nowMs = partition.cluster().clock().millis();
+      long dueMs = partition.rules().dueMs(event);
+      boolean isInFlight = event.lease() != 0 && event.dueMs() > nowMs;
+      boolean isWaiting = !isInFlight && dueMs > nowMs;
       return new BlockingJson(
           partition.topic().name(),
           partition.key().partition(),
           event.first(),
           event.deliveries(),
-          isWaiting ? Optional.of(Instant.ofEpochMilli(event.dueMs())) : Optional.empty());
+          isWaiting ? Optional.of(Instant.ofEpochMilli(dueMs)) : Optional.empty());
     }
   }
 

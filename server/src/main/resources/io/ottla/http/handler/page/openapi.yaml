@@ -6419,7 +6419,7 @@ components:
         last_error: {description: 'For a job: the reason for its last failure, if known', type: [string, 'null']}
         history: {$ref: '#/components/schemas/JobHistory'}
         reason: {description: 'For a dead letter: why it was dead-lettered', type: string}
-        expires_at: {description: 'For a dead letter: the approximate time from which retention may delete it', type: [string, 'null']}
+        expires_at: {description: 'For a dead letter: the earliest time at which time-based retention can delete it', type: [string, 'null']}
         key: {description: '`null` if the event has no key', type: [string, 'null']}
         key_base64: {description: Replaces `key` if the key is not valid UTF-8, type: string, contentEncoding: base64}
         value: {description: 'Any JSON; `null` for a tombstone'}
