@@ -1,7 +1,7 @@
 import { extractId } from './events.js';
 import type { JobDescription, JobSelector, JobState, Position } from './resource-types.js';
 import { positionOf } from './resources.js';
-import type { Transport } from './transport.js';
+import { copyError, OttlaError, type Transport } from './transport.js';
 
 type JobPage<T> = { events: JobDescription<T>[]; cursor?: string | null };
 
@@ -65,6 +65,24 @@ export class Jobs {
   async clearKey(queue: string, key: string | Uint8Array, { topic }: { topic?: string } = {}): Promise<ClearedKey> {
     const keyField = typeof key === 'string' ? { key } : { key_base64: Buffer.from(key).toString('base64') };
     return this.#transport.request('POST', this.#transport.path(['queue', queue, 'clear-key']), { ...keyField, topic });
+  }
+
+  /** Delivers the events that match the queue's filter, and that its earlier filters have skipped. Returns their number. */
+  async backfill(queue: string): Promise<number> {
+    for (let total = 0; ; ) {
+      const { count, complete } = await this.#transport.retry(() => this.#backfillPage(queue));
+      total += count;
+      if (complete) return total;
+    }
+  }
+
+  async #backfillPage(queue: string): Promise<{ count: number; complete: boolean }> {
+    try {
+      return await this.#transport.request('POST', this.#transport.path(['queue', queue, 'backfill']));
+    } catch (error) {
+      // Space becomes free as the earlier pages are delivered.
+      throw error instanceof OttlaError && error.code === 'too_many_queues' ? copyError(error, { retriable: true }) : error;
+    }
   }
 
   async #change(queue: string, action: string, fields: object): Promise<Position[]> {

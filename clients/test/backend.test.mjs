@@ -107,6 +107,15 @@ test('the Node client in a backend', async (suite) => {
     assert.deepEqual([status, expired], ['no_topic', 2]);
   });
 
+  await it('backfills the jobs that an earlier filter skipped', async ({ ottla, name }) => {
+    await ottla.queues.create(name, { topics: [name], filter: 'value > 9' });
+    await fill(name, range(3));
+    await until(async () => (await ottla.queues.describe(name)).filtered === 3);
+    await ottla.queues.alter(name, { filter: 'value > 0' });
+
+    assert.deepEqual([await ottla.jobs.backfill(name), await ottla.jobs.backfill(name)], [2, 0]);
+  });
+
   await it('keeps the order of each key with concurrent handlers, while one key fails', async ({ ottla, name, stop }) => {
     await ottla.queues.create(name, { topics: [name], ordered: 'key', retry_backoff_ms: 3_600_000 });
     for (const key of ['bad', 'a', 'b']) await fill(name, range(10), { key });

@@ -146,6 +146,14 @@ class BackendTest(unittest.IsolatedAsyncioTestCase):
         queue = await self.ottla.queues.describe(self.name)
         self.assertEqual([raised.exception.code, queue["status"], queue["expired"]], ["data_loss_not_allowed", "no_topic", 2])
 
+    async def test_backfills_the_jobs_that_an_earlier_filter_skipped(self):
+        await self.ottla.queues.create(self.name, [self.name], filter="value > 9")
+        await self.fill(range(3))
+        await until(lambda: server.client.queues.describe(self.name)["filtered"] == 3)
+        await self.ottla.queues.alter(self.name, filter="value > 0")
+
+        self.assertEqual([await self.ottla.jobs.backfill(self.name) for _ in range(2)], [2, 0])
+
     async def test_clears_a_key_and_redrives_it(self):
         await self.ottla.queues.create(self.name, [self.name], ordered="key")
         await self.fill(range(3), key=b"\xff")

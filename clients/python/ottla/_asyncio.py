@@ -105,6 +105,7 @@ class AsyncJobs:
         self.run_now = pool.wrap(jobs.run_now)
         self.redrive = pool.wrap(jobs.redrive)
         self.clear_key = pool.wrap(jobs.clear_key)
+        self.backfill = pool.wrap(jobs.backfill)
 
 
 class AsyncWebhooks:

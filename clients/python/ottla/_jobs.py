@@ -8,7 +8,7 @@ from typing import Any, Literal, cast
 
 from ._events import Event, encode, epoch_ms, parse_event, position_of, selector_fields
 from ._json import parse_events
-from ._transport import Transport
+from ._transport import OttlaError, Transport
 from .models import ClearedKey, HistoryEntry, JobState, Position
 
 
@@ -77,6 +77,24 @@ class Jobs:
         """Dead-letters the unfinished jobs of a key, except one in flight, without retries. The queue must be ordered by key."""
         fields = encode("key", key) | encode("topic", topic)
         return cast(ClearedKey, self._transport.request("POST", self._transport.path("queue", queue, "clear-key"), fields))
+
+    def backfill(self, queue: str) -> int:
+        """Delivers the events that match the queue's filter, and that its earlier filters have skipped. Returns their number."""
+        total = 0
+        while True:
+            result = self._transport.retry(partial(self._backfill_page, queue))
+            total += result["count"]
+            if result["complete"]:
+                return total
+
+    def _backfill_page(self, queue: str) -> Any:
+        try:
+            return self._transport.request("POST", self._transport.path("queue", queue, "backfill"))
+        except OttlaError as error:
+            # Space becomes free as the earlier pages are delivered.
+            if error.code == "too_many_queues":
+                error.retriable = True
+            raise
 
     def _get(self, queue: str, resource: str, query: Mapping[str, object]) -> Any:
         path = self._transport.path("queue", queue, resource, **query)

@@ -221,6 +221,9 @@ var QueueCounts;
  */
 var QueueDocument;
 
+/** @typedef {{count: number, complete: boolean}} */
+var BackfillDocument;
+
 /** @typedef {{until: string, interval_ms: number, accepted: !Array<?number>, failed: !Array<?number>}} */
 var ThroughputDocument;
 

@@ -25,6 +25,17 @@ class QueueCommandsTest {
     assertThat(shell.run("queue", "discard", "q", "t", "0", "7").exitCode()).isEqualTo(3);
   }
 
+  @Test
+  void backfillContinuesUntilItIsCompleteAlsoWhileTheQueueIsFull() {
+    String request = "POST /queue/q/backfill?cluster=c1";
+    shell.server.stub(request, 200, "{\"count\":1000,\"complete\":false}");
+    shell.server.stub(request, 429, "{\"code\":\"too_many_queues\",\"detail\":\"full\"}");
+    shell.server.stub(request, 200, "{\"count\":2,\"complete\":true}");
+
+    assertThat(shell.run("queue", "backfill", "q", "--cluster=c1"))
+        .isEqualTo(new Result(0, "", "skipped events queued: 1002\n"));
+  }
+
   @ParameterizedTest
   @ValueSource(
       strings = {

@@ -1,7 +1,7 @@
 /** Creates, edits, pauses and deletes queues and outgoing webhooks. A `resource` is `queue` or `webhook`. */
 
 import { get, pathOf, sendJson } from './api.js';
-import { AS_LIST, AS_SECONDS } from './commands.js';
+import { AS_LIST, AS_SECONDS, useCommands } from './commands.js';
 import { DeleteSection } from './delete.js';
 import { duration, labelOf, number, pluralize } from './format.js';
 import { NO_POLLING, useLive } from './live.js';
@@ -205,8 +205,37 @@ function deliveryProperties(queue) {
   ];
 }
 
-/** The delivery settings and total counts of a queue or webhook, and its delete button. */
-export function QueueSettings({ queue }) {
+function backfillCommand(queue) {
+  return {
+    title: 'Deliver skipped events',
+    text: 'Events that match the current filter are delivered if an earlier filter skipped them.',
+    submitLabel: 'Deliver now',
+    perform: async () => {
+      let total = 0;
+      for (;;) {
+        const { count, complete } = await sendJson('POST', pathOf('queue', queue.name, 'backfill'), { cluster: queue.cluster });
+        total += count;
+        if (complete) {
+          return `Queued ${pluralize(total, 'skipped event')}.`;
+        }
+      }
+    },
+  };
+}
+
+function BackfillSection({ queue, onChange }) {
+  const commands = useCommands(onChange);
+  const summary = h('span', { class: 'muted' }, 'After correcting the filter, deliver the events that it skipped.');
+  return h(
+    Section,
+    { title: 'Backfill' },
+    commands.output,
+    h('div', { class: 'card title' }, summary, commands.button('Deliver skipped events', backfillCommand(queue))),
+  );
+}
+
+/** The delivery settings and total counts of a queue or webhook, and its backfill and delete buttons. */
+export function QueueSettings({ queue, onChange }) {
   const { cluster, name } = queue;
   const noun = resourceOf(queue);
   const totals = [
@@ -229,6 +258,7 @@ export function QueueSettings({ queue }) {
         totals.map(([label, count]) => [label, number(count)]),
       ),
     ),
+    canManageQueue(queue) && queue.filter && h(BackfillSection, { queue, onChange }),
     canManageQueue(queue) &&
       h(DeleteSection, { noun, name, path: pathOf(noun, name), cluster, summary: loss, onDeleted: () => navigate([`${noun}s`]) }),
   ];

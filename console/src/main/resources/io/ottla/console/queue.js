@@ -101,7 +101,7 @@ export function QueueTabs({ queue, tab, firstTabs = [], onChange, children }) {
       (tab === 'blocked' || queue.stalled) && h(BlockedKeys, { queue, onChange }),
       state && h(Jobs, { key: tab, queue, state, onChange }),
       (tab === 'retrying' || tab === 'dead') && queue.recent_failures.length > 0 && h(RecentFailures, { queue }),
-      tab === 'settings' && h(QueueSettings, { queue }),
+      tab === 'settings' && h(QueueSettings, { queue, onChange }),
     ),
     (query.job || query.id) && h(JobDialog, { key: `${query.job} ${query.id}`, queue, reference: query.job, id: query.id, onChange }),
   ];

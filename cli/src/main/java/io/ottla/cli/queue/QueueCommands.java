@@ -35,7 +35,8 @@ import picocli.CommandLine.Parameters;
       QueueCommands.QueueDeadLetters.class,
       QueueCommands.QueueRedrive.class,
       QueueCommands.QueueDiscard.class,
-      QueueCommands.QueueClearKey.class
+      QueueCommands.QueueClearKey.class,
+      QueueCommands.QueueBackfill.class
     })
 public final class QueueCommands {
   private QueueCommands() {}
@@ -233,6 +234,16 @@ public final class QueueCommands {
     @Override
     protected void run(OttlaAdmin admin) {
       report("dead letters requeued: " + admin.jobs(cluster.name()).redrive(name));
+    }
+  }
+
+  @Command(
+      name = "backfill",
+      description = "Delivers the matching events that earlier filters skipped.")
+  static final class QueueBackfill extends QueueSubcommand {
+    @Override
+    protected void run(OttlaAdmin admin) {
+      report("skipped events queued: " + admin.jobs(cluster.name()).backfill(name));
     }
   }
 }

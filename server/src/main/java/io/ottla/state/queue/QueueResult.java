@@ -49,7 +49,7 @@ public sealed interface QueueResult {
   }
 
   /**
-   * The result of a {@link Resend} for which there was space.
+   * The result of a {@link Resend} or {@link Backfill} for which there was space.
    *
    * @param returned the number of events that were returned to the queue
    * @param unfinished the number of events that were ignored because they are still unfinished

@@ -59,6 +59,10 @@ public final class QueueView {
     return Optional.ofNullable(state.scan).map(scan -> new ScanView(scan, nowMs, stableOffset));
   }
 
+  public Backfill.Plan backfillPlan() {
+    return new Backfill.Plan(state.scanRules().filter(), state.filters);
+  }
+
   /** Returns whether the lease holds any event. */
   public boolean hasLease(long lease) {
     return state.leased.hasLease(lease);

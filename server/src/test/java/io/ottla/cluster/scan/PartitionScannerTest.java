@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ottla.cluster.api.LeaderCallException;
 import io.ottla.cluster.api.TestSchemas;
 import io.ottla.state.queue.AbortedRange;
+import io.ottla.state.queue.Backfill;
+import io.ottla.state.queue.FilterHistory;
 import io.ottla.state.queue.QueueCommand;
 import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueState;
@@ -87,6 +89,38 @@ class PartitionScannerTest {
 
     assertThat(partition.counts(1).dead()).isEqualTo(1);
     assertThat(partition.counts(1).scanOrNone().filtered()).isEqualTo(1);
+  }
+
+  @Test
+  void backfillHasNoEffectIfItIsRepeatedOrTheFilterHasChanged() throws IOException {
+    partition.open(1, "key == 'x'", false);
+    partition.publish("a", "b", "a");
+    partition.scan();
+    partition.open(1, "key == 'a'", false);
+    partition.failOver(false);
+    var backfill = new Backfill("key == 'a'", 3, new Resend(List.of(0L, 2L)));
+
+    partition.apply(1, new Backfill("key != 'x'", 3, new Resend(List.of(0L))));
+    assertThat(partition.drain(1)).isEmpty();
+    partition.apply(1, backfill);
+    assertThat(partition.drain(1)).containsExactly(0L, 2L);
+    partition.apply(1, backfill);
+    assertThat(partition.drain(1)).isEmpty();
+  }
+
+  @Test
+  void forgottenFilterEndsTheBackfillOfItsEvents() throws IOException {
+    for (int change = 0; change < 10; change++) {
+      partition.open(1, "key == 'k" + change + "'", false);
+      partition.publish("a");
+      partition.scan();
+    }
+
+    FilterHistory history = partition.query(1, view -> view.backfillPlan().history());
+
+    assertThat(history.spans()).hasSize(8);
+    assertThat(history.backfillFrom("key == 'a'")).isOne();
+    assertThat(history.currentFrom()).isEqualTo(9);
   }
 
   @Test

@@ -135,6 +135,7 @@ class PermissionsTest {
       DELETE /queue/billing/dead | or
       POST /queue/billing/redrive | or
       POST /queue/billing/clear-key | or
+      POST /queue/billing/backfill | or
       POST /webhook {} | o
       GET /webhook | odrws
       GET /webhook/billing | or

@@ -122,6 +122,7 @@ final class RouteSamples {
       GET /queue/mine-queue/dead
       DELETE /queue/mine-queue/dead {"events":[{"topic":"mine","partition":0,"offset":0}]}
       POST /queue/mine-queue/redrive {"events":[{"topic":"mine","partition":0,"offset":0}]}
+      POST /queue/mine-queue/backfill
       POST /queue/mine-queue/clear-key {"key":"k"}
       GET /webhook/mine-hook/attempts
       [consume:mine@mine-* produce:mine]

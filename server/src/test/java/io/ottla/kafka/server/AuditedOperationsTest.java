@@ -88,6 +88,8 @@ class AuditedOperationsTest {
       PATCH /queue/q?paused=true
       POST /queue/q/clear-key {'key':'s3cr3t'}
         changed queue.clear_key c1/q dead=*
+      POST /queue/q/backfill
+        changed queue.backfill c1/q count=0
       DELETE /queue/q
         changed queue.delete c1/q
       POST /queue {'name':'q','topics':['jobs']}

@@ -131,6 +131,7 @@ class ForeignObjectsTest {
       GET /queue/victim-queue/dead
       DELETE /queue/victim-queue/dead
       POST /queue/victim-queue/redrive
+      POST /queue/victim-queue/backfill
       POST /queue/victim-queue/clear-key
       POST /webhook {'name':'mine-hook','topics':['mine'],'url':'http://127.0.0.1:1'}
       GET /webhook/victim-hook

@@ -30,6 +30,7 @@ import io.ottla.state.producer.IdWindow;
 import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceDedupToken.Mark;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
+import io.ottla.state.queue.Backfill;
 import io.ottla.state.queue.QueueCommand;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckAndTake;
@@ -179,7 +180,10 @@ class DataGroupFormatsTest {
                 ORDERS, 0, KafkaBatches.batch(8, 0, 0, "a", "b", "c", "d"), Optional.empty()),
             new DataCommand.OfQueue(key, open),
             new DataCommand.OfQueue(key.withSource(0), scan),
-            new DataCommand.OfQueue(key, new QueueCommand.ClearKey(5))));
+            new DataCommand.OfQueue(key, new QueueCommand.ClearKey(5)),
+            new DataCommand.OfQueue(
+                key, new QueueCommand.Open(0, false, Long.MAX_VALUE, 1, new ScanRules("", true))),
+            new DataCommand.OfQueue(key, new Backfill("", 2, new Resend(List.of(1L))))));
   }
 
   @Test

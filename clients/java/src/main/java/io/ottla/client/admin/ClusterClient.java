@@ -1,14 +1,21 @@
 package io.ottla.client.admin;
 
+import io.ottla.client.OttlaException;
+import io.ottla.client.wire.Backoff;
 import io.ottla.client.wire.Fields;
 import io.ottla.client.wire.Request;
 import io.ottla.client.wire.Response;
 import io.ottla.client.wire.Transport;
 import java.time.Duration;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Sends administrative requests that refer to one cluster, without retries. Thread-safe. */
+/**
+ * Sends administrative requests that refer to one cluster, by default without retries. Thread-safe.
+ */
 record ClusterClient(Transport transport, @Nullable String cluster) {
+  private static final Duration QUEUEING_TIMEOUT = Duration.ofMinutes(2);
+
   static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   Response exchange(Request request) {
@@ -17,5 +24,29 @@ record ClusterClient(Transport transport, @Nullable String cluster) {
 
   Fields send(Request request) {
     return Fields.of(exchange(request));
+  }
+
+  /**
+   * Sends a request that adds events to a queue. Retries for two minutes, also while the queue has
+   * no space for them.
+   */
+  Fields sendUntilQueued(Request request) {
+    Request addressed = request.query("cluster", cluster).timeout(TIMEOUT);
+    long startNanos = System.nanoTime();
+    for (int failures = 1; ; failures++) {
+      try {
+        return Fields.of(transport.send(addressed).orThrow());
+      } catch (OttlaException e) {
+        boolean isTemporary = e.retriable() || e.code().equals("too_many_queues");
+        if (!isTemporary || System.nanoTime() - startNanos >= QUEUEING_TIMEOUT.toNanos()) {
+          throw e;
+        }
+      }
+      try {
+        TimeUnit.NANOSECONDS.sleep(Backoff.DEFAULT.delayNanos(failures));
+      } catch (InterruptedException e) {
+        throw Transport.interrupted(e);
+      }
+    }
   }
 }

@@ -123,6 +123,24 @@ public final class Jobs {
   }
 
   /**
+   * Delivers the events that match a queue's filter, and that its earlier filters have skipped.
+   * Safe to repeat. Waits while the queue has no space, and fails after two minutes without
+   * progress.
+   *
+   * @param queue the queue name
+   * @return the number of events added
+   */
+  public long backfill(String queue) {
+    long count = 0;
+    Fields result;
+    do {
+      result = client.sendUntilQueued(Request.post("queue", queue, "backfill"));
+      count += result.number("count");
+    } while (!result.flag("complete"));
+    return count;
+  }
+
+  /**
    * Requeues all dead letters for delivery.
    *
    * @param queue the queue name

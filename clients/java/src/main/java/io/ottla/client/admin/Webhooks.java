@@ -1,14 +1,9 @@
 package io.ottla.client.admin;
 
-import io.ottla.client.OttlaException;
-import io.ottla.client.wire.Backoff;
 import io.ottla.client.wire.Fields;
 import io.ottla.client.wire.Request;
-import io.ottla.client.wire.Transport;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,7 +11,6 @@ import org.jspecify.annotations.Nullable;
  * OttlaAdmin#webhooks}, whose rules for timeouts and errors apply. Thread-safe.
  */
 public final class Webhooks {
-  private static final Duration RESEND_TIMEOUT = Duration.ofMinutes(2);
 
   private final ClusterClient client;
 
@@ -150,32 +144,12 @@ public final class Webhooks {
     do {
       Request request =
           selection.addTo(Request.post("webhook", name, "resend")).field("after", cursor);
-      Fields result = cursor == null ? client.send(request) : continueResend(request);
+      Fields result = cursor == null ? client.send(request) : client.sendUntilQueued(request);
       count += result.number("count");
       pending += result.number("pending");
       cursor = result.optionalText("next");
     } while (cursor != null);
     return new ResentEvents(count, pending);
-  }
-
-  /** Retries, because starting again would repeat the earlier events, and fill the queue again. */
-  private Fields continueResend(Request request) {
-    long startNanos = System.nanoTime();
-    for (int failures = 1; ; failures++) {
-      try {
-        return client.send(request);
-      } catch (OttlaException e) {
-        boolean isTemporary = e.retriable() || e.code().equals("too_many_queues");
-        if (!isTemporary || System.nanoTime() - startNanos >= RESEND_TIMEOUT.toNanos()) {
-          throw e;
-        }
-      }
-      try {
-        TimeUnit.NANOSECONDS.sleep(Backoff.DEFAULT.delayNanos(failures));
-      } catch (InterruptedException e) {
-        throw Transport.interrupted(e);
-      }
-    }
   }
 
   private Fields page(Request request, Settings conditions, int limit, @Nullable String cursor) {

@@ -17,6 +17,7 @@ import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Owner;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
+import io.ottla.service.queue.BackfillEvents;
 import io.ottla.service.queue.QueueHealth;
 import io.ottla.service.queue.Queues;
 import io.ottla.service.queue.ServedQueue;
@@ -52,7 +53,8 @@ public final class QueueRoutes {
         Route.listing("/queue", this::list).requires(DESCRIBE),
         Route.listing("/queue/{name}", this::describe).requires(DESCRIBE),
         Route.of("PATCH", "/queue/{name}", this::alter).requires(MANAGE_QUEUE),
-        Route.of("DELETE", "/queue/{name}", this::delete).requires(MANAGE_QUEUE));
+        Route.of("DELETE", "/queue/{name}", this::delete).requires(MANAGE_QUEUE),
+        Route.of("POST", "/queue/{name}/backfill", this::backfill).requires(MANAGE_QUEUE));
   }
 
   record QueueListJson(List<QueueJson> queues) {}
@@ -330,6 +332,12 @@ public final class QueueRoutes {
         findQueue(services, request, request.fields(Set.of("cluster")), MANAGE_QUEUE);
     orProblem(services.queues(request.permissions(), MANAGE_QUEUE).delete(queue));
     return Reply.noContent();
+  }
+
+  private Reply backfill(Request request) throws InvalidJsonException, ProblemException {
+    ServedQueue queue =
+        findQueue(services, request, request.fields(Set.of("cluster")), MANAGE_QUEUE);
+    return Reply.json(200, orProblem(BackfillEvents.run(queue)));
   }
 
   /** Looks up the queue named in the path and authorizes the action on it. */

@@ -3086,6 +3086,32 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
 
+  /queue/{name}/backfill:
+    parameters:
+      - $ref: '#/components/parameters/QueueName'
+      - $ref: '#/components/parameters/Cluster'
+    post:
+      operationId: backfillQueue
+      tags: [Queues]
+      summary: Deliver the events that earlier filters skipped
+      description: |
+        Adds the retained events that match the current filter of a queue or webhook, and that none of its earlier filters has selected.
+        A request adds up to 1,000 events, and is safe to repeat.
+      responses:
+        '200':
+          description: The events were queued
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Backfilled'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/QueueNotFound'}
+        '429': {$ref: '#/components/responses/TooManyQueues'}
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
   /queue/{name}/redrive:
     parameters:
       - $ref: '#/components/parameters/QueueName'
@@ -7216,6 +7242,13 @@ components:
         topic: {description: 'Default: all topics of the queue', type: string}
         key: {type: string}
         key_base64: {type: string}
+
+    Backfilled:
+      type: object
+      required: [count, complete]
+      properties:
+        count: {description: The number of events that this request added, type: integer, format: int64}
+        complete: {description: 'If false, repeat the request to continue', type: boolean}
 
     ClearedKey:
       type: object

@@ -1,0 +1,96 @@
+package io.ottla.service.queue;
+
+import io.ottla.cluster.api.LeaderCallException;
+import io.ottla.cluster.api.QueueQuery;
+import io.ottla.content.filter.Filter;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.audit.OperationType;
+import io.ottla.state.queue.Backfill;
+import io.ottla.state.queue.FilterHistory.Span;
+import io.ottla.state.queue.Resend;
+import io.ottla.storage.record.StoredRecord;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * Adds to a queue the events that match its filter, and that its earlier filters have skipped. Each
+ * instance serves one request, and blocks. Not thread-safe.
+ */
+public final class BackfillEvents {
+  private final LogSearch search = new LogSearch(0);
+  private final Map<String, Filter> compiled = new HashMap<>();
+  private long count;
+
+  /**
+   * The result of one request.
+   *
+   * @param count the number of events that were added
+   * @param complete if false, another request continues where this one has stopped
+   */
+  public record Backfilled(long count, boolean complete) {}
+
+  private BackfillEvents() {}
+
+  /** Backfills as far as one request may search. Safe to repeat. */
+  public static ServiceResult<Backfilled> run(ServedQueue queue) {
+    var audit = queue.beginAudit(OperationType.QUEUE_BACKFILL);
+    ServiceResult<Backfilled> result = queue.awaitReady().then(new BackfillEvents()::backfillAll);
+    return audit.with("count", result.toOptional().map(Backfilled::count)).end(result);
+  }
+
+  private ServiceResult<Backfilled> backfillAll(ServedQueue queue) {
+    for (QueuePartition partition : queue.partitions()) {
+      ServiceResult<Boolean> isComplete =
+          partition
+              .queryOrError(new QueueQuery.PlanBackfill())
+              .then(plan -> backfill(partition, plan));
+      if (!isComplete.toOptional().orElse(false)) {
+        // An error would hide the count. If it persists, the next request gets it.
+        return count > 0
+            ? ServiceResult.ok(new Backfilled(count, false))
+            : isComplete.map(_ -> new Backfilled(0, false));
+      }
+    }
+    return ServiceResult.ok(new Backfilled(count, true));
+  }
+
+  private ServiceResult<Boolean> backfill(QueuePartition partition, Backfill.Plan plan) {
+    long fromOffset = plan.history().backfillFrom(plan.filter());
+    long endOffset = plan.history().currentFrom();
+    if (fromOffset >= endOffset) {
+      return ServiceResult.ok(true);
+    }
+    return search
+        .find(partition, fromOffset, endOffset, (record, test) -> wasSkipped(plan, record, test))
+        .then(
+            matches ->
+                partition
+                    .backfill(
+                        new Backfill(
+                            plan.filter(),
+                            matches.nextOffset().orElse(endOffset),
+                            new Resend(matches.offsets())))
+                    .map(
+                        result -> {
+                          count += result.returned();
+                          return matches.nextOffset().isEmpty();
+                        }));
+  }
+
+  private boolean wasSkipped(Backfill.Plan plan, StoredRecord record, LogSearch.FilterTest test)
+      throws LeaderCallException {
+    if (!matches(plan.filter(), test)) {
+      return false;
+    }
+    for (Span span : plan.history().spans()) {
+      if (span.covers(record.offset()) && matches(span.filter(), test)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private boolean matches(String filter, LogSearch.FilterTest test) throws LeaderCallException {
+    return filter.isEmpty() || test.matches(compiled.computeIfAbsent(filter, Filter::restore));
+  }
+}
