@@ -74,10 +74,12 @@ export interface Queue extends Required<QueueChanges> {
   cancelled: number;
   discarded: number;
   filtered: number;
+  filter_errors: number;
   expired: number;
   dropped: number;
   oldest_at: string | null;
   last_worker_at: string | null;
+  last_filter_error: (Position & { at: string; reason: string }) | null;
   recent_failures: (Position & { delivery: number; at: string; reason: string })[];
   blocked_by: (Position & { deliveries: number; due_at: string | null })[];
   blocked_keys: (Position & { blocked: number; key?: string; key_base64?: string })[];
@@ -87,6 +89,7 @@ export interface Queue extends Required<QueueChanges> {
 export type QueueStatus =
   | 'no_topic'
   | 'losing_events'
+  | 'filter_failing'
   | 'paused'
   | 'no_workers'
   | 'stalled'

@@ -403,6 +403,15 @@ groups:
           summary: Queue {{ $labels.queue }} cannot reach new events, because blocked, scheduled or retrying events fill its memory.
           description: GET /queue/{{ $labels.queue }} lists the blocked keys. Fix their jobs, clear such a key, or raise --memory.
 
+      - alert: OttlaQueueFilterFailing
+        expr: ottla_queue_condition{condition="filter_failing"} > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: Queue {{ $labels.queue }} skips all recent events, because its filter fails on them.
+          description: GET /queue/{{ $labels.queue }} shows the last error. Correct the filter, and run ottla queue backfill.
+
       - alert: OttlaQueueWithoutTopic
         expr: ottla_queue_condition{condition="no_topic"} > 0
         for: 5m

@@ -91,6 +91,11 @@ class Failure(Position):
     reason: str
 
 
+class FilterError(Position):
+    at: str
+    reason: str
+
+
 class BlockingEvent(Position):
     deliveries: int
     due_at: str | None
@@ -109,7 +114,18 @@ class Queue(QueueChanges):
     cluster: str
     webhook: bool
     status: Literal[
-        "no_topic", "losing_events", "paused", "no_workers", "stalled", "unreadable", "failing", "blocked", "dead_letters", "retrying", "ok"
+        "no_topic",
+        "losing_events",
+        "filter_failing",
+        "paused",
+        "no_workers",
+        "stalled",
+        "unreadable",
+        "failing",
+        "blocked",
+        "dead_letters",
+        "retrying",
+        "ok",
     ]
     new: int
     scheduled: int
@@ -122,10 +138,12 @@ class Queue(QueueChanges):
     cancelled: int
     discarded: int
     filtered: int
+    filter_errors: int
     expired: int
     dropped: int
     oldest_at: str | None
     last_worker_at: str | None
+    last_filter_error: FilterError | None
     recent_failures: list[Failure]
     blocked_by: list[BlockingEvent]
     blocked_keys: list[BlockedKey]

@@ -32,6 +32,15 @@ export const CONDITIONS = [
       'Unfinished events expired or were dropped in the last hour. Check for deleted topics, short retention and cluster limits.',
   },
   {
+    name: 'filter_failing',
+    isLoss: true,
+    tone: 'error',
+    text: 'Filter failing',
+    singular: 'has a failing filter',
+    plural: 'have failing filters',
+    explanation: 'The filter has failed on all recent events. Correct it, and then deliver the skipped events under Settings.',
+  },
+  {
     name: 'down',
     tone: 'error',
     text: 'Down',

@@ -243,6 +243,7 @@ export function QueueSettings({ queue, onChange }) {
     ['Cancelled', queue.cancelled],
     ['Discarded', queue.discarded],
     ['Filtered out', queue.filtered],
+    ['Filter errors', queue.filter_errors],
     ['Expired', queue.expired],
     ['Dropped', queue.dropped],
   ];

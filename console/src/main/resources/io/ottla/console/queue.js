@@ -65,9 +65,11 @@ export function QueueSummary({ queue, stats, properties }) {
     ['Expired', queue.expired],
     ['Dropped', queue.dropped],
     ['Discarded', queue.discarded],
+    ['Filter errors', queue.filter_errors],
   ].filter(([, count]) => count > 0);
   return [
     explanation && h(Notice, { tone }, explanation),
+    queue.last_filter_error && h(FilterError, { error: queue.last_filter_error }),
     h(Stats, { stats: [...stats, ...losses.map(([name, count]) => [name, number(count)])] }),
     h(
       'div',
@@ -76,6 +78,11 @@ export function QueueSummary({ queue, stats, properties }) {
       h(QueueThroughput, { cluster: queue.cluster, name: queue.name }),
     ),
   ];
+}
+
+function FilterError({ error }) {
+  const position = `offset ${error.offset} of ${error.topic}-${error.partition}`;
+  return h('p', { class: 'hint' }, 'The filter last failed ', h(RelativeTime, { at: error.at }), `, at ${position}: ${error.reason}.`);
 }
 
 /** A tab for each job state and for the settings, after `firstTabs`, whose content is `children`. */

@@ -176,7 +176,14 @@ final class QueueTables {
     addUnlessZero(table, "expired", queue.expired());
     addUnlessZero(table, "dropped", queue.dropped());
     addUnlessZero(table, "discarded", queue.discarded());
+    addUnlessZero(table, "filter errors", queue.filterErrors());
     table.printSection(console);
+    QueueDescription.Failure error = queue.lastFilterError();
+    if (error != null) {
+      new Table("FILTER FAILED AT", "TOPIC", "PARTITION", "OFFSET", "REASON")
+          .addRow(error.at(), error.topic(), error.partition(), error.offset(), error.reason())
+          .printSection(console);
+    }
   }
 
   private static void addUnlessZero(Table table, String name, long count) {

@@ -46,6 +46,7 @@ final class DataGroupScanner {
 
   private final ServingCluster cluster;
   private final int groupNumber;
+  private final FilterErrorLog filterErrors;
   private final BooleanSupplier isClosed;
   private final Semaphore wakeups = new Semaphore(0);
   private final Set<PartitionId> changed = ConcurrentHashMap.newKeySet();
@@ -63,15 +64,24 @@ final class DataGroupScanner {
   /** The partitions whose failure has been logged, and that have not been scanned since. */
   private final Set<PartitionId> failing = new HashSet<>();
 
-  private DataGroupScanner(ServingCluster cluster, int groupNumber, BooleanSupplier isClosed) {
+  private DataGroupScanner(
+      ServingCluster cluster,
+      int groupNumber,
+      FilterErrorLog filterErrors,
+      BooleanSupplier isClosed) {
     this.cluster = cluster;
     this.groupNumber = groupNumber;
+    this.filterErrors = filterErrors;
     this.isClosed = isClosed;
   }
 
   /** Starts a scanner, which ends when it is woken and finds that it is closed. */
-  static DataGroupScanner start(ServingCluster cluster, int groupNumber, BooleanSupplier isClosed) {
-    DataGroupScanner scanner = new DataGroupScanner(cluster, groupNumber, isClosed);
+  static DataGroupScanner start(
+      ServingCluster cluster,
+      int groupNumber,
+      FilterErrorLog filterErrors,
+      BooleanSupplier isClosed) {
+    DataGroupScanner scanner = new DataGroupScanner(cluster, groupNumber, filterErrors, isClosed);
     String name = "queue-scanner-" + cluster.name() + "-" + groupNumber;
     Loop.create(Thread.ofVirtual(), name, scanner::runOnce).start();
     return scanner;
@@ -194,6 +204,9 @@ final class DataGroupScanner {
       if (result.hasMore() && result.commands().isEmpty()) {
         check(partition);
       }
+      result
+          .commands()
+          .forEach(scan -> filterErrors.log(topic.name(), partition.partition(), scan));
       return result.commands();
     } catch (IOException | RuntimeException e) {
       onFailure(topic.name(), partition, e);

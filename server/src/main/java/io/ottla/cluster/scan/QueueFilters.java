@@ -23,6 +23,12 @@ final class QueueFilters {
   private static final Cache<String, Filter> COMPILED =
       Caffeine.newBuilder().weakValues().executor(Runnable::run).build();
 
+  /**
+   * How many queues count an error if an event lacks the field by which they are indexed. Thousands
+   * may share one, whereas a misspelled field has few.
+   */
+  private static final int MAX_QUEUES_PER_MISSING_FIELD = 50;
+
   private final Map<Long, CompiledRules> bySourceId = new HashMap<>();
   private final FilterIndex<CompiledRules> index = new FilterIndex<>();
   private final Set<CompiledRules> unfiltered = new HashSet<>();
@@ -88,12 +94,13 @@ final class QueueFilters {
     return bySourceId.size();
   }
 
-  /** Returns the queues that the event may match, or all queues if it could not be read. */
+  /** Returns the queues that the event may match or fail, or all queues if it could not be read. */
   Collection<CompiledRules> candidates(@Nullable EventContent event) {
     if (event == null || index.isEmpty()) {
       return bySourceId.values();
     }
-    List<CompiledRules> candidates = new ArrayList<>(index.candidates(event));
+    List<CompiledRules> candidates =
+        new ArrayList<>(index.candidates(event, MAX_QUEUES_PER_MISSING_FIELD));
     candidates.addAll(unfiltered);
     return candidates;
   }

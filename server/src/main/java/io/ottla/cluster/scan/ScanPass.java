@@ -9,6 +9,7 @@ import io.ottla.content.filter.FilterThrottle;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionRead;
 import io.ottla.state.partition.PartitionReader;
+import io.ottla.state.queue.ErrorRun;
 import io.ottla.state.queue.Scan;
 import io.ottla.state.queue.Scan.Match;
 import io.ottla.state.queue.Scan.QueueMatches;
@@ -26,6 +27,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -42,7 +44,7 @@ final class ScanPass {
   /** One thread scans all partitions of a data group, so it must not wait for the bucket. */
   private static final ReadTarget TARGET = ReadTarget.HEAP.withoutWaiting();
 
-  /** Bounds the size of the command. Each match counts, and each queue that has left. */
+  /** Bounds the size of the command. Each match, run of errors and queue that has left counts. */
   private static final int MAX_RESULTS = 5000;
 
   private final String topic;
@@ -64,7 +66,12 @@ final class ScanPass {
   private final Map<Long, Boolean> attached = new HashMap<>();
 
   private final Map<Long, List<Match>> matches = new LinkedHashMap<>();
-  private int matchCount;
+  private final Map<Long, List<ErrorRun>> errors = new HashMap<>();
+  private int resultCount;
+
+  /** The offset after the last event that was examined. Offsets without events may follow. */
+  private long examinedEnd;
+
   private long fromOffset;
   private long endOffset;
   private long nextOffset;
@@ -114,6 +121,7 @@ final class ScanPass {
       throws IOException {
     fromOffset = from;
     nextOffset = from;
+    examinedEnd = from;
     endOffset = end;
     while (!isDone()) {
       try {
@@ -140,7 +148,7 @@ final class ScanPass {
 
   private boolean isDone() {
     return nextOffset >= endOffset
-        || matchCount + endOffsets.size() >= MAX_RESULTS
+        || resultCount + endOffsets.size() >= MAX_RESULTS
         || (openRequests.isEmpty() && nextOffset < attachedFrom)
         || (nextOffset > fromOffset && quota.hasExpired());
   }
@@ -209,10 +217,13 @@ final class ScanPass {
         add(queue.sourceId(), toMatch(offset, record, queue.rules().orderedByKey()));
       } else if (verdict == Filter.Verdict.ERROR && isUndecodable && queue.usesValue()) {
         add(queue.sourceId(), new Match(offset, Scan.NO_KEY, Scan.UNDECODABLE));
+      } else if (verdict == Filter.Verdict.ERROR) {
+        addError(queue, Objects.requireNonNull(event), offset);
       }
     }
     quota.countEvent();
     nextOffset = offset + 1;
+    examinedEnd = nextOffset;
     if (openRequests.size() < openBefore && !openRequests.isEmpty()) {
       skipToNextQueue();
     }
@@ -267,16 +278,38 @@ final class ScanPass {
   private void add(long sourceId, Match match) {
     List<Match> ofQueue = matches.computeIfAbsent(sourceId, _ -> new ArrayList<>());
     ofQueue.add(match);
-    matchCount++;
+    resultCount++;
     Request request = openRequests.get(sourceId);
     if (request != null && ofQueue.size() >= request.maxMatches()) {
       leave(sourceId, match.offset() + 1);
     }
   }
 
+  private void addError(CompiledRules queue, EventContent event, long offset) {
+    long startNanos = quota.nowNanos();
+    int cause = Objects.requireNonNull(queue.filter()).causeOfError(event);
+    quota.charge(queue.owner(), startNanos);
+    ErrorRun error = ErrorRun.of(examinedEnd, offset, cause);
+    List<ErrorRun> runs = errors.computeIfAbsent(queue.sourceId(), _ -> new ArrayList<>());
+    if (!runs.isEmpty() && runs.getLast().precedes(error)) {
+      runs.add(runs.removeLast().plus(error));
+    } else {
+      runs.add(error);
+      resultCount++;
+    }
+    matches.computeIfAbsent(queue.sourceId(), _ -> new ArrayList<>());
+  }
+
+  /** Returns a queue's errors. A run that reaches the last event includes any markers after it. */
+  private List<ErrorRun> errorsOf(long sourceId) {
+    return errors.getOrDefault(sourceId, List.of()).stream()
+        .map(run -> run.end() == examinedEnd ? run.withBounds(run.first(), nextOffset) : run)
+        .toList();
+  }
+
   /**
-   * Returns the result for each queue that has a match or has left, and for each request that the
-   * pass reached.
+   * Returns the result for each queue that has a match or an error or has left, and for each
+   * request that the pass reached.
    */
   List<QueueMatches> matches() {
     for (Request request : requests) {
@@ -289,7 +322,10 @@ final class ScanPass {
         (sourceId, ofQueue) ->
             results.add(
                 new QueueMatches(
-                    sourceId, endOffsets.getOrDefault(sourceId, nextOffset), ofQueue)));
+                    sourceId,
+                    endOffsets.getOrDefault(sourceId, nextOffset),
+                    ofQueue,
+                    errorsOf(sourceId))));
     return results;
   }
 }

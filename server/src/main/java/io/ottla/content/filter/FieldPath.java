@@ -31,6 +31,29 @@ record FieldPath(String variable, List<String> fields) {
     };
   }
 
+  /**
+   * Returns the longest paths with fields that an expression refers to, from left to right.
+   *
+   * @param includesTested whether to include the arguments of {@code has}
+   */
+  static Stream<FieldPath> allIn(CelExpr expression, boolean includesTested) {
+    CelExpr.CelSelect selection = expression.selectOrDefault();
+    Optional<FieldPath> path =
+        includesTested && selection.testOnly() ? ofSelection(selection) : of(expression);
+    if (path.isPresent()) {
+      return path.filter(found -> !found.fields.isEmpty()).stream();
+    }
+    Stream<CelExpr> operands =
+        switch (expression.getKind()) {
+          case SELECT -> Stream.of(selection.operand());
+          case CALL ->
+              Stream.concat(expression.call().target().stream(), expression.call().args().stream());
+          case LIST -> expression.list().elements().stream();
+          default -> Stream.empty();
+        };
+    return operands.flatMap(operand -> allIn(operand, includesTested));
+  }
+
   private static Optional<FieldPath> ofSelection(CelExpr.CelSelect selection) {
     return of(selection.operand()).map(parent -> parent.child(selection.field()));
   }
@@ -49,6 +72,11 @@ record FieldPath(String variable, List<String> fields) {
     return constant.getKind() == CelConstant.Kind.STRING_VALUE
         ? Optional.of(constant.stringValue())
         : Optional.empty();
+  }
+
+  /** Returns the path with dots, such as {@code value.order.id}. */
+  String text() {
+    return variable + "." + String.join(".", fields);
   }
 
   boolean isInValue() {

@@ -4,6 +4,7 @@ import dev.cel.runtime.CelEvaluationException;
 import dev.cel.runtime.CelRuntime;
 import dev.cel.runtime.CelVariableResolver;
 import io.ottla.platform.result.ServiceResult;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -29,6 +30,10 @@ public final class Filter implements EventPredicate {
 
   /** Measured on chains of operators, which need the most. */
   private static final int COMPILED_BYTES_PER_CHAR = 168;
+
+  // The causes of an error, other than the index of a missing field. They are persisted.
+  private static final int WRONG_TYPE = -1;
+  private static final int TOO_LARGE = -2;
 
   private final String text;
   private final FilterAnalysis analysis;
@@ -130,6 +135,36 @@ public final class Filter implements EventPredicate {
     return affordableValue(event).isEmpty()
         ? Verdict.ERROR
         : run(name -> resolve(name, event, Optional.empty()));
+  }
+
+  /**
+   * Returns why the verdict for an event is {@code ERROR}, as a code for {@link #describeError}.
+   * The code is small enough to replicate, and reveals no content.
+   */
+  public int causeOfError(EventContent event) {
+    Optional<SizedValue> value = affordableValue(event);
+    if (value.isEmpty()) {
+      return TOO_LARGE;
+    }
+    List<FieldPath> fields = analysis.readFields();
+    for (int i = 0; i < fields.size(); i++) {
+      if (resolve(fields.get(i).variable(), event, value)
+          .flatMap(fields.get(i)::select)
+          .isEmpty()) {
+        return i;
+      }
+    }
+    return WRONG_TYPE;
+  }
+
+  /** Describes a result of {@link #causeOfError}. */
+  public String describeError(int cause) {
+    if (cause >= 0 && cause < analysis.readFields().size()) {
+      return "the event has no " + analysis.readFields().get(cause).text();
+    }
+    return cause == TOO_LARGE
+        ? "the event is too large for this filter"
+        : "a field has the wrong type, or an element is missing";
   }
 
   private Verdict run(CelVariableResolver variables) {

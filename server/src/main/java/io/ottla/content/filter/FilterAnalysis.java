@@ -1,5 +1,6 @@
 package io.ottla.content.filter;
 
+import com.google.common.base.Suppliers;
 import dev.cel.common.Operator;
 import dev.cel.common.ast.CelConstant;
 import dev.cel.common.ast.CelExpr;
@@ -7,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -53,6 +55,7 @@ final class FilterAnalysis {
 
   private final CelExpr root;
   private final MissingFieldCheck missingFieldCheck;
+  private final Supplier<List<FieldPath>> readFields;
   private final boolean allowsAuth;
   private Projection projection = Projection.SHALLOW;
   private boolean usesValue;
@@ -81,6 +84,7 @@ final class FilterAnalysis {
   private FilterAnalysis(CelExpr root, boolean allowsAuth) {
     this.root = root;
     this.missingFieldCheck = MissingFieldCheck.of(root);
+    this.readFields = Suppliers.memoize(() -> FieldPath.allIn(root, false).toList());
     this.allowsAuth = allowsAuth;
   }
 
@@ -96,6 +100,11 @@ final class FilterAnalysis {
 
   MissingFieldCheck missingFieldCheck() {
     return missingFieldCheck;
+  }
+
+  /** Returns the fields whose absence can be an error, from left to right. */
+  List<FieldPath> readFields() {
+    return readFields.get();
   }
 
   boolean usesValue() {

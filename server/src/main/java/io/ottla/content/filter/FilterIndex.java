@@ -85,6 +85,16 @@ public final class FilterIndex<T> {
 
   /** Returns a new set with the subscribers whose filters still have to be evaluated. */
   public Set<T> candidates(EventContent event) {
+    return candidates(event, 0);
+  }
+
+  /**
+   * Like {@link #candidates(EventContent)}, but also with subscribers whose filters cannot match,
+   * and probably fail, because the event lacks their indexed field.
+   *
+   * @param maxPerMissingField how many of them to add for each such field
+   */
+  public Set<T> candidates(EventContent event, int maxPerMissingField) {
     Set<T> candidates = new LinkedHashSet<>(unindexed);
     Optional<Object> value = indexedValue(event);
     subscribersByField.forEach(
@@ -93,12 +103,19 @@ public final class FilterIndex<T> {
           if (variable.isEmpty()) {
             // The indexed fields are too large together, but those of one filter may not be.
             byValue.values().forEach(candidates::addAll);
-          } else {
-            path.select(variable.get())
-                .flatMap(RequiredEqualities::normalize)
-                .map(byValue::get)
-                .ifPresent(candidates::addAll);
+            return;
           }
+          Optional<Object> field = path.select(variable.get());
+          if (field.isEmpty()) {
+            byValue.values().stream()
+                .flatMap(Set::stream)
+                .limit(maxPerMissingField)
+                .forEach(candidates::add);
+          }
+          field
+              .flatMap(RequiredEqualities::normalize)
+              .map(byValue::get)
+              .ifPresent(candidates::addAll);
         });
     return candidates;
   }

@@ -14,6 +14,8 @@ public enum QueueHealth {
   NO_TOPIC,
   /** Events have expired or were dropped in the last hour. */
   LOSING_EVENTS,
+  /** The filter has failed on all recent events, so they were skipped. */
+  FILTER_FAILING,
   PAUSED,
   /** Jobs are ready, none is in flight, and no worker has asked for any for a minute. */
   NO_WORKERS,
@@ -53,6 +55,9 @@ public enum QueueHealth {
             .reduce(seen.lossMs(), Math::max);
     if (nowMs - lossMs < LOSS_PERIOD_MS) {
       return LOSING_EVENTS;
+    }
+    if (counts.scanOrNone().filterFails()) {
+      return FILTER_FAILING;
     }
     if (queue.settings().paused()) {
       return PAUSED;

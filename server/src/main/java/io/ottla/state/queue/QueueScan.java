@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * cursor, and takes find all their events in the ranges of the {@link QueueState}. Not thread-safe.
  *
  * <pre>{@code
- * unscanned ─┐            ┌─ no match ─▶ filtered (not stored)
+ * unscanned ─┐            ┌─ no match, or a filter error ─▶ counted (not stored)
  *            ├─── scan ───┼─ its key has an unfinished event ─▶ blocked ─┐
  * redriven ──┘            └─ otherwise ─▶ untried ◀── that one finishes ─┘
  * }</pre>
@@ -36,7 +36,8 @@ import org.jspecify.annotations.Nullable;
  * <h2>Checkpoint format</h2>
  *
  * <pre>{@code
- * ScanRules | long revision, filtered | boolean isAttached, hasUnadmittedEvents | blocked | rescan
+ * ScanRules | long revision, filtered, filterErrors, lastErrorMs | ErrorRun
+ * | boolean isAttached, hasUnadmittedEvents | blocked | rescan
  * | int count | count × (long keyHash, endOffset) | KeyChains, if ordered by key
  * }</pre>
  */
@@ -81,8 +82,17 @@ final class QueueScan {
   /** For each cleared key, the offset below which its unscanned events become dead letters. */
   private SortedMap<Long, Long> clearedKeys = Collections.emptySortedMap();
 
-  /** The events that did not match, up to the cursor. */
+  /** The events that did not match, up to the cursor. Includes {@link #filterErrors}. */
   private long filtered;
+
+  /** The events on which the filter failed. */
+  long filterErrors;
+
+  /** The latest run of errors of the current filter. */
+  ErrorRun lastErrors = ErrorRun.NONE;
+
+  /** When an error was last counted, in epoch milliseconds. */
+  long lastErrorMs;
 
   QueueScan(QueueState state, PartitionScan partition, long sourceId, ScanRules rules) {
     this.state = state;
@@ -150,9 +160,43 @@ final class QueueScan {
     }
     admit(admitted, nowMs);
     deadLetterCleared(cleared);
+    countErrors(found.errors(), endOffset, nowMs);
     passTo(endOffset);
     filtered -= admitted.size() + cleared.size();
     forgetScannedClears();
+  }
+
+  /** Counts the errors from the queue's position up to an offset. */
+  private void countErrors(List<ErrorRun> errors, long endOffset, long nowMs) {
+    long fromOffset = state.cursor.nextOffset();
+    for (ErrorRun found : errors) {
+      ErrorRun run =
+          found.withBounds(Math.max(found.first(), fromOffset), Math.min(found.end(), endOffset));
+      if (run.count() > 0) {
+        filterErrors += run.count();
+        lastErrorMs = nowMs;
+        lastErrors = lastErrors.precedes(run) ? lastErrors.plus(run) : run;
+      }
+    }
+  }
+
+  /** Counts the errors among the redriven events below an offset, and removes those events. */
+  private void countRescanErrors(List<ErrorRun> errors, long endOffset, long nowMs) {
+    for (ErrorRun run : errors) {
+      long count = run.end() <= endOffset ? rescan.remove(run.first(), run.end()) : 0;
+      if (count > 0) {
+        filtered += count;
+        filterErrors += count;
+        lastErrorMs = nowMs;
+        lastErrors =
+            new ErrorRun(
+                lastErrors.first(),
+                lastErrors.end(),
+                lastErrors.count(),
+                run.lastOffset(),
+                run.cause());
+      }
+    }
   }
 
   private void forgetScannedClears() {
@@ -177,6 +221,7 @@ final class QueueScan {
         admitted.add(match);
       }
     }
+    countRescanErrors(found.errors(), endOffset, nowMs);
     filtered += rescan.remove(fromOffset, endOffset) - admitted.size();
     admit(admitted, nowMs);
     state.rescheduled.remove(fromOffset, Math.min(endOffset, nextOffset()));
@@ -333,6 +378,9 @@ final class QueueScan {
     rules.writeTo(out);
     out.writeLong(revision);
     out.writeLong(filtered);
+    out.writeLong(filterErrors);
+    out.writeLong(lastErrorMs);
+    lastErrors.writeTo(out);
     out.writeBoolean(isAttached);
     out.writeBoolean(hasUnadmittedEvents);
     blocked.writeTo(out);
@@ -352,6 +400,9 @@ final class QueueScan {
     QueueScan scan = new QueueScan(state, partition, sourceId, ScanRules.readFrom(in));
     scan.revision = in.readLong();
     scan.filtered = in.readLong();
+    scan.filterErrors = in.readLong();
+    scan.lastErrorMs = in.readLong();
+    scan.lastErrors = ErrorRun.readFrom(in);
     scan.isAttached = in.readBoolean();
     scan.hasUnadmittedEvents = in.readBoolean();
     scan.blocked.readFrom(in);

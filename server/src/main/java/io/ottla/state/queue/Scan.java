@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * it late or twice is harmless; see {@link ScanTable}. Kind 5. Immutable.
  *
  * @param revision the {@link ScanTable.Plan#revision} on which the scan is based
- * @param queues each detached queue that took part, and each attached queue that has a match or
- *     whose part ends early
+ * @param queues each detached queue that took part, and each attached queue that has a match or a
+ *     filter error, or whose part ends early
  */
 public record Scan(
     long revision, Scope scope, long fromOffset, long endOffset, List<QueueMatches> queues)
@@ -58,8 +58,15 @@ public record Scan(
    * The matches of one queue, in offset order.
    *
    * @param endOffset the offset below which the matches are complete
+   * @param errors where its filter failed, in offset order
    */
-  public record QueueMatches(long sourceId, long endOffset, List<Match> matches) {}
+  public record QueueMatches(
+      long sourceId, long endOffset, List<Match> matches, List<ErrorRun> errors) {
+    /** Creates a result without filter errors. */
+    public QueueMatches(long sourceId, long endOffset, List<Match> matches) {
+      this(sourceId, endOffset, matches, List.of());
+    }
+  }
 
   /**
    * Returns 63 bits of a key's SHA-256 hash, or {@link #NO_KEY} for null. Colliding keys would be
@@ -93,6 +100,10 @@ public record Scan(
         out.writeLong(match.keyHash());
         out.writeLong(match.dueMs());
       }
+      out.writeInt(queue.errors().size());
+      for (ErrorRun run : queue.errors()) {
+        run.writeTo(out);
+      }
     }
   }
 
@@ -106,7 +117,7 @@ public record Scan(
     long endOffset = in.readLong();
     List<QueueMatches> queues = new ArrayList<>();
     for (int remaining = in.readInt(); remaining > 0; remaining--) {
-      queues.add(new QueueMatches(in.readLong(), in.readLong(), readMatches(in)));
+      queues.add(new QueueMatches(in.readLong(), in.readLong(), readMatches(in), readErrors(in)));
     }
     return new Scan(revision, Scope.BY_CODE.get(code), fromOffset, endOffset, queues);
   }
@@ -117,5 +128,13 @@ public record Scan(
       matches.add(new Match(in.readLong(), in.readLong(), in.readLong()));
     }
     return matches;
+  }
+
+  private static List<ErrorRun> readErrors(DataInput in) throws IOException {
+    List<ErrorRun> errors = new ArrayList<>();
+    for (int remaining = in.readInt(); remaining > 0; remaining--) {
+      errors.add(ErrorRun.readFrom(in));
+    }
+    return errors;
   }
 }

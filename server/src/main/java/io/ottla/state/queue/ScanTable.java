@@ -318,6 +318,9 @@ public final class ScanTable {
       queue.rescan.addAll(state.cursor.takeAllSkipped(index));
       state.scan = queue;
     }
+    if (!queue.rules.equals(rules)) {
+      queue.lastErrors = ErrorRun.NONE;
+    }
     queue.rules = rules;
     queue.partition.detach(queue);
     if (!rules.needsScan()) {

@@ -2,6 +2,7 @@ package io.ottla.state.queue;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The part of a {@link QueueView} that only a queue with a filter or with order by key has. It
@@ -23,18 +24,47 @@ public final class ScanView {
    * @param filtered the cumulative number of events that did not match, including aborted ones
    * @param stalledPartitions the partitions in which unscanned events wait although no event is
    *     ready, because events that cannot be delivered now fill the queue's share of memory
+   * @param filterErrors the cumulative number of events on which the filter failed. They are not
+   *     included in {@code filtered}
+   * @param consecutiveErrors on how many of a partition's latest events it has failed, at most
+   * @param hasEvaluatedAny whether the current filter has handled any event without an error
    */
-  public record ScanCounts(long blocked, long unscanned, long filtered, long stalledPartitions) {
-    public static final ScanCounts NONE = new ScanCounts(0, 0, 0, 0);
+  public record ScanCounts(
+      long blocked,
+      long unscanned,
+      long filtered,
+      long stalledPartitions,
+      long filterErrors,
+      long consecutiveErrors,
+      boolean hasEvaluatedAny) {
+    public static final ScanCounts NONE = new ScanCounts(0, 0, 0, 0, 0, 0, false);
+
+    private static final int FAILING_EVENTS = 10;
+
+    /** Returns whether the filter has failed on all events, or on the last ten of a partition. */
+    public boolean filterFails() {
+      return consecutiveErrors >= (hasEvaluatedAny ? FAILING_EVENTS : 1);
+    }
 
     ScanCounts plus(ScanCounts other) {
       return new ScanCounts(
           blocked + other.blocked,
           unscanned + other.unscanned,
           filtered + other.filtered,
-          stalledPartitions + other.stalledPartitions);
+          stalledPartitions + other.stalledPartitions,
+          filterErrors + other.filterErrors,
+          Math.max(consecutiveErrors, other.consecutiveErrors),
+          hasEvaluatedAny || other.hasEvaluatedAny);
     }
   }
+
+  /**
+   * The latest event on which a filter failed.
+   *
+   * @param timeMs when it was scanned, in epoch milliseconds
+   * @param cause the filter's code for the error
+   */
+  public record FilterError(String filter, long offset, long timeMs, int cause) {}
 
   /**
    * A key whose events wait for each other.
@@ -78,8 +108,27 @@ public final class ScanView {
     long unscanned = Math.max(0, countUnscanned(stableOffset) - excludedAhead);
     boolean isMostlyLeased = 2 * scan.state.leased.eventCount() >= scan.pendingEvents();
     boolean isStalled = unscanned > 0 && isFull() && !scan.hasReadyEvent(nowMs) && !isMostlyLeased;
+    ErrorRun errors = scan.lastErrors;
+    boolean endsWithErrors = errors.count() > 0 && errors.end() >= scan.examinedOffset();
+    long evaluatedEnd = endsWithErrors ? errors.first() : scan.examinedOffset();
     return new ScanCounts(
-        scan.blocked.eventCount(), unscanned, scan.passedOver(), isStalled ? 1 : 0);
+        scan.blocked.eventCount(),
+        unscanned,
+        Math.max(0, scan.passedOver() - scan.filterErrors),
+        isStalled ? 1 : 0,
+        scan.filterErrors,
+        endsWithErrors ? errors.count() : 0,
+        evaluatedEnd > scan.state.filters.currentFrom());
+  }
+
+  /** Returns the latest error of the current filter, if it has had any. */
+  public Optional<FilterError> lastFilterError() {
+    ErrorRun errors = scan.lastErrors;
+    return errors.lastOffset() < 0
+        ? Optional.empty()
+        : Optional.of(
+            new FilterError(
+                scan.rules.filter(), errors.lastOffset(), scan.lastErrorMs, errors.cause()));
   }
 
   /** Returns the keys with the most blocked events. */

@@ -16,6 +16,7 @@ import io.ottla.state.queue.Resend;
 import io.ottla.state.queue.Scan;
 import io.ottla.state.queue.ScanRules;
 import io.ottla.state.queue.ScanView.BlockedKey;
+import io.ottla.state.queue.ScanView.ScanCounts;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -121,6 +122,53 @@ class PartitionScannerTest {
     assertThat(history.spans()).hasSize(8);
     assertThat(history.backfillFrom("key == 'a'")).isOne();
     assertThat(history.currentFrom()).isEqualTo(9);
+  }
+
+  @Test
+  void filterErrorsAreCountedOnceByOverlappingScansAndSurviveAFailover() throws IOException {
+    partition.open(1, "int(key) > 0", false);
+    partition.scan();
+    partition.publish("x", "1", "x");
+    Scan earlier = partition.planScans(true).getFirst();
+    partition.publish("x", "0", "x");
+    Scan later = partition.planScans(true).getFirst();
+
+    for (Scan scan : List.of(earlier, later, earlier, later)) {
+      partition.apply(0, scan);
+    }
+    partition.failOver(false);
+
+    assertThat(partition.counts(1).scanOrNone()).isEqualTo(new ScanCounts(0, 0, 1, 0, 4, 1, true));
+  }
+
+  @Test
+  void missingIndexedFieldInvolvesABoundedNumberOfQueues() throws IOException {
+    for (int queue = 1; queue <= 200; queue++) {
+      partition.open(queue, "value.%s == %d".formatted(queue == 7 ? "typo" : "id", queue), false);
+    }
+    partition.scan();
+    partition.value = "{}";
+    partition.publish("a");
+
+    Scan scan = partition.planScans(false).getFirst();
+    partition.apply(0, scan);
+
+    assertThat(scan.queues()).hasSize(51);
+    assertThat(partition.counts(7).scanOrNone().filterFails()).isTrue();
+  }
+
+  @Test
+  void redrivenEventOnWhichTheFilterFailsIsCounted() throws IOException {
+    partition.open(1, "key == 'x'", false);
+    partition.publish("x");
+    partition.scan();
+    partition.ack(1, AckType.REJECT, partition.take(1, 1).getFirst());
+    partition.open(1, "int(key) > 0", false);
+
+    partition.ack(1, AckType.REDRIVE, 0);
+    partition.scan();
+
+    assertThat(partition.counts(1).scanOrNone()).isEqualTo(new ScanCounts(0, 0, 0, 0, 1, 0, false));
   }
 
   @Test

@@ -31,6 +31,7 @@ import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceDedupToken.Mark;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.queue.Backfill;
+import io.ottla.state.queue.ErrorRun;
 import io.ottla.state.queue.QueueCommand;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckAndTake;
@@ -170,7 +171,8 @@ class DataGroupFormatsTest {
     long keyHash = Scan.hashKey(ByteBuffer.wrap(new byte[] {'k'}));
     var open = new QueueCommand.Open(0, false, Long.MAX_VALUE, 1, new ScanRules("value > 1", true));
     var matches = List.of(new Scan.Match(0, keyHash, 0), new Scan.Match(2, keyHash, 60_000));
-    var scan = new Scan(1, Scan.Scope.SHARED, 0, 3, List.of(new Scan.QueueMatches(9, 3, matches)));
+    var found = new Scan.QueueMatches(9, 3, matches, List.of(ErrorRun.of(1, 1, -1)));
+    var scan = new Scan(1, Scan.Scope.SHARED, 0, 3, List.of(found));
 
     verify(
         Golden.named("queue-scans"),

@@ -109,16 +109,16 @@ enum Metric {
   QUEUE_CONDITION(
       GAUGE,
       "ottla_queue_condition",
-      "1 if a queue or webhook has this condition: no_topic.",
+      "1 if a queue or webhook has this condition: no_topic or filter_failing.",
       "cluster",
       "queue",
       "condition"),
   QUEUE_OUTCOMES(
       COUNTER,
       "ottla_queue_outcomes_total",
-      "Queue events by outcome: accepted, filtered, failed, cancelled, discarded, expired"
-          + " (removed from the topic unfinished), aborted (part of an aborted transaction) or"
-          + " dropped (at the queue_state limit).",
+      "Queue events by outcome: accepted, filtered, filter_error, failed, cancelled, discarded,"
+          + " expired (removed from the topic unfinished), aborted (part of an aborted transaction)"
+          + " or dropped (at the queue_state limit).",
       "cluster",
       "queue",
       "outcome"),

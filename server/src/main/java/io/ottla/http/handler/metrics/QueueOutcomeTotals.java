@@ -29,6 +29,7 @@ final class QueueOutcomeTotals {
     outcomes.put("aborted", counts.aborted());
     outcomes.put("dropped", counts.dropped());
     counts.scan().ifPresent(scan -> outcomes.put("filtered", scan.filtered()));
+    counts.scan().ifPresent(scan -> outcomes.put("filter_error", scan.filterErrors()));
     return outcomes;
   }
 

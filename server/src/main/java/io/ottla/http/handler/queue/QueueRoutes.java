@@ -132,6 +132,7 @@ public final class QueueRoutes {
       long aborted,
       long dropped,
       long filtered,
+      long filterErrors,
       boolean stalled,
       Optional<Instant> oldestAt) {
     static CountsJson of(ServedQueue queue) throws ProblemException {
@@ -154,6 +155,7 @@ public final class QueueRoutes {
           counts.aborted(),
           counts.dropped(),
           counts.scanOrNone().filtered(),
+          counts.scanOrNone().filterErrors(),
           counts.scanOrNone().stalledPartitions() > 0,
           queue.oldestPendingTime());
     }

@@ -3200,7 +3200,7 @@ paths:
           description: Only webhooks in this condition, which is their `state`, or their `status` while they are sending or lose work. Implies `with_summary`.
           schema:
             type: string
-            enum: [down, throttled, no_topic, losing_events, paused, stalled, unreadable, failing, blocked, dead_letters, retrying, ok]
+            enum: [down, throttled, no_topic, losing_events, filter_failing, paused, stalled, unreadable, failing, blocked, dead_letters, retrying, ok]
         - name: with_summary
           in: query
           description: Whether to return `summary`, for which the server examines the partitions of every matching webhook
@@ -7166,12 +7166,14 @@ components:
         blocked: {description: Events that wait for an earlier event of their key, type: integer, format: int64}
         unscanned: {description: New and redriven events whose key or filter has not been examined yet, type: integer, format: int64}
         filtered: {description: Events that were passed over because they did not match or were aborted, type: integer, format: int64}
+        filter_errors: {description: Events that were passed over because the filter failed on them, type: integer, format: int64}
         stalled: {description: Whether undeliverable events fill the queue's memory so that unscanned events must wait, type: boolean}
         oldest_at: {description: Approximately when the oldest unfinished event became due, type: [string, 'null']}
         time_limit_ms: {$ref: '#/components/schemas/TimeLimitMs'}
         status: {$ref: '#/components/schemas/QueueStatus'}
         last_worker_at: {description: 'When a worker last asked for events or acknowledged any, if known', type: [string, 'null']}
         recent_failures: {$ref: '#/components/schemas/RecentFailures'}
+        last_filter_error: {$ref: '#/components/schemas/FilterError'}
         blocked_by: {$ref: '#/components/schemas/BlockingEvents'}
         blocked_keys: {$ref: '#/components/schemas/BlockedKeys'}
         by_topic: {type: object, additionalProperties: {$ref: '#/components/schemas/QueueCounts'}}
@@ -7201,6 +7203,7 @@ components:
         blocked: {description: Events that wait for an earlier event of their key, type: integer, format: int64}
         unscanned: {description: New and redriven events whose key or filter has not been examined yet, type: integer, format: int64}
         filtered: {description: Events that were passed over because they did not match or were aborted, type: integer, format: int64}
+        filter_errors: {description: Events that were passed over because the filter failed on them, type: integer, format: int64}
         stalled: {description: Whether undeliverable events fill the queue's memory so that unscanned events must wait, type: boolean}
         oldest_at: {description: Approximately when the oldest unfinished event became due, type: [string, 'null']}
 
@@ -7270,6 +7273,17 @@ components:
           delivery: {description: 'The number of the delivery, starting at 1', type: integer}
           at: {description: When the failure was recorded, type: string}
           reason: {description: Empty if the worker gave no reason, type: string}
+
+    FilterError:
+      description: The latest event on which the current filter failed; null if there is none
+      type: [object, 'null']
+      required: [topic, partition, offset, at, reason]
+      properties:
+        topic: {type: string}
+        partition: {type: integer}
+        offset: {type: integer, format: int64}
+        at: {description: When the event was scanned, type: string, format: date-time}
+        reason: {type: string}
 
     BlockingEvents:
       description: For each partition of an ordered queue, the first unfinished event if it has failed or is not yet due
@@ -7422,7 +7436,7 @@ components:
     QueueStatus:
       description: The first of these conditions that applies
       type: string
-      enum: [no_topic, losing_events, paused, no_workers, stalled, unreadable, failing, blocked, dead_letters, retrying, ok]
+      enum: [no_topic, losing_events, filter_failing, paused, no_workers, stalled, unreadable, failing, blocked, dead_letters, retrying, ok]
 
     DeadLetters:
       type: object
@@ -7551,12 +7565,14 @@ components:
         blocked: {description: Events that wait for an earlier event of their key, type: integer, format: int64}
         unscanned: {description: New and redriven events whose key or filter has not been examined yet, type: integer, format: int64}
         filtered: {description: Events that were passed over because they did not match or were aborted, type: integer, format: int64}
+        filter_errors: {description: Events that were passed over because the filter failed on them, type: integer, format: int64}
         stalled: {description: Whether undeliverable events fill the queue's memory so that unscanned events must wait, type: boolean}
         oldest_at: {description: Approximately when the oldest unfinished event became due, type: [string, 'null']}
         time_limit_ms: {$ref: '#/components/schemas/TimeLimitMs'}
         status: {$ref: '#/components/schemas/QueueStatus'}
         last_worker_at: {description: 'When a worker last asked for events or acknowledged any, if known', type: [string, 'null']}
         recent_failures: {$ref: '#/components/schemas/RecentFailures'}
+        last_filter_error: {$ref: '#/components/schemas/FilterError'}
         blocked_by: {$ref: '#/components/schemas/BlockingEvents'}
         blocked_keys: {$ref: '#/components/schemas/BlockedKeys'}
         by_topic: {type: object, additionalProperties: {$ref: '#/components/schemas/QueueCounts'}}
