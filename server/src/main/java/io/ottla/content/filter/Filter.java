@@ -121,6 +121,15 @@ public final class Filter implements EventPredicate {
     return analysis.usesValue();
   }
 
+  /** Returns the paths of the value's fields that the filter names, outermost name first. */
+  public List<List<String>> valueFields() {
+    return FieldPath.allIn(analysis.root(), true)
+        .filter(FieldPath::isInValue)
+        .map(FieldPath::fields)
+        .distinct()
+        .toList();
+  }
+
   /** Evaluates this filter. Does not block, but see {@link FilterThrottle}. */
   public Verdict evaluate(EventContent event) {
     Optional<SizedValue> value = affordableValue(event);

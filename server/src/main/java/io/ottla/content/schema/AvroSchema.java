@@ -48,6 +48,11 @@ final class AvroSchema extends AbstractSchema {
   }
 
   @Override
+  public boolean mayHaveField(List<String> path) {
+    return DeclaredFields.inAvro(schema, path);
+  }
+
+  @Override
   List<String> compare(AbstractSchema writer, Budget budget) {
     return new AvroCompatibility(declarations, budget).check(schema, ((AvroSchema) writer).schema);
   }

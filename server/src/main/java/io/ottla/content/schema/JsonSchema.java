@@ -30,6 +30,11 @@ final class JsonSchema extends AbstractSchema {
   }
 
   @Override
+  public boolean mayHaveField(List<String> path) {
+    return DeclaredFields.inJsonSchema(root, path);
+  }
+
+  @Override
   List<String> compare(AbstractSchema writer, Budget budget) {
     return new JsonSchemaCompatibility(budget).check(root, ((JsonSchema) writer).root);
   }

@@ -52,6 +52,14 @@ public interface ParsedSchema {
   List<String> incompatibilities(ParsedSchema writer);
 
   /**
+   * Returns whether the JSON form of a value may have a field, as far as this schema declares its
+   * fields.
+   *
+   * @param path the names of nested fields, outermost first
+   */
+  boolean mayHaveField(List<String> path);
+
+  /**
    * Returns why this schema cannot validate values, if so. {@link #validate} and {@link #fromJson}
    * then reject every value.
    */

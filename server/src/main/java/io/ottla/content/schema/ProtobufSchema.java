@@ -82,6 +82,11 @@ final class ProtobufSchema extends AbstractSchema {
   }
 
   @Override
+  public boolean mayHaveField(List<String> path) {
+    return DeclaredFields.inProtobuf(file.getMessageTypes(), path);
+  }
+
+  @Override
   List<String> compare(AbstractSchema writer, Budget budget) {
     return new ProtobufCompatibility(messages, budget).check(((ProtobufSchema) writer).file);
   }
