@@ -168,9 +168,13 @@ export interface DeliveryAttempt {
   error: string | null;
 }
 
-export type Verification = 'standard_webhooks' | 'github' | 'stripe' | 'password';
+export type Verification = 'standard_webhooks' | 'github' | 'stripe' | 'shopify' | 'slack' | 'hmac' | 'gitlab' | 'password';
 
 export interface IncomingWebhookSettings {
+  /** For `hmac`: the header with the HMAC-SHA256 of the body. */
+  signature_header?: string | null;
+  /** For `hmac`. Default: `hex`. */
+  signature_encoding?: 'hex' | 'base64' | null;
   /** The source of the deduplication id: a header name, or a JSON Pointer into the body. */
   id_from?: string | null;
   /** The source of the key, in the same form. */

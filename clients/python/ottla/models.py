@@ -8,7 +8,7 @@ from typing import Literal, NotRequired, TypedDict
 
 JobState = Literal["ready", "scheduled", "in_flight", "retrying", "blocked", "unscanned", "dead"]
 WebhookState = Literal["sending", "throttled", "down", "paused"]
-Verification = Literal["standard_webhooks", "github", "stripe", "password"]
+Verification = Literal["standard_webhooks", "github", "stripe", "shopify", "slack", "hmac", "gitlab", "password"]
 
 
 class Position(TypedDict):
@@ -227,6 +227,10 @@ class ResentEvents(TypedDict):
 
 
 class IncomingWebhookSettings(TypedDict, total=False):
+    #: For `hmac`: the header with the HMAC-SHA256 of the body.
+    signature_header: str | None
+    #: For `hmac`. Default: `hex`.
+    signature_encoding: Literal["hex", "base64"] | None
     #: The source of the deduplication id: a header name, or a JSON Pointer into the body.
     id_from: str | None
     #: The source of the key, in the same form.

@@ -257,6 +257,7 @@ var WebhookPage;
 
 /**
  * @typedef {{name: string, cluster: string, topic: string, topic_exists: boolean, path: string, verification: string, id_from: ?string,
+ *   signature_header: ?string, signature_encoding: ?string,
  *   key_from: ?string, keep_headers: !Array<string>, tolerance_ms: ?number, previous_secret_expires_at: ?string, accepted: number,
  *   repeated: number, rejected: number, last_accepted_at: ?string,
  *   recent_rejections: !Array<{at: string, status: number, code: string, detail: string}>}}

@@ -20,6 +20,10 @@ const VERIFICATIONS = [
   { value: 'standard_webhooks', label: 'Standard Webhooks' },
   { value: 'github', label: 'GitHub' },
   { value: 'stripe', label: 'Stripe' },
+  { value: 'shopify', label: 'Shopify' },
+  { value: 'slack', label: 'Slack' },
+  { value: 'gitlab', label: 'GitLab' },
+  { value: 'hmac', label: 'HMAC of the body' },
   { value: 'password', label: 'Password' },
 ];
 
@@ -68,6 +72,14 @@ export function IncomingHealth() {
   );
 }
 
+function signatureFields(webhook) {
+  const isShown = (texts) => (webhook ?? texts).verification === 'hmac';
+  return [
+    { name: 'signature_header', label: 'Signature header', isHalfWidth: true, isShown, input: { required: true } },
+    { name: 'signature_encoding', label: 'Signature encoding', isHalfWidth: true, isShown, input: { options: ['hex', 'base64'] } },
+  ];
+}
+
 /** Returns the inputs for the optional settings of `webhook`, or of a new one if it is null. */
 function optionalFields(webhook) {
   const placeholder = webhook ? 'None' : 'Default';
@@ -80,7 +92,7 @@ function optionalFields(webhook) {
       name: 'tolerance_ms',
       label: 'Timestamp tolerance in seconds',
       ...AS_SECONDS,
-      isShown: (texts) => ['standard_webhooks', 'stripe'].includes((webhook ?? texts).verification),
+      isShown: (texts) => ['standard_webhooks', 'stripe', 'slack'].includes((webhook ?? texts).verification),
       input: { type: 'number', min: 1, step: 'any', required: Boolean(webhook), placeholder },
     },
   ].map((field) => ({ ...field, isAdvanced: !webhook }));
@@ -96,6 +108,7 @@ export function createIncomingCommand(nameFields) {
       ...nameFields,
       TOPIC_FIELD,
       { name: 'verification', label: 'Verification', input: { options: VERIFICATIONS } },
+      ...signatureFields(null),
       SECRET_FIELD,
       ...optionalFields(null),
     ],
@@ -125,7 +138,7 @@ function changeButtons(commands, webhook) {
     commands.button('Edit', {
       title: `Edit incoming webhook ${webhook.name}`,
       submitLabel: 'Save',
-      fields: [TOPIC_FIELD, ...optionalFields(webhook)],
+      fields: [TOPIC_FIELD, ...signatureFields(webhook), ...optionalFields(webhook)],
       values: webhook,
       perform: (changes) => alter(changes).then(() => 'The settings were saved.'),
     }),
@@ -220,6 +233,7 @@ function propertiesOf(webhook) {
         : `${webhook.topic} (does not exist)`,
     ],
     ['Verification', `${verificationOf(webhook)}${webhook.tolerance_ms ? `, with a tolerance of ${duration(webhook.tolerance_ms)}` : ''}`],
+    webhook.signature_header && ['Signature', [h('code', null, webhook.signature_header), `, in ${webhook.signature_encoding}`]],
     webhook.previous_secret_expires_at && ['Old secret expires', timeToSecond(webhook.previous_secret_expires_at)],
     ['Event id from', codeOrNone(webhook.id_from)],
     ['Key from', codeOrNone(webhook.key_from)],

@@ -96,11 +96,23 @@ public final class IncomingWebhookCommands {
 
   static final class IncomingOptions {
     @Option(
+        names = "--signature-header",
+        paramLabel = "NAME",
+        description = "For hmac: the header with the HMAC-SHA256 of the body.")
+    private @Nullable String signatureHeader;
+
+    @Option(
+        names = "--signature-encoding",
+        paramLabel = "ENCODING",
+        description = "For hmac: hex or base64. Default: hex.")
+    private @Nullable String signatureEncoding;
+
+    @Option(
         names = "--id-from",
         paramLabel = "SOURCE",
         description =
-            "Header, JSON Pointer or body:sha256 for the event's id; '' for none. Default: a"
-                + " signed id.")
+            "Header, JSON Pointer or body:sha256 for the event's id; '' for none. Default: one"
+                + " that fits the provider.")
     private @Nullable String idFrom;
 
     @Option(
@@ -124,6 +136,8 @@ public final class IncomingWebhookCommands {
 
     Settings settings() {
       return Settings.NONE
+          .with("signature_header", signatureHeader)
+          .with("signature_encoding", signatureEncoding)
           .with("id_from", idFrom)
           .with("key_from", keyFrom)
           .with("keep_headers", List.of("").equals(keepHeaders) ? List.of() : keepHeaders)
@@ -144,7 +158,8 @@ public final class IncomingWebhookCommands {
         names = "--verification",
         required = true,
         paramLabel = "METHOD",
-        description = "standard_webhooks, github, stripe or password.")
+        description =
+            "standard_webhooks, github, stripe, shopify, slack, hmac, gitlab or password.")
     private String verification;
 
     @Option(

@@ -115,6 +115,10 @@ public final class ManifestFields {
     Map<String, Object> fields = new LinkedHashMap<>();
     fields.put("topic", webhook.topic());
     fields.put("verification", webhook.verification().text());
+    webhook.signature().ifPresent(format -> fields.put("signature_header", format.header()));
+    webhook
+        .signature()
+        .ifPresent(format -> fields.put("signature_encoding", format.encoding().text()));
     fields.put(SECRET, webhook.secrets().current());
     if (webhook.verification().signsTimestamp()) {
       fields.put("tolerance_ms", webhook.toleranceMs());

@@ -54,9 +54,9 @@ class IncomingWebhooksTest {
   }
 
   @Test
-  void githubFormIsStoredOnceWithItsEventType() throws Exception {
-    create("github", "").ok(201);
-    String form = "payload=%7B%22a%22%3A1%7D";
+  void githubFormIsStoredOnceAsJsonWithItsEventType() throws Exception {
+    create("github", ",'key_from':'/a'").ok(201);
+    String form = "payload=%7B%22a%22%3A%22%C3%A9+%2B%22%7D";
     String[] headers = {
       "Content-Type",
       "application/x-www-form-urlencoded",
@@ -74,13 +74,85 @@ class IncomingWebhooksTest {
     assertThat(deliver(form, headers).text()).isEqualTo(REPEATED);
     deliver(form + "x", headers).problem(401, "invalid_signature");
 
-    assertThat(events().findValuesAsString("value_base64"))
-        .containsExactly(Base64.getEncoder().encodeToString(form.getBytes(UTF_8)));
+    assertThat(events().findValuesAsString("key")).containsExactly("é +");
+    assertThat(events().findValue("value")).hasToString("{\"a\":\"é +\"}");
+    assertThat(events().findValuesAsString("content-type")).containsExactly("application/json");
     assertThat(events().findValue("headers").propertyNames())
         .containsExactly("content-type", "x-github-event", "ottla-id");
     assertThat(describe().toString()).contains("\"accepted\":1,\"repeated\":1,\"rejected\":1");
     assertThat(api.get("/metrics").text())
         .contains("outcome=\"rejected\",webhook=\"" + name + "\"} 1");
+  }
+
+  @Test
+  void slackVerifiesItsUrlAndSendsEventsCommandsAndInteractions() throws Exception {
+    create("slack", "").ok(201);
+    String verification = "{\"type\":\"url_verification\",\"challenge\":\"3eZb\"}";
+
+    assertThat(deliverAsSlack(verification).text()).isEqualTo("3eZb");
+    deliver(verification).problem(401, "invalid_signature");
+    for (String body :
+        List.of("{\"a\":1}", "{\"a\":1}", "command=%2Fgo&text=", "payload=%5B2%5D")) {
+      assertThat(deliverAsSlack(body))
+          .returns(200, Api.Response::status)
+          .returns("", Api.Response::text);
+    }
+    deliverAsSlack("a=%").invalid("body");
+
+    assertThat(events().findValues("value"))
+        .map(JsonNode::toString)
+        .containsExactly("{\"a\":1}", "{\"command\":\"/go\",\"text\":\"\"}", "[2]");
+  }
+
+  @Test
+  void shopifyEventsWithTheSameBodyAreStoredOnceEach() throws Exception {
+    create("shopify", "").ok(201);
+
+    for (String topic : List.of("orders/create", "orders/paid", "orders/paid")) {
+      String signature = base64Hmac("{}");
+      deliver(
+              "{}",
+              "X-Shopify-Hmac-Sha256",
+              signature,
+              "X-Shopify-Topic",
+              topic,
+              "X-Shopify-Webhook-Id",
+              topic)
+          .ok(200);
+    }
+
+    assertThat(events().findValuesAsString("x-shopify-topic"))
+        .containsExactly("orders/create", "orders/paid");
+  }
+
+  @Test
+  void gitlabsTokenIsCheckedAndNeverStored() {
+    create("gitlab", "").ok(201);
+    String[] headers = {
+      "X-Gitlab-Token", SECRET, "Idempotency-Key", "1", "X-Gitlab-Event", "Push Hook"
+    };
+
+    assertThat(deliver("{}", headers).text()).isEqualTo(STORED);
+    assertThat(deliver("{}", headers).text()).isEqualTo(REPEATED);
+    deliver("{}", "X-Gitlab-Token", NEXT_SECRET).problem(401, "invalid_signature");
+
+    assertThat(events().toString()).contains("Push Hook").doesNotContain(SECRET);
+  }
+
+  @Test
+  void hmacHasAChosenHeaderAndEncoding() throws Exception {
+    create("hmac", "").invalid("signature_header");
+    create("hmac", ",'signature_header':'Linear-Signature'").ok(201);
+
+    deliver("1", "Linear-Signature", hmac("1")).ok(200);
+    send("PATCH", "/incoming-webhook/$", "{'signature_encoding':'base64'}").ok(200);
+
+    deliver("2", "Linear-Signature", hmac("2")).problem(401, "invalid_signature");
+    deliver("2", "Linear-Signature", base64Hmac("2")).ok(200);
+    deliver("3", "Linear-Signature", "sha256=" + base64Hmac("3")).ok(200);
+    String export = api.get("/manifest").text();
+    assertThat(export).contains("linear-signature", "base64");
+    assertThat(api.post("/manifest", export).ok(200).get("changes")).isEmpty();
   }
 
   @Test
@@ -270,6 +342,9 @@ class IncomingWebhooksTest {
             "'verification':'stripe'",
             "'verification':'none'",
             "'tolerance_ms':5000",
+            "'signature_header':'X-Signature'",
+            "'signature_encoding':'base32'",
+            "'keep_headers':['X-Gitlab-Token']",
             "'previous_secret_ttl_ms':5000",
             "'id_from':'data/id'",
             "'id_from':'/~2'",
@@ -352,6 +427,16 @@ class IncomingWebhooksTest {
 
   private Api.Response deliverAsStripe(String body, long seconds) throws Exception {
     return deliver(body, "Stripe-Signature", "t=" + seconds + ",v1=" + hmac(seconds + "." + body));
+  }
+
+  private Api.Response deliverAsSlack(String body) throws Exception {
+    String now = Long.toString(Instant.now().getEpochSecond());
+    String signature = "v0=" + hmac("v0:" + now + ":" + body);
+    return deliver(body, "X-Slack-Request-Timestamp", now, "X-Slack-Signature", signature);
+  }
+
+  private static String base64Hmac(String content) throws Exception {
+    return Base64.getEncoder().encodeToString(HexFormat.of().parseHex(hmac(content)));
   }
 
   /** Sends a request with the signatures of all methods. */

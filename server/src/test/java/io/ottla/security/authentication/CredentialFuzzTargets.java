@@ -232,6 +232,8 @@ public final class CredentialFuzzTargets {
               "in",
               "orders",
               method,
+              Optional.of(
+                  new IncomingWebhook.SignatureFormat("x-signature", IncomingWebhook.Encoding.HEX)),
               secrets,
               300_000,
               IncomingWebhook.Mapping.defaultFor(method));

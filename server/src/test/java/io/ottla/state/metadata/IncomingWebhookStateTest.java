@@ -76,7 +76,10 @@ class IncomingWebhookStateTest {
                 new UUID(0, version),
                 name,
                 "liked",
-                Verification.GITHUB,
+                Verification.HMAC,
+                Optional.of(
+                    new IncomingWebhook.SignatureFormat(
+                        "x-signature", IncomingWebhook.Encoding.BASE64)),
                 new IncomingWebhook.Secrets("new-secret", Optional.of("old-secret"), 5),
                 1000,
                 IncomingWebhook.Mapping.defaultFor(Verification.GITHUB)))

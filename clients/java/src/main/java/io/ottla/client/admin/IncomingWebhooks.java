@@ -20,8 +20,8 @@ public final class IncomingWebhooks {
    *
    * @param name the name
    * @param topic the topic that receives the events
-   * @param verification {@code standard_webhooks}, {@code github}, {@code stripe} or {@code
-   *     password}
+   * @param verification {@code standard_webhooks}, {@code github}, {@code stripe}, {@code shopify},
+   *     {@code slack}, {@code hmac}, {@code gitlab} or {@code password}
    * @param secret the provider's secret, 16 to 256 printable ASCII characters
    * @param settings the other settings accepted by {@code POST /incoming-webhook}
    * @return its description

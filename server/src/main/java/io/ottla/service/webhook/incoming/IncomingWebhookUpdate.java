@@ -3,8 +3,10 @@ package io.ottla.service.webhook.incoming;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.IncomingWebhook;
+import io.ottla.state.metadata.IncomingWebhook.Encoding;
 import io.ottla.state.metadata.IncomingWebhook.Mapping;
 import io.ottla.state.metadata.IncomingWebhook.Secrets;
+import io.ottla.state.metadata.IncomingWebhook.SignatureFormat;
 import io.ottla.state.metadata.IncomingWebhook.Verification;
 import io.ottla.state.metadata.Names;
 import java.util.Optional;
@@ -22,6 +24,8 @@ import java.util.function.UnaryOperator;
 public record IncomingWebhookUpdate(
     Optional<String> topic,
     Optional<Verification> verification,
+    Optional<String> signatureHeader,
+    Optional<Encoding> signatureEncoding,
     Optional<String> secret,
     OptionalInt previousSecretTtlMs,
     OptionalInt toleranceMs,
@@ -47,12 +51,16 @@ public record IncomingWebhookUpdate(
     if (secret.isEmpty()) {
       return invalid("secret", required);
     }
+    if (verification.get() == Verification.HMAC && signatureHeader.isEmpty()) {
+      return invalid("signature_header", "is required with the verification hmac");
+    }
     var defaults =
         new IncomingWebhook(
             UUID.randomUUID(),
             name,
             topic.get(),
             verification.get(),
+            signatureHeader.map(header -> new SignatureFormat(header, Encoding.HEX)),
             Secrets.of(secret.get()),
             DEFAULT_TOLERANCE_MS,
             Mapping.defaultFor(verification.get()));
@@ -71,6 +79,12 @@ public record IncomingWebhookUpdate(
       return invalid(
           "tolerance_ms", "does not apply, because " + method.text() + " has no signed timestamp");
     }
+    if (method != Verification.HMAC
+        && (signatureHeader.isPresent() || signatureEncoding.isPresent())) {
+      return invalid(
+          signatureHeader.isPresent() ? "signature_header" : "signature_encoding",
+          "applies only to the verification hmac");
+    }
     Optional<String> violation =
         secret.flatMap(text -> SignatureVerifier.checkSecret(method, text));
     if (violation.isPresent()) {
@@ -84,9 +98,15 @@ public record IncomingWebhookUpdate(
                     webhook.name(),
                     topic.orElse(webhook.topic()),
                     method,
+                    webhook.signature().map(this::applyTo),
                     secrets,
                     toleranceMs.orElse(webhook.toleranceMs()),
                     mapping.apply(webhook.mapping())));
+  }
+
+  private SignatureFormat applyTo(SignatureFormat format) {
+    return new SignatureFormat(
+        signatureHeader.orElse(format.header()), signatureEncoding.orElse(format.encoding()));
   }
 
   /** Invariants: a repeated rotation keeps both secrets, and an expired secret stays invalid. */

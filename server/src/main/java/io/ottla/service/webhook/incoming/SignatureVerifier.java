@@ -3,6 +3,8 @@ package io.ottla.service.webhook.incoming;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.ottla.state.metadata.IncomingWebhook;
+import io.ottla.state.metadata.IncomingWebhook.Encoding;
+import io.ottla.state.metadata.IncomingWebhook.SignatureFormat;
 import io.ottla.state.metadata.IncomingWebhook.Verification;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
@@ -10,6 +12,7 @@ import java.security.MessageDigest;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -28,7 +31,12 @@ import javax.crypto.spec.SecretKeySpec;
  * Standard Webhooks 1.0.0  webhook-signature: v1,BASE64 ...       id.timestamp.body
  * GitHub                   X-Hub-Signature-256: sha256=HEX        body
  * Stripe                   Stripe-Signature: t=SECONDS,v1=HEX,... timestamp.body
+ * Shopify                  X-Shopify-Hmac-SHA256: BASE64          body
+ * Slack                    X-Slack-Signature: v0=HEX              v0:timestamp:body
+ * HMAC                     any: [LABEL=]HEX or BASE64,...         body
  * }</pre>
+ *
+ * <p>The other methods send the secret itself.
  *
  * <p>Invariants: comparisons take constant time. The body is hashed at most once per secret,
  * however many signatures a request has. An error quotes nothing from the request or the secret.
@@ -37,6 +45,10 @@ public final class SignatureVerifier {
   private static final String ALGORITHM = "HmacSHA256";
   private static final Pattern SECRET = Pattern.compile("[!-~][ -~]{14,254}[!-~]");
   private static final Pattern VARIABLE = Pattern.compile("\\$\\{\\w+}|^\\$[A-Z][A-Z0-9_]*$");
+
+  /** Too short to match base64 up to its padding. */
+  private static final Pattern LABEL = Pattern.compile("^[\\w-]{1,20}=");
+
   private static final Pattern EPOCH_SECONDS = Pattern.compile("[0-9]{1,12}");
 
   private SignatureVerifier() {}
@@ -60,8 +72,22 @@ public final class SignatureVerifier {
    *
    * @param header the name of the header with the signatures
    * @param prefix the signed content that precedes the body
+   * @param encoding that of the signatures; empty if they are the secret itself
    */
-  private record Proof(String header, List<String> signatures, String timestamp, String prefix) {}
+  private record Proof(
+      String header,
+      List<String> signatures,
+      Optional<Encoding> encoding,
+      String timestamp,
+      String prefix) {
+    static Proof ofBody(String header, List<String> signatures, Encoding encoding) {
+      return new Proof(header, signatures, Optional.of(encoding), "", "");
+    }
+
+    static Proof ofSecret(String header, Optional<String> secret) {
+      return new Proof(header, secret.stream().toList(), Optional.empty(), "", "");
+    }
+  }
 
   /** Returns the rule that a secret violates, if any. */
   static Optional<String> checkSecret(Verification method, String secret) {
@@ -89,7 +115,7 @@ public final class SignatureVerifier {
    */
   public static Optional<String> check(IncomingWebhook webhook, SignedRequest request, long nowMs) {
     Verification method = webhook.verification();
-    Proof proof = proofOf(method, request);
+    Proof proof = proofOf(webhook, request);
     if (proof.signatures().isEmpty()) {
       return Optional.of("The " + proof.header() + " header is missing or malformed.");
     }
@@ -112,30 +138,60 @@ public final class SignatureVerifier {
     return Optional.empty();
   }
 
-  private static Proof proofOf(Verification method, SignedRequest request) {
-    return switch (method) {
+  private static Proof proofOf(IncomingWebhook webhook, SignedRequest request) {
+    return switch (webhook.verification()) {
       case STANDARD_WEBHOOKS -> {
         String timestamp = request.header("webhook-timestamp");
         yield new Proof(
             "webhook-signature",
             elements(request.header("webhook-signature"), " ", "v1,"),
+            Optional.of(Encoding.BASE64),
             timestamp,
             request.header("webhook-id") + "." + timestamp + ".");
       }
       case GITHUB ->
-          new Proof(
+          Proof.ofBody(
               "X-Hub-Signature-256",
               elements(request.header("x-hub-signature-256"), ",", "sha256="),
-              "",
-              "");
+              Encoding.HEX);
       case STRIPE -> {
         String header = request.header("stripe-signature");
         String timestamp = elements(header, ",", "t=").stream().findFirst().orElse("");
         yield new Proof(
-            "Stripe-Signature", elements(header, ",", "v1="), timestamp, timestamp + ".");
+            "Stripe-Signature",
+            elements(header, ",", "v1="),
+            Optional.of(Encoding.HEX),
+            timestamp,
+            timestamp + ".");
       }
-      case PASSWORD -> new Proof("Authorization", request.password().stream().toList(), "", "");
+      case SHOPIFY ->
+          Proof.ofBody(
+              "X-Shopify-Hmac-SHA256",
+              request.headers().apply("x-shopify-hmac-sha256").stream().toList(),
+              Encoding.BASE64);
+      case SLACK -> {
+        String timestamp = request.header("x-slack-request-timestamp");
+        yield new Proof(
+            "X-Slack-Signature",
+            elements(request.header("x-slack-signature"), ",", "v0="),
+            Optional.of(Encoding.HEX),
+            timestamp,
+            "v0:" + timestamp + ":");
+      }
+      case HMAC -> proofOf(webhook.signature().orElseThrow(), request);
+      case GITLAB -> Proof.ofSecret("X-Gitlab-Token", request.headers().apply("x-gitlab-token"));
+      case PASSWORD -> Proof.ofSecret("Authorization", request.password());
     };
+  }
+
+  private static Proof proofOf(SignatureFormat format, SignedRequest request) {
+    List<String> signatures =
+        elements(request.header(format.header()), ",", "").stream()
+            .map(element -> LABEL.matcher(element).replaceFirst(""))
+            .map(text -> format.encoding() == Encoding.HEX ? text.toLowerCase(Locale.ROOT) : text)
+            .filter(text -> !text.isEmpty())
+            .toList();
+    return Proof.ofBody(format.header(), signatures, format.encoding());
   }
 
   /** Returns the elements of a list that start with a label, without that label. */
@@ -150,14 +206,19 @@ public final class SignatureVerifier {
   private static boolean matches(Verification method, String secret, Proof proof, ByteBuffer body) {
     byte[] key = keyOf(method, secret);
     byte[] expected =
-        switch (method) {
-          case STANDARD_WEBHOOKS -> Base64.getEncoder().encode(hmac(key, proof.prefix(), body));
-          case GITHUB, STRIPE ->
-              HexFormat.of().formatHex(hmac(key, proof.prefix(), body)).getBytes(UTF_8);
-          case PASSWORD -> key;
-        };
+        proof
+            .encoding()
+            .map(encoding -> encode(hmac(key, proof.prefix(), body), encoding))
+            .orElse(key);
     return proof.signatures().stream()
         .anyMatch(signature -> MessageDigest.isEqual(signature.getBytes(UTF_8), expected));
+  }
+
+  private static byte[] encode(byte[] signature, Encoding encoding) {
+    return switch (encoding) {
+      case HEX -> HexFormat.of().formatHex(signature).getBytes(UTF_8);
+      case BASE64 -> Base64.getEncoder().encode(signature);
+    };
   }
 
   /** Stripe's secrets also start with {@code whsec_}, but are used without decoding. */

@@ -3469,10 +3469,11 @@ paths:
       description: |
         Needs no token. The request is verified as the webhook's `verification` prescribes. The body, of any content type, becomes the value
         of one event. CloudEvents are stored as by `POST /events`, but the unsigned headers of a signed request select no key or id.
+        The forms of GitHub and Slack are stored as JSON.
       parameters:
         - name: X-Hub-Signature-256
           in: header
-          description: The signature for `github`. The other methods use `webhook-signature`, `Stripe-Signature` or `Authorization`.
+          description: The signature for `github`. Each `verification` has its own header.
           schema: {type: string}
           example: sha256=079238a1a6a93c71df90bbbffc67872e744c85662aaca78b503707b1b0715e35
       requestBody:
@@ -3486,6 +3487,8 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Ingested'}
+            text/plain:
+              schema: {description: 'For `slack`: the challenge of a URL verification, and otherwise empty', type: string}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401':
           description: '`invalid_signature`: the signature or password is missing, wrong or too old'
@@ -6900,10 +6903,14 @@ components:
         verification:
           description: How a request proves that its sender has the secret. It cannot be changed.
           type: string
-          enum: [standard_webhooks, github, stripe, password]
+          enum: [standard_webhooks, github, stripe, shopify, slack, hmac, gitlab, password]
+        signature_header:
+          description: 'Required for `hmac`: the header with the HMAC-SHA256 of the body. A label such as `sha256=` may precede it.'
+          type: [string, 'null']
+        signature_encoding: {description: 'For `hmac`: `hex` or `base64`. Default: `hex`.', type: [string, 'null']}
         secret: {description: The provider's secret. Only an export returns it., type: string, minLength: 16, maxLength: 256}
         tolerance_ms:
-          description: 'For `standard_webhooks` and `stripe`: the maximum age of a signature. Default: 300000.'
+          description: 'For `standard_webhooks`, `stripe` and `slack`: the maximum age of a signature. Default: 300000.'
           type: integer
           minimum: 1000
           maximum: 86400000
@@ -6920,6 +6927,8 @@ components:
       properties:
         topic: {$ref: '#/components/schemas/NewIncomingWebhook/properties/topic'}
         verification: {$ref: '#/components/schemas/NewIncomingWebhook/properties/verification'}
+        signature_header: {$ref: '#/components/schemas/NewIncomingWebhook/properties/signature_header'}
+        signature_encoding: {$ref: '#/components/schemas/NewIncomingWebhook/properties/signature_encoding'}
         secret: {$ref: '#/components/schemas/NewIncomingWebhook/properties/secret'}
         tolerance_ms: {$ref: '#/components/schemas/NewIncomingWebhook/properties/tolerance_ms'}
         id_from: {$ref: '#/components/schemas/NewIncomingWebhook/properties/id_from'}
@@ -6940,6 +6949,8 @@ components:
         topic_exists: {description: Requests are rejected while the topic is deleted, type: boolean}
         path: {description: The path and query of the URL for the provider, type: string}
         verification: {$ref: '#/components/schemas/NewIncomingWebhook/properties/verification'}
+        signature_header: {$ref: '#/components/schemas/NewIncomingWebhook/properties/signature_header'}
+        signature_encoding: {$ref: '#/components/schemas/NewIncomingWebhook/properties/signature_encoding'}
         id_from: {$ref: '#/components/schemas/NewIncomingWebhook/properties/id_from'}
         key_from: {$ref: '#/components/schemas/NewIncomingWebhook/properties/key_from'}
         keep_headers: {$ref: '#/components/schemas/NewIncomingWebhook/properties/keep_headers'}

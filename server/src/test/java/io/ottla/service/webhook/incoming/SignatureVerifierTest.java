@@ -52,6 +52,13 @@ class SignatureVerifierTest {
             Map.of(
                 "x-hub-signature-256",
                 "sha256=757107ea0eb2509fc211221cce984b8a37570b6d7586c22c46f4379c8b043e17")),
+        // The same HMAC, since Shopify publishes no example.
+        new Sample(
+            Verification.SHOPIFY,
+            "It's a Secret to Everybody",
+            "Hello, World!",
+            Map.of("x-shopify-hmac-sha256", "dXEH6g6yUJ/CESIczphLijdXC211hsIsRvQ3nIsEPhc=")),
+        hmac("757107ea0eb2509fc211221cce984b8a37570b6d7586c22c46f4379c8b043e17"),
         stripe("v1=" + STRIPE_SIGNATURE),
         new Sample(
             Verification.STANDARD_WEBHOOKS,
@@ -64,6 +71,14 @@ class SignatureVerifierTest {
                 "1800000000",
                 "webhook-signature",
                 new Webhook(SECRET).sign("msg_1", NOW_MS / 1000, BODY))));
+  }
+
+  private static Sample hmac(String signatures) {
+    return new Sample(
+        Verification.HMAC,
+        "It's a Secret to Everybody",
+        "Hello, World!",
+        Map.of("x-signature", signatures));
   }
 
   private static Sample stripe(String signatures) {
@@ -80,7 +95,9 @@ class SignatureVerifierTest {
     for (int sign : List.of(-1, 1)) {
       assertThat(sample.checkAt(NOW_MS + sign * 300_000L)).isEmpty();
       assertThat(sample.checkAt(NOW_MS + sign * 300_001L).isPresent())
-          .isEqualTo(sample.method() != Verification.GITHUB);
+          .isEqualTo(
+              List.of(Verification.STRIPE, Verification.STANDARD_WEBHOOKS)
+                  .contains(sample.method()));
     }
   }
 
@@ -105,6 +122,35 @@ class SignatureVerifierTest {
         }
       }
     }
+  }
+
+  /** The example in Slack's guide "Verifying requests from Slack". */
+  @Test
+  void acceptsSlacksExampleOnlyAtItsTime() {
+    String body =
+        "token=xyzz0WbapA4vBCDEFasx0q6G&team_id=T1DC2JH3J&team_domain=testteamnow"
+            + "&channel_id=G8PSS9T3V&channel_name=foobar&user_id=U2CERLKJA&user_name=roadrunner"
+            + "&command=%2Fwebhook-collect&text=&response_url=https%3A%2F%2Fhooks.slack.com"
+            + "%2Fcommands%2FT1DC2JH3J%2F397700885554%2F96rGlfmibIGlgcZRskXaIFfN"
+            + "&trigger_id=398738663015.47445629121.803a0bc887a14d10d2c447fce8b6703c";
+    Map<String, String> headers = new HashMap<>();
+    headers.put("x-slack-request-timestamp", "1531420618");
+    headers.put(
+        "x-slack-signature", "v0=a2114d57b48eac39b9ad189dd8316235a7b4a8d21a10bd27519666489c69b503");
+    var sample = new Sample(Verification.SLACK, "8f742231b10e8888abcd99yyyzzz85a5", body, headers);
+
+    assertThat(sample.checkAt(1_531_420_618_000L)).isEmpty();
+    assertThat(sample.checkAt(NOW_MS)).isPresent();
+    headers.put("x-slack-request-timestamp", "1800000000");
+    assertThat(sample.checkAt(NOW_MS)).isPresent();
+  }
+
+  @Test
+  void hmacMayHaveALabelCapitalLettersAndOtherSignatures() {
+    String signature = "757107EA0EB2509FC211221CCE984B8A37570B6D7586C22C46F4379C8B043E17";
+
+    assertThat(hmac("v1=00, sha256=" + signature).checkAt(NOW_MS)).isEmpty();
+    assertThat(hmac("sha256=").checkAt(NOW_MS)).isPresent();
   }
 
   @Test
@@ -162,6 +208,8 @@ class SignatureVerifierTest {
     return new IncomingWebhookUpdate(
         Optional.of("t"),
         Optional.of(method),
+        Optional.of("x-signature").filter(_ -> method == Verification.HMAC),
+        Optional.empty(),
         Optional.of(secret),
         ttlMs,
         OptionalInt.empty(),

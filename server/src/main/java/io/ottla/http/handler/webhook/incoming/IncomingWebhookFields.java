@@ -5,6 +5,7 @@ import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KeyPointer;
 import io.ottla.http.json.KnownFields;
 import io.ottla.service.webhook.incoming.IncomingWebhookUpdate;
+import io.ottla.state.metadata.IncomingWebhook.Encoding;
 import io.ottla.state.metadata.IncomingWebhook.Mapping;
 import io.ottla.state.metadata.IncomingWebhook.Verification;
 import java.util.LinkedHashSet;
@@ -12,6 +13,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
@@ -22,6 +24,8 @@ public final class IncomingWebhookFields {
           Set.of(
               "topic",
               "verification",
+              "signature_header",
+              "signature_encoding",
               "secret",
               "tolerance_ms",
               "id_from",
@@ -41,16 +45,18 @@ public final class IncomingWebhookFields {
   private static final Pattern HEADER_NAME = Pattern.compile("[\\w!#$%&'*+.^`|~-]{1,100}");
 
   private static final Set<String> CREDENTIAL_HEADERS =
-      Set.of("authorization", "proxy-authorization", "cookie");
+      Set.of("authorization", "proxy-authorization", "cookie", "x-gitlab-token");
 
   private IncomingWebhookFields() {}
 
   /** Parses and validates the fields, as far as that does not depend on the present settings. */
   public static IncomingWebhookUpdate parse(Fields fields) throws InvalidJsonException {
-    Optional<Verification> verification = fields.text("verification").flatMap(Verification::named);
-    if (fields.has("verification") && verification.isEmpty()) {
-      throw fields.invalid("verification", "must be standard_webhooks, github, stripe or password");
-    }
+    Optional<String> signatureHeader =
+        fields.has("signature_header")
+            ? Optional.of(
+                parseHeaderName(
+                    fields, "signature_header", fields.requiredText("signature_header")))
+            : Optional.empty();
     var given =
         new Mapping(
             parseSource(fields, "id_from"),
@@ -59,7 +65,9 @@ public final class IncomingWebhookFields {
     Predicate<String> isGiven = name -> fields.has(name) || fields.isNull(name);
     return new IncomingWebhookUpdate(
         fields.text("topic"),
-        verification,
+        parseChoice(fields, "verification", List.of(Verification.values()), Verification::text),
+        signatureHeader,
+        parseChoice(fields, "signature_encoding", List.of(Encoding.values()), Encoding::text),
         fields.text("secret"),
         fields.integer("previous_secret_ttl_ms", 0, 7 * DAY_MS),
         fields.integer("tolerance_ms", 1000, DAY_MS),
@@ -68,6 +76,17 @@ public final class IncomingWebhookFields {
                 isGiven.test("id_from") ? given.idFrom() : current.idFrom(),
                 isGiven.test("key_from") ? given.keyFrom() : current.keyFrom(),
                 isGiven.test("keep_headers") ? given.keepHeaders() : current.keepHeaders()));
+  }
+
+  private static <T> Optional<T> parseChoice(
+      Fields fields, String field, List<T> choices, Function<T, String> nameOf)
+      throws InvalidJsonException {
+    Optional<String> text = fields.text(field);
+    List<String> names = choices.stream().map(nameOf).toList();
+    if (text.isPresent() && !names.contains(text.get())) {
+      throw fields.invalid(field, "must be one of " + String.join(", ", names));
+    }
+    return text.map(name -> choices.get(names.indexOf(name)));
   }
 
   private static Optional<String> parseSource(Fields fields, String field)

@@ -69,10 +69,16 @@ final class PostIngest implements RequestHandler {
         verify(current.webhook(), provided);
       }
       request.queryFields(QUERY_FIELDS);
+      boolean isSlack = current.webhook().verification() == Verification.SLACK;
+      Optional<String> challenge = isSlack ? provided.slackChallenge() : Optional.empty();
+      if (challenge.isPresent()) {
+        return Reply.text(challenge.get());
+      }
       IngestedJson result =
           publish(current, provided.toEvents(current.webhook()), request.memory().request());
       webhooks.statistics().recordSuccess(current.webhook(), result.stored() > 0);
-      return Reply.json(200, result);
+      // Slack would show a body to the user of a command.
+      return isSlack ? Reply.text("") : Reply.json(200, result);
     } catch (InvalidJsonException e) {
       problem = Problem.of(e.error());
     } catch (ProblemException e) {

@@ -1,5 +1,6 @@
 package io.ottla.http.handler.webhook.incoming;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.hash.Hashing;
@@ -8,22 +9,27 @@ import io.ottla.http.handler.event.PostCloudEvents;
 import io.ottla.http.handler.event.TraceHeaders;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.Json;
+import io.ottla.http.json.JsonBuffer;
 import io.ottla.http.json.JsonScanner;
 import io.ottla.http.json.KeyPointer;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.wire.head.Credentials;
 import io.ottla.http.wire.head.MediaType;
+import io.ottla.http.wire.head.PercentEncoding;
 import io.ottla.service.webhook.incoming.SignatureVerifier;
 import io.ottla.state.metadata.IncomingWebhook;
 import io.ottla.state.metadata.IncomingWebhook.Mapping;
+import io.ottla.state.metadata.IncomingWebhook.Verification;
 import io.ottla.storage.record.Header;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,6 +42,14 @@ final class ProviderRequest {
   private static final Set<String> STANDARD_WEBHOOKS_HEADERS =
       Set.of("webhook-id", "webhook-timestamp", "webhook-signature");
 
+  private static final int MAX_FIELD_NAME_BYTES = 64;
+
+  /** No JSON text starts like this. */
+  private static final Pattern FORM_START = Pattern.compile("\\w+=");
+
+  /** How often a form is copied while it is decoded. */
+  private static final int FORM_COPIES = 5;
+
   private final Request request;
 
   ProviderRequest(Request request) {
@@ -47,10 +61,10 @@ final class ProviderRequest {
         this::header, Credentials.of(request.headers()), body());
   }
 
-  /** Returns the request's CloudEvents, or else one event whose value is the body. */
+  /** Returns the request's CloudEvents, or else one event whose value is the body or its form. */
   List<Event> toEvents(IncomingWebhook webhook) throws InvalidJsonException, ProblemException {
     Mapping mapping = webhook.mapping();
-    List<Event> events = webhook.verification().isSigned() ? parseSigned() : parseByHeaders();
+    List<Event> events = parse(webhook.verification());
     List<Header> kept = headersNamed(mapping.keepHeaders());
     UnaryOperator<Event> tracer = TraceHeaders.contextOf(request.headers()).newMapper();
     List<Event> mapped = new ArrayList<>();
@@ -67,6 +81,51 @@ final class ProviderRequest {
       throw ProblemException.overloaded().notAppended();
     }
     return mapped;
+  }
+
+  /** Returns the text with which Slack verifies a URL, or empty for any other request. */
+  Optional<String> slackChallenge() throws InvalidJsonException {
+    return UTF_8.encode("url_verification").equals(extract("/type", body()))
+        ? Optional.ofNullable(extract("/challenge", body()))
+            .map(text -> UTF_8.decode(text).toString())
+        : Optional.empty();
+  }
+
+  private List<Event> parse(Verification method) throws InvalidJsonException, ProblemException {
+    if ((method == Verification.GITHUB || method == Verification.SLACK) && isForm()) {
+      var contentType = new Header("content-type", "application/json".getBytes(UTF_8));
+      return List.of(new Event(null, null, formAsJson(), List.of(contentType), Event.NO_TIMESTAMP));
+    }
+    return method.isSigned() ? parseSigned() : parseByHeaders();
+  }
+
+  /** Lets the body decide, because Content-Type is not signed. */
+  private boolean isForm() {
+    int length = Math.min(request.bodyLengthBytes(), MAX_FIELD_NAME_BYTES + 1);
+    return FORM_START.matcher(new String(request.body(), 0, length, ISO_8859_1)).lookingAt();
+  }
+
+  /** Returns a form's field {@code payload} if it has no other, and else an object of strings. */
+  private ByteBuffer formAsJson() throws InvalidJsonException, ProblemException {
+    if (!request.memory().request().tryReserve((long) FORM_COPIES * request.bodyLengthBytes())) {
+      throw ProblemException.overloaded().notAppended();
+    }
+    Map<String, String> fields;
+    try {
+      fields = PercentEncoding.parseQuery(ISO_8859_1.decode(body()).toString());
+    } catch (ProblemException e) {
+      // Its message would quote the body.
+      throw InvalidJsonException.field(
+          "body", "The form is not percent-encoded UTF-8, or repeats a field.");
+    }
+    String payload = fields.get("payload");
+    if (payload != null && fields.size() == 1) {
+      return ByteBuffer.wrap(payload.strip().getBytes(UTF_8));
+    }
+    JsonBuffer json = new JsonBuffer(request.bodyLengthBytes()).raw('{');
+    fields.forEach((name, value) -> json.string(name).raw(':').string(value).raw(','));
+    json.truncateTo(json.lengthBytes() - 1);
+    return ByteBuffer.wrap(json.raw('}').toByteArray());
   }
 
   /** Lets the body select the structured or batched mode, because Content-Type is not signed. */
