@@ -29,7 +29,6 @@ import io.ottla.http.wire.connection.MonitoredClient;
 import io.ottla.http.wire.head.Credentials;
 import io.ottla.http.wire.head.HostCheck;
 import io.ottla.http.wire.head.MediaType;
-import io.ottla.http.wire.head.PercentEncoding;
 import io.ottla.http.wire.head.RequestHead;
 import io.ottla.http.wire.head.RequestHeaders;
 import io.ottla.http.wire.response.Gzip;
@@ -216,7 +215,7 @@ final class Dispatcher {
   /** Returns a request's likely principal; see {@link AuthenticationFilter#identify}. */
   Optional<Principal> identify(RequestHead request, MonitoredClient client)
       throws ProblemException {
-    String urlToken = PercentEncoding.parseQuery(request.target().query()).get("access_token");
+    String urlToken = request.parseQuery().get("access_token");
     return authFilter.identify(request.headers(), Optional.ofNullable(urlToken), client);
   }
 
@@ -469,7 +468,7 @@ final class Dispatcher {
       corsOrigin =
           client.connection().isForwarded()
               ? hostCheck.corsOrigin(request.host(), headers)
-              : hostCheck.check(request.host(), headers);
+              : hostCheck.check(request.host(), headers, request.isIngest());
     } catch (ProblemException e) {
       return RequestErrors.toReply(e.problem(), client.isProduce(), false);
     }
@@ -568,10 +567,9 @@ final class Dispatcher {
       throws ProblemException, InterruptedException {
     if (!route.acceptsTokenInUrl()) {
       authorize(route, request.headers(), Optional.empty(), exchange);
-      return PercentEncoding.parseQuery(request.target().query());
+      return request.parseQuery();
     }
-    Map<String, String> query =
-        new LinkedHashMap<>(PercentEncoding.parseQuery(request.target().query()));
+    Map<String, String> query = new LinkedHashMap<>(request.parseQuery());
     Optional<String> urlToken = Optional.ofNullable(query.remove("access_token"));
     authorize(route, request.headers(), urlToken, exchange);
     return query;

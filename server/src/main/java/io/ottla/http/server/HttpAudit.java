@@ -31,7 +31,7 @@ final class HttpAudit {
     if (reply.status() < 400) {
       return;
     }
-    if (head.target().path().startsWith("/ingest/") && (route == null || route.isAnonymous())) {
+    if (head.isIngest() && (route == null || route.isAnonymous())) {
       // These paths are public, so anyone could flood the log. Webhooks count their own rejections.
       return;
     }

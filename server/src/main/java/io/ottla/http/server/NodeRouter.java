@@ -152,7 +152,7 @@ final class NodeRouter {
     if (currentForwarder == null || isStopping || client.connection().isForwarded()) {
       throw new ProblemException(RequestForwarder.noLeader());
     }
-    hostCheck.check(request.host(), request.headers());
+    hostCheck.check(request.host(), request.headers(), request.isIngest());
     return currentForwarder;
   }
 

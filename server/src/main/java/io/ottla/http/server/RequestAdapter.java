@@ -195,7 +195,7 @@ final class RequestAdapter extends Handler.Abstract {
    * Throws if the request's port does not serve its path. The route table gets the same raw path.
    */
   private static void checkPort(Request request, RequestHead head) throws ProblemException {
-    if (isOnIngestPort(request) && !head.target().path().startsWith("/ingest/")) {
+    if (isOnIngestPort(request) && !head.isIngest()) {
       throw new ProblemException(ONLY_INGEST);
     }
   }

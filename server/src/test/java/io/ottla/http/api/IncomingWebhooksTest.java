@@ -8,6 +8,9 @@ import com.standardwebhooks.Webhook;
 import io.ottla.platform.memory.MemoryBudget;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -153,6 +156,43 @@ class IncomingWebhooksTest {
     String export = api.get("/manifest").text();
     assertThat(export).contains("linear-signature", "base64");
     assertThat(api.post("/manifest", export).ok(200).get("changes")).isEmpty();
+  }
+
+  @Test
+  void cloudEventsSenderGetsConsentAndMayThenNameItselfAsOrigin() throws Exception {
+    assertThat(handshake().statusCode()).isEqualTo(404);
+    create("password", "").ok(201);
+
+    HttpResponse<Void> consent = handshake();
+
+    assertThat(consent.statusCode()).isEqualTo(200);
+    assertThat(consent.headers().firstValue("WebHook-Allowed-Origin")).contains("*");
+    assertThat(consent.headers().firstValue("WebHook-Allowed-Rate")).contains("*");
+    String bearer = "Bearer " + SECRET;
+    deliver("1", "Authorization", bearer, "Origin", "eventgrid.azure.net").ok(200);
+    for (String page : List.of("https://example.org", "null")) {
+      assertThat(deliver("1", "Authorization", bearer, "Origin", page).status()).isEqualTo(403);
+    }
+  }
+
+  private HttpResponse<Void> handshake() throws Exception {
+    HttpRequest request =
+        HttpRequest.newBuilder(DEPLOYMENT.url().resolve("/ingest/" + name))
+            .method("OPTIONS", HttpRequest.BodyPublishers.noBody())
+            .header("WebHook-Request-Origin", "eventgrid.azure.net")
+            .build();
+    try (HttpClient client = HttpClient.newHttpClient()) {
+      return client.send(request, HttpResponse.BodyHandlers.discarding());
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"source=shop", "a=1&a=2&b=%FF&id=3&cluster=c1", "access_token=x&raw"})
+  void queryOfAProviderIsIgnored(String query) {
+    create("password", "").ok(201);
+
+    api.post("/ingest/" + name + "?" + query, new byte[] {'1'}, "Authorization", "Bearer " + SECRET)
+        .ok(200);
   }
 
   @Test

@@ -150,6 +150,7 @@ class PermissionsTest {
       PATCH /incoming-webhook/none | o
       DELETE /incoming-webhook/none | o
       POST /ingest/none | odrwsn
+      OPTIONS /ingest/none | odrwsn
       GET /registry/c1/subjects | odrws
       GET /registry/c1/schemas/ids/1 | odrws
       DELETE /registry/c1/subjects/orders-value | o

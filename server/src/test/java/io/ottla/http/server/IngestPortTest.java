@@ -46,7 +46,7 @@ class IngestPortTest {
 
       assertThat(status(server.ingestPort().orElseThrow(), request))
           .as(request)
-          .isEqualTo(request.equals("POST /ingest/name") ? 204 : 404);
+          .isEqualTo(request.matches("(POST|OPTIONS) /ingest/name") ? 204 : 404);
     }
     assertThat(status(server.port(), "POST /ingest/name")).isEqualTo(204);
     assertThat(status(server.port(), "POST /topic")).isEqualTo(204);

@@ -229,6 +229,7 @@ class AuditedOperationsTest {
       GET /queue, GET /queue/{name}, POST /queue/{name}/take, POST /queue/{name}/ack, GET /queue/{name}/dead,
       GET /queue/{name}/jobs, GET /queue/{name}/job, GET /queue/{name}/history, GET /webhook/{name}/attempts,
       GET /incoming-webhook, GET /incoming-webhook/{name}, POST /ingest/{name},
+      OPTIONS /ingest/{name},
       GET $, GET $/contexts, GET $/associations/resources/{namespace}/{name}, GET $/schemas, GET $/schemas/types,
       GET $/schemas/ids/{id}, GET $/schemas/ids/{id}/schema, GET $/schemas/ids/{id}/subjects, GET $/schemas/ids/{id}/versions,
       GET $/subjects, POST $/subjects/{subject}, GET $/subjects/{subject}/versions, GET $/subjects/{subject}/versions/{version},

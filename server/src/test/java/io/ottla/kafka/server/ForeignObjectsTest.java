@@ -188,6 +188,7 @@ class ForeignObjectsTest {
       GET /incoming-webhook
       GET /incoming-webhook/victim-incoming
       POST /ingest/victim-incoming {}
+      OPTIONS /ingest/victim-incoming
       GET /registry/c1/subjects/victim-topic-value/versions
       GET /registry/c1/subjects/victim-topic-value/versions/1
       GET /registry/c1/subjects/victim-topic-value/versions/1/schema

@@ -28,6 +28,8 @@ public final class HostCheck {
   private static final Pattern TRUSTWORTHY_HOST =
       Pattern.compile("localhost|::1|127(\\.\\d{1,3}){3}");
 
+  private static final Pattern DOMAIN_NAME = Pattern.compile("[\\w-]+\\.[\\w.-]+");
+
   private final AllowedOrigins origins;
   private final boolean remotelyReachable;
 
@@ -44,10 +46,13 @@ public final class HostCheck {
    *
    * @param host the requested host; empty if omitted by an HTTP/1.0 client, which is never a
    *     browser
+   * @param allowsSenderName whether {@code Origin} may be a bare domain name. A sender of
+   *     CloudEvents names itself like that, and a browser never does
    * @return the origin if this is an allowed cross-origin request, otherwise empty
    * @throws ProblemException with status 403 if the host or origin is not allowed
    */
-  public Optional<String> check(String host, RequestHeaders headers) throws ProblemException {
+  public Optional<String> check(String host, RequestHeaders headers, boolean allowsSenderName)
+      throws ProblemException {
     if (!host.equals(lastAcceptedHost)) {
       if (!host.isEmpty() && !origins.secure() && !isAllowedHost(hostName(host))) {
         throw forbidden(
@@ -58,7 +63,10 @@ public final class HostCheck {
       }
       lastAcceptedHost = host;
     }
-    Optional<String> origin = headers.first("Origin");
+    Optional<String> origin =
+        headers
+            .first("Origin")
+            .filter(name -> !allowsSenderName || !DOMAIN_NAME.matcher(name).matches());
     if (origin.isPresent() && !origin.get().equalsIgnoreCase(origins.scheme() + host)) {
       if (isAllowedOrigin(origin.get())) {
         return origin;

@@ -4,7 +4,9 @@ import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpURI;
@@ -58,6 +60,27 @@ public record RequestHead(
     }
     return new RequestHead(
         request.getMethod(), target, headers, Objects.requireNonNullElse(host, ""));
+  }
+
+  /** Returns whether the request is addressed to an incoming webhook, and so is a third party's. */
+  public boolean isIngest() {
+    return target.path().startsWith("/ingest/");
+  }
+
+  /**
+   * Returns the decoded query parameters. A third party may send any, so all of its parameters but
+   * the first {@code cluster} are omitted.
+   *
+   * @throws ProblemException with status 400 if the encoding is invalid or a parameter is repeated
+   */
+  public Map<String, String> parseQuery() throws ProblemException {
+    return PercentEncoding.parseQuery(
+        isIngest()
+            ? Stream.of(target.query().split("&", -1))
+                .filter(pair -> pair.startsWith("cluster="))
+                .findFirst()
+                .orElse("")
+            : target.query());
   }
 
   /** Returns whether the method is {@code HEAD}. */

@@ -3462,6 +3462,30 @@ paths:
     parameters:
       - $ref: '#/components/parameters/IncomingWebhookName'
       - $ref: '#/components/parameters/Cluster'
+    options:
+      operationId: validateIngest
+      tags: [Incoming webhooks]
+      summary: Answer the handshake of a CloudEvents sender
+      description: Needs no token. Senders such as Azure Event Grid ask for consent before they deliver events.
+      parameters:
+        - name: WebHook-Request-Origin
+          in: header
+          description: The name of the sender
+          schema: {type: string}
+          example: eventgrid.azure.net
+      responses:
+        '200':
+          description: The webhook exists. `WebHook-Allowed-Origin` and `WebHook-Allowed-Rate` are `*`.
+          content:
+            text/plain:
+              schema: {description: Empty, type: string}
+        '204': {description: The request has no `WebHook-Request-Origin`}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/IncomingWebhookNotFound'}
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
     post:
       operationId: ingest
       tags: [Incoming webhooks]
@@ -3469,7 +3493,7 @@ paths:
       description: |
         Needs no token. The request is verified as the webhook's `verification` prescribes. The body, of any content type, becomes the value
         of one event. CloudEvents are stored as by `POST /events`, but the unsigned headers of a signed request select no key or id.
-        The forms of GitHub and Slack are stored as JSON.
+        The forms of GitHub and Slack are stored as JSON. Query parameters other than `cluster` are ignored.
       parameters:
         - name: X-Hub-Signature-256
           in: header

@@ -11,6 +11,7 @@ import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.head.MediaType;
 import io.ottla.http.wire.response.Reply;
+import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
 import io.ottla.service.webhook.incoming.IncomingWebhookUpdate;
 import io.ottla.service.webhook.incoming.IncomingWebhooks.WebhookRef;
@@ -31,6 +32,8 @@ public final class IncomingWebhookRoutes {
   /** Enough for the largest event that a topic can allow. */
   private static final int MAX_BODY_BYTES = 4 << 20;
 
+  private static final int MAX_HANDSHAKE_BYTES = 1024;
+
   private final Services services;
 
   public IncomingWebhookRoutes(Services services) {
@@ -39,6 +42,7 @@ public final class IncomingWebhookRoutes {
 
   public List<Route> routes() {
     var ingest = new Route.BodyHandler.Buffered(new PostIngest(services), MAX_BODY_BYTES);
+    var handshake = new Route.BodyHandler.Buffered(this::handshake, MAX_HANDSHAKE_BYTES);
     return List.of(
         Route.of("POST", "/incoming-webhook", this::create).requires(OPERATE),
         Route.listing("/incoming-webhook", this::list).requires(DESCRIBE),
@@ -47,7 +51,26 @@ public final class IncomingWebhookRoutes {
         Route.of("DELETE", "/incoming-webhook/{name}", this::delete).requires(OPERATE),
         Route.of("POST", "/ingest/{name}", Map.of(MediaType.ANY, ingest))
             .allowAnonymous()
+            .onAnyNode(),
+        Route.of("OPTIONS", "/ingest/{name}", Map.of(MediaType.ANY, handshake))
+            .allowAnonymous()
             .onAnyNode());
+  }
+
+  /**
+   * Consents to deliveries (CloudEvents, "HTTP 1.1 Web Hooks for Event Delivery", section 4). Every
+   * sender gets consent, because each of its requests is verified.
+   */
+  private Reply handshake(Request request) throws ProblemException {
+    if (request.headers().first("WebHook-Request-Origin").isEmpty()) {
+      return Reply.allow(List.of("OPTIONS", "POST"));
+    }
+    Optional<String> cluster = Optional.ofNullable(request.query().get("cluster"));
+    orProblem(services.incomingWebhooks().find(Permissions.ALL, cluster, request.pathParameter(0)));
+    return Reply.text("")
+        .withHeader("Allow", "OPTIONS, POST")
+        .withHeader("WebHook-Allowed-Origin", "*")
+        .withHeader("WebHook-Allowed-Rate", "*");
   }
 
   record IncomingWebhookJson(

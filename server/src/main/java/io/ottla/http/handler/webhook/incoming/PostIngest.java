@@ -4,7 +4,6 @@ import static io.ottla.http.routing.RequestHandler.orProblem;
 
 import io.ottla.cluster.append.Event;
 import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.json.KnownFields;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
@@ -28,7 +27,6 @@ import io.ottla.state.metadata.IncomingWebhook.Verification;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * Handles {@code POST /ingest/{name}}: verifies a provider's request, and publishes it.
@@ -38,8 +36,6 @@ import java.util.Set;
  * event is committed, because providers treat any 2xx status as final.
  */
 final class PostIngest implements RequestHandler {
-  private static final KnownFields QUERY_FIELDS = KnownFields.of(Set.of("cluster"));
-
   /** Shorter than the ten seconds for which GitHub waits. */
   private static final Duration TIMEOUT = Duration.ofSeconds(8);
 
@@ -68,7 +64,6 @@ final class PostIngest implements RequestHandler {
       if (!current.webhook().equals(ref.webhook())) {
         verify(current.webhook(), provided);
       }
-      request.queryFields(QUERY_FIELDS);
       boolean isSlack = current.webhook().verification() == Verification.SLACK;
       Optional<String> challenge = isSlack ? provided.slackChallenge() : Optional.empty();
       if (challenge.isPresent()) {
