@@ -29,7 +29,8 @@ public final class ApiDescription {
           "cancelDrain",
           "removeNode");
 
-  private static final Set<String> METHODS = Set.of("get", "post", "patch", "put", "delete");
+  private static final Set<String> METHODS =
+      Set.of("get", "post", "patch", "put", "delete", "options");
 
   private final JsonNode root;
   private final List<Operation> operations = new ArrayList<>();

@@ -165,8 +165,9 @@ public final class RequestGenerator {
 
   private static List<Mutation> unknownFieldMutations(ApiRequest request) {
     List<Mutation> mutations = new ArrayList<>();
-    // Confluent's API allows unknown query parameters.
-    if (!request.operation().path().startsWith("/registry/")) {
+    // Confluent's API and incoming webhooks allow unknown query parameters.
+    String path = request.operation().path();
+    if (!path.startsWith("/registry/") && !path.startsWith("/ingest/")) {
       mutations.add(
           new Mutation(
               Kind.UNKNOWN, UNKNOWN_FIELD, request.withAdded(Location.QUERY, UNKNOWN_FIELD, "1")));

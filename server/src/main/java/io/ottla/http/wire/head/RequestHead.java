@@ -6,6 +6,7 @@ import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpHeader;
@@ -69,7 +70,7 @@ public record RequestHead(
 
   /**
    * Returns the decoded query parameters. A third party may send any, so all of its parameters but
-   * the first {@code cluster} are omitted.
+   * {@code cluster} are omitted.
    *
    * @throws ProblemException with status 400 if the encoding is invalid or a parameter is repeated
    */
@@ -78,8 +79,7 @@ public record RequestHead(
         isIngest()
             ? Stream.of(target.query().split("&", -1))
                 .filter(pair -> pair.startsWith("cluster="))
-                .findFirst()
-                .orElse("")
+                .collect(Collectors.joining("&"))
             : target.query());
   }
 
