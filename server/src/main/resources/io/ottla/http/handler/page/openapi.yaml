@@ -942,6 +942,7 @@ paths:
           in: query
           description: Delete the topic even if queues or webhooks have unfinished jobs or dead letters in it. They count as `expired`.
           schema: {type: boolean, default: false}
+          example: true
       responses:
         '204': {description: The topic was deleted}
         '400': {$ref: '#/components/responses/InvalidRequest'}
