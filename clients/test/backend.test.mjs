@@ -109,8 +109,8 @@ test('the Node client in a backend', async (suite) => {
 
   await it('backfills the jobs that an earlier filter skipped', async ({ ottla, name }) => {
     await ottla.queues.create(name, { topics: [name], filter: 'value > 9' });
-    await fill(name, range(3));
-    await until(async () => (await ottla.queues.describe(name)).filtered === 3);
+    await fill(name, [0, 1, 2, 10]);
+    await until(async () => (await ottla.queues.describe(name)).new === 1);
     await ottla.queues.alter(name, { filter: 'value > 0' });
 
     assert.deepEqual([await ottla.jobs.backfill(name), await ottla.jobs.backfill(name)], [2, 0]);

@@ -148,8 +148,8 @@ class BackendTest(unittest.IsolatedAsyncioTestCase):
 
     async def test_backfills_the_jobs_that_an_earlier_filter_skipped(self):
         await self.ottla.queues.create(self.name, [self.name], filter="value > 9")
-        await self.fill(range(3))
-        await until(lambda: server.client.queues.describe(self.name)["filtered"] == 3)
+        await self.fill([0, 1, 2, 10])
+        await until(lambda: server.client.queues.describe(self.name)["new"] == 1)
         await self.ottla.queues.alter(self.name, filter="value > 0")
 
         self.assertEqual([await self.ottla.jobs.backfill(self.name) for _ in range(2)], [2, 0])

@@ -77,6 +77,22 @@ class FailingFiltersTest {
     assertThat(queue.settleNext("accept").asInt()).isZero();
   }
 
+  /** A scan without a match may be unreplicated, so that the new filter sees its events anyway. */
+  @Test
+  void eventsAfterTheLastMatchAreDeliveredOnceAfterACorrection() {
+    createQueue("value > 9").ok(201);
+    queue.publish("{'value':0},{'value':1},{'value':2}");
+    queue.awaitFields("filtered=3");
+
+    changeFilter("value > 0");
+    backfill();
+
+    assertThat(queue.settleNext("accept").asInt()).isOne();
+    assertThat(queue.settleNext("accept").asInt()).isEqualTo(2);
+    assertThat(backfill()).isZero();
+    queue.awaitFields("accepted=2 new=0 unscanned=0");
+  }
+
   @Test
   void backfillContinuesWhereARequestStopped() {
     createQueue("value < 0").ok(201);
