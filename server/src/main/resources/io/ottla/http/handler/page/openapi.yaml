@@ -6932,7 +6932,7 @@ components:
         signature_header:
           description: 'Required for `hmac`: the header with the HMAC-SHA256 of the body. A label such as `sha256=` may precede it.'
           type: [string, 'null']
-        signature_encoding: {description: 'For `hmac`: `hex` or `base64`. Default: `hex`.', type: [string, 'null']}
+        signature_encoding: {description: 'For `hmac`. Default: `hex`.', type: [string, 'null'], enum: [hex, base64, null]}
         secret: {description: The provider's secret. Only an export returns it., type: string, minLength: 16, maxLength: 256}
         tolerance_ms:
           description: 'For `standard_webhooks`, `stripe` and `slack`: the maximum age of a signature. Default: 300000.'
