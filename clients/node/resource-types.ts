@@ -62,7 +62,7 @@ export interface Queue extends Required<QueueChanges> {
   name: string;
   cluster: string;
   webhook: boolean;
-  status: 'paused' | 'losing_events' | 'no_workers' | 'stalled' | 'unreadable' | 'failing' | 'blocked' | 'dead_letters' | 'retrying' | 'ok';
+  status: QueueStatus;
   new: number;
   scheduled: number;
   in_flight: number;
@@ -72,15 +72,33 @@ export interface Queue extends Required<QueueChanges> {
   dead: number;
   accepted: number;
   cancelled: number;
+  discarded: number;
   filtered: number;
+  filter_errors: number;
   expired: number;
   dropped: number;
   oldest_at: string | null;
   last_worker_at: string | null;
+  last_filter_error: (Position & { at: string; reason: string }) | null;
   recent_failures: (Position & { delivery: number; at: string; reason: string })[];
   blocked_by: (Position & { deliveries: number; due_at: string | null })[];
   blocked_keys: (Position & { blocked: number; key?: string; key_base64?: string })[];
 }
+
+/** See docs/jobs.md. */
+export type QueueStatus =
+  | 'no_topic'
+  | 'losing_events'
+  | 'filter_failing'
+  | 'paused'
+  | 'no_workers'
+  | 'stalled'
+  | 'unreadable'
+  | 'failing'
+  | 'blocked'
+  | 'dead_letters'
+  | 'retrying'
+  | 'ok';
 
 export type JobState = 'ready' | 'scheduled' | 'in_flight' | 'retrying' | 'blocked' | 'unscanned' | 'dead';
 
@@ -150,9 +168,13 @@ export interface DeliveryAttempt {
   error: string | null;
 }
 
-export type Verification = 'standard_webhooks' | 'github' | 'stripe' | 'password';
+export type Verification = 'standard_webhooks' | 'github' | 'stripe' | 'shopify' | 'slack' | 'hmac' | 'gitlab' | 'password';
 
 export interface IncomingWebhookSettings {
+  /** For `hmac`: the header with the HMAC-SHA256 of the body. */
+  signature_header?: string | null;
+  /** For `hmac`. Default: `hex`. */
+  signature_encoding?: 'hex' | 'base64' | null;
   /** The source of the deduplication id: a header name, or a JSON Pointer into the body. */
   id_from?: string | null;
   /** The source of the key, in the same form. */

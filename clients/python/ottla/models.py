@@ -8,7 +8,7 @@ from typing import Literal, NotRequired, TypedDict
 
 JobState = Literal["ready", "scheduled", "in_flight", "retrying", "blocked", "unscanned", "dead"]
 WebhookState = Literal["sending", "throttled", "down", "paused"]
-Verification = Literal["standard_webhooks", "github", "stripe", "password"]
+Verification = Literal["standard_webhooks", "github", "stripe", "shopify", "slack", "hmac", "gitlab", "password"]
 
 
 class Position(TypedDict):
@@ -91,6 +91,11 @@ class Failure(Position):
     reason: str
 
 
+class FilterError(Position):
+    at: str
+    reason: str
+
+
 class BlockingEvent(Position):
     deliveries: int
     due_at: str | None
@@ -109,7 +114,18 @@ class Queue(QueueChanges):
     cluster: str
     webhook: bool
     status: Literal[
-        "paused", "losing_events", "no_workers", "stalled", "unreadable", "failing", "blocked", "dead_letters", "retrying", "ok"
+        "no_topic",
+        "losing_events",
+        "filter_failing",
+        "paused",
+        "no_workers",
+        "stalled",
+        "unreadable",
+        "failing",
+        "blocked",
+        "dead_letters",
+        "retrying",
+        "ok",
     ]
     new: int
     scheduled: int
@@ -120,11 +136,14 @@ class Queue(QueueChanges):
     dead: int
     accepted: int
     cancelled: int
+    discarded: int
     filtered: int
+    filter_errors: int
     expired: int
     dropped: int
     oldest_at: str | None
     last_worker_at: str | None
+    last_filter_error: FilterError | None
     recent_failures: list[Failure]
     blocked_by: list[BlockingEvent]
     blocked_keys: list[BlockedKey]
@@ -208,6 +227,10 @@ class ResentEvents(TypedDict):
 
 
 class IncomingWebhookSettings(TypedDict, total=False):
+    #: For `hmac`: the header with the HMAC-SHA256 of the body.
+    signature_header: str | None
+    #: For `hmac`. Default: `hex`.
+    signature_encoding: Literal["hex", "base64"] | None
     #: The source of the deduplication id: a header name, or a JSON Pointer into the body.
     id_from: str | None
     #: The source of the key, in the same form.

@@ -205,7 +205,8 @@ var Lists;
 
 /**
  * @typedef {{new: number, in_flight: number, scheduled: number, retrying: number, blocked: number, unscanned: number, dead: number,
- *   accepted: number, cancelled: number, filtered: number, expired: number, dropped: number, stalled: boolean, oldest_at: ?string}}
+ *   accepted: number, cancelled: number, discarded: number, filtered: number, expired: number, dropped: number,
+ *   filter_errors: number, stalled: boolean, oldest_at: ?string}}
  */
 var QueueCounts;
 
@@ -216,9 +217,12 @@ var QueueCounts;
  *   ordered: (boolean|string), lease_ms: number, time_limit_ms: number, max_deliveries: number, retry_backoff_ms: number,
  *   retry_backoff_max_ms: number, last_worker_at: ?string, by_topic: !Object<string, QueueCounts>,
  *   blocked_keys: !Array<{blocked: number}>, blocked_by: !Array<{deliveries: number, due_at: ?string}>,
- *   recent_failures: !Array<{at: string, reason: string}>}}
+ *   recent_failures: !Array<{at: string, reason: string}>, last_filter_error: ?{at: string, reason: string}}}
  */
 var QueueDocument;
+
+/** @typedef {{count: number, complete: boolean}} */
+var BackfillDocument;
 
 /** @typedef {{until: string, interval_ms: number, accepted: !Array<?number>, failed: !Array<?number>}} */
 var ThroughputDocument;
@@ -253,6 +257,7 @@ var WebhookPage;
 
 /**
  * @typedef {{name: string, cluster: string, topic: string, topic_exists: boolean, path: string, verification: string, id_from: ?string,
+ *   signature_header: ?string, signature_encoding: ?string,
  *   key_from: ?string, keep_headers: !Array<string>, tolerance_ms: ?number, previous_secret_expires_at: ?string, accepted: number,
  *   repeated: number, rejected: number, last_accepted_at: ?string,
  *   recent_rejections: !Array<{at: string, status: number, code: string, detail: string}>}}

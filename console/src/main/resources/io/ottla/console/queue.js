@@ -64,9 +64,12 @@ export function QueueSummary({ queue, stats, properties }) {
   const losses = [
     ['Expired', queue.expired],
     ['Dropped', queue.dropped],
+    ['Discarded', queue.discarded],
+    ['Filter errors', queue.filter_errors],
   ].filter(([, count]) => count > 0);
   return [
     explanation && h(Notice, { tone }, explanation),
+    queue.last_filter_error && h(FilterError, { error: queue.last_filter_error }),
     h(Stats, { stats: [...stats, ...losses.map(([name, count]) => [name, number(count)])] }),
     h(
       'div',
@@ -75,6 +78,11 @@ export function QueueSummary({ queue, stats, properties }) {
       h(QueueThroughput, { cluster: queue.cluster, name: queue.name }),
     ),
   ];
+}
+
+function FilterError({ error }) {
+  const position = `offset ${error.offset} of ${error.topic}-${error.partition}`;
+  return h('p', { class: 'hint' }, 'The filter last failed ', h(RelativeTime, { at: error.at }), `, at ${position}: ${error.reason}.`);
 }
 
 /** A tab for each job state and for the settings, after `firstTabs`, whose content is `children`. */
@@ -100,7 +108,7 @@ export function QueueTabs({ queue, tab, firstTabs = [], onChange, children }) {
       (tab === 'blocked' || queue.stalled) && h(BlockedKeys, { queue, onChange }),
       state && h(Jobs, { key: tab, queue, state, onChange }),
       (tab === 'retrying' || tab === 'dead') && queue.recent_failures.length > 0 && h(RecentFailures, { queue }),
-      tab === 'settings' && h(QueueSettings, { queue }),
+      tab === 'settings' && h(QueueSettings, { queue, onChange }),
     ),
     (query.job || query.id) && h(JobDialog, { key: `${query.job} ${query.id}`, queue, reference: query.job, id: query.id, onChange }),
   ];

@@ -135,6 +135,7 @@ class PermissionsTest {
       DELETE /queue/billing/dead | or
       POST /queue/billing/redrive | or
       POST /queue/billing/clear-key | or
+      POST /queue/billing/backfill | or
       POST /webhook {} | o
       GET /webhook | odrws
       GET /webhook/billing | or
@@ -149,6 +150,7 @@ class PermissionsTest {
       PATCH /incoming-webhook/none | o
       DELETE /incoming-webhook/none | o
       POST /ingest/none | odrwsn
+      OPTIONS /ingest/none | odrwsn
       GET /registry/c1/subjects | odrws
       GET /registry/c1/schemas/ids/1 | odrws
       DELETE /registry/c1/subjects/orders-value | o

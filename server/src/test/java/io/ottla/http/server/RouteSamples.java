@@ -33,6 +33,7 @@ final class RouteSamples {
       GET /docs/openapi.json
       GET /console
       GET /console/bundle.js
+      OPTIONS /ingest/mine-in
       POST /ingest/mine-in as:ANY {"a":["b"]}
       POST /ingest/mine-in as:ANY [{"specversion":"1.0","source":"s","type":"t","id":"1"}]
       [read:mine]
@@ -122,6 +123,7 @@ final class RouteSamples {
       GET /queue/mine-queue/dead
       DELETE /queue/mine-queue/dead {"events":[{"topic":"mine","partition":0,"offset":0}]}
       POST /queue/mine-queue/redrive {"events":[{"topic":"mine","partition":0,"offset":0}]}
+      POST /queue/mine-queue/backfill
       POST /queue/mine-queue/clear-key {"key":"k"}
       GET /webhook/mine-hook/attempts
       [consume:mine@mine-* produce:mine]

@@ -88,6 +88,8 @@ class AuditedOperationsTest {
       PATCH /queue/q?paused=true
       POST /queue/q/clear-key {'key':'s3cr3t'}
         changed queue.clear_key c1/q dead=*
+      POST /queue/q/backfill
+        changed queue.backfill c1/q count=0
       DELETE /queue/q
         changed queue.delete c1/q
       POST /queue {'name':'q','topics':['jobs']}
@@ -227,6 +229,7 @@ class AuditedOperationsTest {
       GET /queue, GET /queue/{name}, POST /queue/{name}/take, POST /queue/{name}/ack, GET /queue/{name}/dead,
       GET /queue/{name}/jobs, GET /queue/{name}/job, GET /queue/{name}/history, GET /webhook/{name}/attempts,
       GET /incoming-webhook, GET /incoming-webhook/{name}, POST /ingest/{name},
+      OPTIONS /ingest/{name},
       GET $, GET $/contexts, GET $/associations/resources/{namespace}/{name}, GET $/schemas, GET $/schemas/types,
       GET $/schemas/ids/{id}, GET $/schemas/ids/{id}/schema, GET $/schemas/ids/{id}/subjects, GET $/schemas/ids/{id}/versions,
       GET $/subjects, POST $/subjects/{subject}, GET $/subjects/{subject}/versions, GET $/subjects/{subject}/versions/{version},

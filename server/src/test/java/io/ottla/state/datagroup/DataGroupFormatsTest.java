@@ -30,6 +30,8 @@ import io.ottla.state.producer.IdWindow;
 import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceDedupToken.Mark;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
+import io.ottla.state.queue.Backfill;
+import io.ottla.state.queue.ErrorRun;
 import io.ottla.state.queue.QueueCommand;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckAndTake;
@@ -169,7 +171,8 @@ class DataGroupFormatsTest {
     long keyHash = Scan.hashKey(ByteBuffer.wrap(new byte[] {'k'}));
     var open = new QueueCommand.Open(0, false, Long.MAX_VALUE, 1, new ScanRules("value > 1", true));
     var matches = List.of(new Scan.Match(0, keyHash, 0), new Scan.Match(2, keyHash, 60_000));
-    var scan = new Scan(1, Scan.Scope.SHARED, 0, 3, List.of(new Scan.QueueMatches(9, 3, matches)));
+    var found = new Scan.QueueMatches(9, 3, matches, List.of(ErrorRun.of(1, 1, -1)));
+    var scan = new Scan(1, Scan.Scope.SHARED, 0, 3, List.of(found));
 
     verify(
         Golden.named("queue-scans"),
@@ -179,7 +182,10 @@ class DataGroupFormatsTest {
                 ORDERS, 0, KafkaBatches.batch(8, 0, 0, "a", "b", "c", "d"), Optional.empty()),
             new DataCommand.OfQueue(key, open),
             new DataCommand.OfQueue(key.withSource(0), scan),
-            new DataCommand.OfQueue(key, new QueueCommand.ClearKey(5))));
+            new DataCommand.OfQueue(key, new QueueCommand.ClearKey(5)),
+            new DataCommand.OfQueue(
+                key, new QueueCommand.Open(0, false, Long.MAX_VALUE, 1, new ScanRules("", true))),
+            new DataCommand.OfQueue(key, new Backfill("", 2, new Resend(List.of(1L))))));
   }
 
   @Test

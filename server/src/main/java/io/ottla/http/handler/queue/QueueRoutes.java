@@ -17,6 +17,7 @@ import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Owner;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
+import io.ottla.service.queue.BackfillEvents;
 import io.ottla.service.queue.QueueHealth;
 import io.ottla.service.queue.Queues;
 import io.ottla.service.queue.ServedQueue;
@@ -52,7 +53,8 @@ public final class QueueRoutes {
         Route.listing("/queue", this::list).requires(DESCRIBE),
         Route.listing("/queue/{name}", this::describe).requires(DESCRIBE),
         Route.of("PATCH", "/queue/{name}", this::alter).requires(MANAGE_QUEUE),
-        Route.of("DELETE", "/queue/{name}", this::delete).requires(MANAGE_QUEUE));
+        Route.of("DELETE", "/queue/{name}", this::delete).requires(MANAGE_QUEUE),
+        Route.of("POST", "/queue/{name}/backfill", this::backfill).requires(MANAGE_QUEUE));
   }
 
   record QueueListJson(List<QueueJson> queues) {}
@@ -86,10 +88,9 @@ public final class QueueRoutes {
         byTopic.put(topic.name(), CountsJson.of(servedQueue.forTopic(topic)));
       }
       QueueSettings settings = queue.settings();
-      QueueCounts counts = orProblem(servedQueue.counts());
+      QueueCounts counts = orProblem(servedQueue.totalCounts());
       FailuresJson failures = FailuresJson.of(servedQueue);
       LastSeen lastSeen = orProblem(servedQueue.lastSeen());
-      long nowMs = servedQueue.cluster().clock().millis();
       return new QueueJson(
           queue.name(),
           servedQueue.cluster().name(),
@@ -105,7 +106,7 @@ public final class QueueRoutes {
           queue.webhook().isPresent(),
           queue.owner().id(),
           QueueHealth.of(
-              queue, counts, Optional.of(lastSeen), !failures.blockedBy().isEmpty(), nowMs),
+              servedQueue, counts, Optional.of(lastSeen), !failures.blockedBy().isEmpty()),
           Optional.of(lastSeen.workerMs())
               .filter(timeMs -> timeMs > 0 && queue.webhook().isEmpty())
               .map(Instant::ofEpochMilli),
@@ -126,10 +127,12 @@ public final class QueueRoutes {
       long dead,
       long accepted,
       long cancelled,
+      long discarded,
       long expired,
       long aborted,
       long dropped,
       long filtered,
+      long filterErrors,
       boolean stalled,
       Optional<Instant> oldestAt) {
     static CountsJson of(ServedQueue queue) throws ProblemException {
@@ -147,10 +150,12 @@ public final class QueueRoutes {
           counts.dead(),
           counts.accepted(),
           counts.cancelled(),
+          counts.discarded(),
           counts.expired(),
           counts.aborted(),
           counts.dropped(),
           counts.scanOrNone().filtered(),
+          counts.scanOrNone().filterErrors(),
           counts.scanOrNone().stalledPartitions() > 0,
           queue.oldestPendingTime());
     }
@@ -329,6 +334,12 @@ public final class QueueRoutes {
         findQueue(services, request, request.fields(Set.of("cluster")), MANAGE_QUEUE);
     orProblem(services.queues(request.permissions(), MANAGE_QUEUE).delete(queue));
     return Reply.noContent();
+  }
+
+  private Reply backfill(Request request) throws InvalidJsonException, ProblemException {
+    ServedQueue queue =
+        findQueue(services, request, request.fields(Set.of("cluster")), MANAGE_QUEUE);
+    return Reply.json(200, orProblem(BackfillEvents.run(queue)));
   }
 
   /** Looks up the queue named in the path and authorizes the action on it. */

@@ -938,12 +938,23 @@ paths:
         to it.
       parameters:
         - $ref: '#/components/parameters/Cluster'
+        - name: force
+          in: query
+          description: Delete the topic even if queues or webhooks have unfinished jobs or dead letters in it. They count as `expired`.
+          schema: {type: boolean, default: false}
+          example: true
       responses:
         '204': {description: The topic was deleted}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/TopicNotFound'}
+        '409':
+          description: '`data_loss_not_allowed`: the topic has unfinished jobs or dead letters, and `force` is not set'
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [data_loss_not_allowed]
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
@@ -1706,7 +1717,7 @@ paths:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [filter_differs, group_protocol, poll_superseded]
         '410':
-          description: '`offset_out_of_range`: the events at this offset were deleted. Continue at `start_offset`.'
+          description: '`offset_out_of_range`: the events at this offset were deleted. Continue at `start_offset`. A stream does so by itself.'
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
@@ -3076,6 +3087,32 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
 
+  /queue/{name}/backfill:
+    parameters:
+      - $ref: '#/components/parameters/QueueName'
+      - $ref: '#/components/parameters/Cluster'
+    post:
+      operationId: backfillQueue
+      tags: [Queues]
+      summary: Deliver the events that earlier filters skipped
+      description: |
+        Adds the retained events that match the current filter of a queue or webhook, and that none of its earlier filters has selected.
+        A request adds up to 1,000 events, and is safe to repeat.
+      responses:
+        '200':
+          description: The events were queued
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Backfilled'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/QueueNotFound'}
+        '429': {$ref: '#/components/responses/TooManyQueues'}
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
   /queue/{name}/redrive:
     parameters:
       - $ref: '#/components/parameters/QueueName'
@@ -3161,10 +3198,10 @@ paths:
           schema: {type: string, enum: [sending, throttled, down, paused]}
         - name: condition
           in: query
-          description: Only webhooks in this condition, which is their `state`, or their `status` while they are sending. Implies `with_summary`.
+          description: Only webhooks in this condition, which is their `state`, or their `status` while they are sending or lose work. Implies `with_summary`.
           schema:
             type: string
-            enum: [down, throttled, paused, losing_events, stalled, unreadable, failing, blocked, dead_letters, retrying, ok]
+            enum: [down, throttled, no_topic, losing_events, filter_failing, paused, stalled, unreadable, failing, blocked, dead_letters, retrying, ok]
         - name: with_summary
           in: query
           description: Whether to return `summary`, for which the server examines the partitions of every matching webhook
@@ -3426,6 +3463,30 @@ paths:
     parameters:
       - $ref: '#/components/parameters/IncomingWebhookName'
       - $ref: '#/components/parameters/Cluster'
+    options:
+      operationId: validateIngest
+      tags: [Incoming webhooks]
+      summary: Answer the handshake of a CloudEvents sender
+      description: Needs no token. Senders such as Azure Event Grid ask for consent before they deliver events.
+      parameters:
+        - name: WebHook-Request-Origin
+          in: header
+          description: The name of the sender
+          schema: {type: string}
+          example: eventgrid.azure.net
+      responses:
+        '200':
+          description: The webhook exists. `WebHook-Allowed-Origin` and `WebHook-Allowed-Rate` are `*`.
+          content:
+            text/plain:
+              schema: {description: Empty, type: string}
+        '204': {description: The request has no `WebHook-Request-Origin`}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/IncomingWebhookNotFound'}
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
     post:
       operationId: ingest
       tags: [Incoming webhooks]
@@ -3433,10 +3494,11 @@ paths:
       description: |
         Needs no token. The request is verified as the webhook's `verification` prescribes. The body, of any content type, becomes the value
         of one event. CloudEvents are stored as by `POST /events`, but the unsigned headers of a signed request select no key or id.
+        The forms of GitHub and Slack are stored as JSON. Query parameters other than `cluster` are ignored.
       parameters:
         - name: X-Hub-Signature-256
           in: header
-          description: The signature for `github`. The other methods use `webhook-signature`, `Stripe-Signature` or `Authorization`.
+          description: The signature for `github`. Each `verification` has its own header.
           schema: {type: string}
           example: sha256=079238a1a6a93c71df90bbbffc67872e744c85662aaca78b503707b1b0715e35
       requestBody:
@@ -3450,6 +3512,8 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Ingested'}
+            text/plain:
+              schema: {description: 'For `slack`: the challenge of a URL verification, and otherwise empty', type: string}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401':
           description: '`invalid_signature`: the signature or password is missing, wrong or too old'
@@ -6409,7 +6473,7 @@ components:
         last_error: {description: 'For a job: the reason for its last failure, if known', type: [string, 'null']}
         history: {$ref: '#/components/schemas/JobHistory'}
         reason: {description: 'For a dead letter: why it was dead-lettered', type: string}
-        expires_at: {description: 'For a dead letter: the approximate time from which retention may delete it', type: [string, 'null']}
+        expires_at: {description: 'For a dead letter: the earliest time at which time-based retention can delete it', type: [string, 'null']}
         key: {description: '`null` if the event has no key', type: [string, 'null']}
         key_base64: {description: Replaces `key` if the key is not valid UTF-8, type: string, contentEncoding: base64}
         value: {description: 'Any JSON; `null` for a tombstone'}
@@ -6557,7 +6621,7 @@ components:
           partition: {type: integer}
           from: {type: integer, format: int64}
           to:
-            description: The offset at which reading resumes. If it is lower than `from`, the end of the partition was lost in a recovery.
+            description: The offset at which reading resumes. It can be lower than `from` after a recovery, or if the topic was recreated.
             type: integer
             format: int64
 
@@ -6864,10 +6928,14 @@ components:
         verification:
           description: How a request proves that its sender has the secret. It cannot be changed.
           type: string
-          enum: [standard_webhooks, github, stripe, password]
+          enum: [standard_webhooks, github, stripe, shopify, slack, hmac, gitlab, password]
+        signature_header:
+          description: 'Required for `hmac`: the header with the HMAC-SHA256 of the body. A label such as `sha256=` may precede it.'
+          type: [string, 'null']
+        signature_encoding: {description: 'For `hmac`. Default: `hex`.', type: [string, 'null'], enum: [hex, base64, null]}
         secret: {description: The provider's secret. Only an export returns it., type: string, minLength: 16, maxLength: 256}
         tolerance_ms:
-          description: 'For `standard_webhooks` and `stripe`: the maximum age of a signature. Default: 300000.'
+          description: 'For `standard_webhooks`, `stripe` and `slack`: the maximum age of a signature. Default: 300000.'
           type: integer
           minimum: 1000
           maximum: 86400000
@@ -6884,6 +6952,8 @@ components:
       properties:
         topic: {$ref: '#/components/schemas/NewIncomingWebhook/properties/topic'}
         verification: {$ref: '#/components/schemas/NewIncomingWebhook/properties/verification'}
+        signature_header: {$ref: '#/components/schemas/NewIncomingWebhook/properties/signature_header'}
+        signature_encoding: {$ref: '#/components/schemas/NewIncomingWebhook/properties/signature_encoding'}
         secret: {$ref: '#/components/schemas/NewIncomingWebhook/properties/secret'}
         tolerance_ms: {$ref: '#/components/schemas/NewIncomingWebhook/properties/tolerance_ms'}
         id_from: {$ref: '#/components/schemas/NewIncomingWebhook/properties/id_from'}
@@ -6904,6 +6974,8 @@ components:
         topic_exists: {description: Requests are rejected while the topic is deleted, type: boolean}
         path: {description: The path and query of the URL for the provider, type: string}
         verification: {$ref: '#/components/schemas/NewIncomingWebhook/properties/verification'}
+        signature_header: {$ref: '#/components/schemas/NewIncomingWebhook/properties/signature_header'}
+        signature_encoding: {$ref: '#/components/schemas/NewIncomingWebhook/properties/signature_encoding'}
         id_from: {$ref: '#/components/schemas/NewIncomingWebhook/properties/id_from'}
         key_from: {$ref: '#/components/schemas/NewIncomingWebhook/properties/key_from'}
         keep_headers: {$ref: '#/components/schemas/NewIncomingWebhook/properties/keep_headers'}
@@ -7123,18 +7195,21 @@ components:
         dead: {description: Dead letters, type: integer, format: int64}
         accepted: {description: Total number of accepted events, type: integer, format: int64}
         cancelled: {description: Total number of cancelled jobs, type: integer, format: int64}
+        discarded: {description: Unfinished events and dead letters that a request has given up, type: integer, format: int64}
         expired: {description: Unfinished events and dead letters removed by retention or deletion, type: integer, format: int64}
         aborted: {description: Skipped records of aborted transactions, type: integer, format: int64}
         dropped: {description: Unfinished events and dead letters evicted at the `queue_state` limit, type: integer, format: int64}
         blocked: {description: Events that wait for an earlier event of their key, type: integer, format: int64}
         unscanned: {description: New and redriven events whose key or filter has not been examined yet, type: integer, format: int64}
         filtered: {description: Events that were passed over because they did not match or were aborted, type: integer, format: int64}
+        filter_errors: {description: Events that were passed over because the filter failed on them, type: integer, format: int64}
         stalled: {description: Whether undeliverable events fill the queue's memory so that unscanned events must wait, type: boolean}
         oldest_at: {description: Approximately when the oldest unfinished event became due, type: [string, 'null']}
         time_limit_ms: {$ref: '#/components/schemas/TimeLimitMs'}
         status: {$ref: '#/components/schemas/QueueStatus'}
         last_worker_at: {description: 'When a worker last asked for events or acknowledged any, if known', type: [string, 'null']}
         recent_failures: {$ref: '#/components/schemas/RecentFailures'}
+        last_filter_error: {$ref: '#/components/schemas/FilterError'}
         blocked_by: {$ref: '#/components/schemas/BlockingEvents'}
         blocked_keys: {$ref: '#/components/schemas/BlockedKeys'}
         by_topic: {type: object, additionalProperties: {$ref: '#/components/schemas/QueueCounts'}}
@@ -7157,12 +7232,14 @@ components:
         dead: {description: Dead letters, type: integer, format: int64}
         accepted: {description: Total number of accepted events, type: integer, format: int64}
         cancelled: {description: Total number of cancelled jobs, type: integer, format: int64}
+        discarded: {description: Unfinished events and dead letters that a request has given up, type: integer, format: int64}
         expired: {description: Unfinished events and dead letters removed by retention or deletion, type: integer, format: int64}
         aborted: {description: Skipped records of aborted transactions, type: integer, format: int64}
         dropped: {description: Unfinished events and dead letters evicted at the `queue_state` limit, type: integer, format: int64}
         blocked: {description: Events that wait for an earlier event of their key, type: integer, format: int64}
         unscanned: {description: New and redriven events whose key or filter has not been examined yet, type: integer, format: int64}
         filtered: {description: Events that were passed over because they did not match or were aborted, type: integer, format: int64}
+        filter_errors: {description: Events that were passed over because the filter failed on them, type: integer, format: int64}
         stalled: {description: Whether undeliverable events fill the queue's memory so that unscanned events must wait, type: boolean}
         oldest_at: {description: Approximately when the oldest unfinished event became due, type: [string, 'null']}
 
@@ -7205,6 +7282,13 @@ components:
         key: {type: string}
         key_base64: {type: string}
 
+    Backfilled:
+      type: object
+      required: [count, complete]
+      properties:
+        count: {description: The number of events that this request added, type: integer, format: int64}
+        complete: {description: 'If false, repeat the request to continue', type: boolean}
+
     ClearedKey:
       type: object
       required: [dead, complete]
@@ -7225,6 +7309,17 @@ components:
           delivery: {description: 'The number of the delivery, starting at 1', type: integer}
           at: {description: When the failure was recorded, type: string}
           reason: {description: Empty if the worker gave no reason, type: string}
+
+    FilterError:
+      description: The latest event on which the current filter failed; null if there is none
+      type: [object, 'null']
+      required: [topic, partition, offset, at, reason]
+      properties:
+        topic: {type: string}
+        partition: {type: integer}
+        offset: {type: integer, format: int64}
+        at: {description: When the event was scanned, type: string, format: date-time}
+        reason: {type: string}
 
     BlockingEvents:
       description: For each partition of an ordered queue, the first unfinished event if it has failed or is not yet due
@@ -7381,7 +7476,7 @@ components:
     QueueStatus:
       description: The first of these conditions that applies
       type: string
-      enum: [paused, losing_events, no_workers, stalled, unreadable, failing, blocked, dead_letters, retrying, ok]
+      enum: [no_topic, losing_events, filter_failing, paused, no_workers, stalled, unreadable, failing, blocked, dead_letters, retrying, ok]
 
     DeadLetters:
       type: object
@@ -7503,18 +7598,21 @@ components:
         dead: {description: Dead letters, type: integer, format: int64}
         accepted: {description: Total number of accepted events, type: integer, format: int64}
         cancelled: {description: Total number of cancelled jobs, type: integer, format: int64}
+        discarded: {description: Unfinished events and dead letters that a request has given up, type: integer, format: int64}
         expired: {description: Unfinished events and dead letters removed by retention or deletion, type: integer, format: int64}
         aborted: {description: Skipped records of aborted transactions, type: integer, format: int64}
         dropped: {description: Unfinished events and dead letters evicted at the `queue_state` limit, type: integer, format: int64}
         blocked: {description: Events that wait for an earlier event of their key, type: integer, format: int64}
         unscanned: {description: New and redriven events whose key or filter has not been examined yet, type: integer, format: int64}
         filtered: {description: Events that were passed over because they did not match or were aborted, type: integer, format: int64}
+        filter_errors: {description: Events that were passed over because the filter failed on them, type: integer, format: int64}
         stalled: {description: Whether undeliverable events fill the queue's memory so that unscanned events must wait, type: boolean}
         oldest_at: {description: Approximately when the oldest unfinished event became due, type: [string, 'null']}
         time_limit_ms: {$ref: '#/components/schemas/TimeLimitMs'}
         status: {$ref: '#/components/schemas/QueueStatus'}
         last_worker_at: {description: 'When a worker last asked for events or acknowledged any, if known', type: [string, 'null']}
         recent_failures: {$ref: '#/components/schemas/RecentFailures'}
+        last_filter_error: {$ref: '#/components/schemas/FilterError'}
         blocked_by: {$ref: '#/components/schemas/BlockingEvents'}
         blocked_keys: {$ref: '#/components/schemas/BlockedKeys'}
         by_topic: {type: object, additionalProperties: {$ref: '#/components/schemas/QueueCounts'}}
