@@ -5,7 +5,7 @@ export interface NewEvent {
   /** Events with the same key go to the same partition, which preserves their order. */
   key?: string | null;
   key_base64?: string;
-  /** Any value that `JSON.stringify` accepts. An event without a value is a tombstone. */
+  /** Any value that `JSON.stringify` accepts. `null` is a tombstone, which deletes its key from a compacted topic. */
   value?: unknown;
   /** Text to store verbatim, such as a `rawValue`. An alternative to `value`. */
   value_text?: string;

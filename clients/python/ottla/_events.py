@@ -85,7 +85,7 @@ def to_json(fields: Mapping[str, object]) -> bytes:
 
 def event_fields(event: NewEvent, trace: Mapping[str, str]) -> dict[str, object]:
     """Returns the fields of an event, except its topic. It gets the trace context, unless it has its own."""
-    fields = encode("key", event.key) | encode("value", event.value) | encode("partition", event.partition)
+    fields = encode("key", event.key) | (encode("value", event.value) or {"value": None}) | encode("partition", event.partition)
     fields |= encode("delay_ms", round(event.delay * 1000) or None) | encode("due_at_ms", epoch_ms(event.due_at))
     fields |= encode("schema_id", event.schema_id)
     headers = dict(event.headers or {})

@@ -46,7 +46,7 @@ export class Customers {
   async erase(id) {
     await this.#ottla.webhooks.delete(webhookOf(id)).catch(ignore('queue_not_found'));
     await this.cancelReminder(id);
-    await this.#ottla.publish('customers', { key: id });
+    await this.#ottla.publish('customers', { key: id, value: null });
   }
 
   moveReminder(id, delayMs) {

@@ -84,7 +84,9 @@ function eventOf(fields) {
     if (fields.schemaId !== '') {
       add('schema_id', fields.schemaId);
     }
-  } else if (fields.kind !== 'none') {
+  } else if (fields.kind === 'none') {
+    add('value', 'null');
+  } else {
     add(`value_${fields.kind}`, JSON.stringify(fields.value));
   }
   const headers = fields.headers.split('\n').filter((line) => line.trim());

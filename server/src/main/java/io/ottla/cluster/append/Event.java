@@ -24,6 +24,8 @@ import org.jspecify.annotations.Nullable;
  *     and so may differ in a retry
  * @param schemaId the schema that the producer has chosen for the value, or {@link #NO_SCHEMA}
  * @param unencodedValue the JSON from which the server encoded the value, or null if it did not
+ * @param isValueOmitted whether the value is null because the producer left it out, rather than
+ *     because it asked for a tombstone
  */
 public record Event(
     @Nullable Integer partition,
@@ -35,7 +37,8 @@ public record Event(
     long delayMs,
     int traceHeaderCount,
     int schemaId,
-    @Nullable ByteBuffer unencodedValue) {
+    @Nullable ByteBuffer unencodedValue,
+    boolean isValueOmitted) {
   /** Indicates that the producer did not choose a schema. */
   public static final int NO_SCHEMA = 0;
 
@@ -69,7 +72,7 @@ public record Event(
       long timestampMs,
       @Nullable String id,
       long delayMs) {
-    this(partition, key, value, headers, timestampMs, id, delayMs, 0, NO_SCHEMA, null);
+    this(partition, key, value, headers, timestampMs, id, delayMs, 0, NO_SCHEMA, null, false);
   }
 
   /** Creates an event with no id and no delay. */
@@ -100,7 +103,8 @@ public record Event(
         delayMs,
         0,
         schemaId,
-        unencodedValue);
+        unencodedValue,
+        isValueOmitted);
   }
 
   /**
@@ -120,7 +124,8 @@ public record Event(
         delayMs,
         traceHeaders.size(),
         schemaId,
-        unencodedValue);
+        unencodedValue,
+        isValueOmitted);
   }
 
   /** Returns this event with the given schema id, which may be {@link #NO_SCHEMA}. */
@@ -137,7 +142,40 @@ public record Event(
             delayMs,
             traceHeaderCount,
             newSchemaId,
-            unencodedValue);
+            unencodedValue,
+            isValueOmitted);
+  }
+
+  /** Returns a copy for the given partition, or for null to choose by key or round-robin. */
+  public Event withPartition(@Nullable Integer newPartition) {
+    return new Event(
+        newPartition,
+        key,
+        value,
+        headers,
+        timestampMs,
+        id,
+        delayMs,
+        traceHeaderCount,
+        schemaId,
+        unencodedValue,
+        isValueOmitted);
+  }
+
+  /** Returns a copy whose producer has left out the value. */
+  public Event withValueOmitted() {
+    return new Event(
+        partition,
+        key,
+        null,
+        headers,
+        timestampMs,
+        id,
+        delayMs,
+        traceHeaderCount,
+        schemaId,
+        null,
+        true);
   }
 
   /** Returns a copy that stores the given encoding of its value. */
@@ -152,7 +190,8 @@ public record Event(
         delayMs,
         traceHeaderCount,
         schemaId,
-        value);
+        value,
+        isValueOmitted);
   }
 
   /** Returns the value that a retry must repeat. A newer schema may encode it differently. */

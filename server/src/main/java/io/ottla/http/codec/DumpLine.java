@@ -52,16 +52,7 @@ public final class DumpLine implements LineParser {
         ? null
         : switch (partitioning) {
           case ORIGINAL -> event;
-          case BY_KEY, FIXED ->
-              new Event(
-                      partition,
-                      event.key(),
-                      event.value(),
-                      event.headers(),
-                      event.timestampMs(),
-                      event.id(),
-                      event.delayMs())
-                  .withSchemaId(event.schemaId());
+          case BY_KEY, FIXED -> event.withPartition(partition);
         };
   }
 

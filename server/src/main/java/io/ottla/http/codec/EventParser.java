@@ -59,6 +59,7 @@ final class EventParser {
                   "partition",
                   "delay_ms",
                   "due_at_ms"))
+          .withSynonyms("value", Set.of("body", "content", "data", "event", "message", "payload"))
           .withFieldHint(
               "topic",
               "must be set on the request, not on an event: a request publishes to one topic");
@@ -115,6 +116,9 @@ final class EventParser {
     Event event =
         new Event(partition, key, value, allHeaders, timestampMs, null, delayMs)
             .withSchemaId(schemaId);
+    if ((seenFields & (VALUE | VALUE_BASE64 | VALUE_TEXT)) == 0) {
+      event = event.withValueOmitted();
+    }
     return id == null ? event : event.withId(id);
   }
 

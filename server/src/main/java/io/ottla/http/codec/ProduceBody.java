@@ -177,17 +177,7 @@ public final class ProduceBody {
             events != null ? events : List.of(fields.singleEvent),
             timeout,
             bodyParams.merge(params.producerParams()).toSequence());
-    ResultFormat resultFormat = parseResultFormat(events != null, results);
-    if (events == null && fields.firstTopLevelEventField == null) {
-      throw missingValue();
-    }
-    return new Parsed(request, resultFormat);
-  }
-
-  /** Returns the error for an object that selects a topic but has none of an event's fields. */
-  static InvalidJsonException missingValue() {
-    return InvalidJsonException.field(
-        "value", "\"value\" is required. For an event without a value, set it to null.");
+    return new Parsed(request, parseResultFormat(events != null, results));
   }
 
   private Duration timeout(ProduceFields fields) throws InvalidJsonException {

@@ -28,8 +28,11 @@ final class ProduceParser {
    * event.
    */
   private static final KnownFields FIELDS =
-      EventParser.FIELDS.and(
-          Set.of("topic", "cluster", "results", "producer_id", "sequence", "timeout_ms", EVENTS));
+      EventParser.FIELDS
+          .and(
+              Set.of(
+                  "topic", "cluster", "results", "producer_id", "sequence", "timeout_ms", EVENTS))
+          .withSynonyms(EVENTS, Set.of("batch", "messages", "records"));
 
   private final byte[] body;
   private final int fromBytes;
@@ -74,7 +77,9 @@ final class ProduceParser {
       throws InvalidJsonException {
     JsonToken firstToken = parser.nextToken();
     if (firstToken == null) {
-      throw InvalidJsonException.field("topic", "A JSON object with \"topic\" is required.");
+      throw InvalidJsonException.field(
+          "topic",
+          "The body is empty. Send a JSON object, such as {\"topic\":\"orders\",\"value\":1}.");
     }
     if (firstToken != JsonToken.START_OBJECT) {
       throw InvalidJsonException.body("The body must be a JSON object.");

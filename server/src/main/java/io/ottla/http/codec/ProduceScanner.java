@@ -183,12 +183,14 @@ final class ProduceScanner {
   }
 
   private Event buildEvent() {
-    return new Event(
-        partition < 0 ? null : Integer.valueOf((int) partition),
-        key,
-        value,
-        List.of(),
-        timestampMs < 0 ? Event.NO_TIMESTAMP : timestampMs);
+    Event event =
+        new Event(
+            partition < 0 ? null : Integer.valueOf((int) partition),
+            key,
+            value,
+            List.of(),
+            timestampMs < 0 ? Event.NO_TIMESTAMP : timestampMs);
+    return hasValue ? event : event.withValueOmitted();
   }
 
   /** Skips whitespace and consumes the next character, which must be {@code expected}. */

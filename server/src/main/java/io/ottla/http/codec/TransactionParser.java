@@ -50,9 +50,6 @@ public final class TransactionParser {
             eventParser.readField(name);
           }
         }
-        if (eventParser.firstField() == null) {
-          throw ProduceBody.missingValue();
-        }
         events.add(new TopicEvent(topic, eventParser.build()));
       }
       return events;

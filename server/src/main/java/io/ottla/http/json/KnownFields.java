@@ -1,8 +1,10 @@
 package io.ottla.http.json;
 
+import io.ottla.platform.result.NameSuggester;
 import io.ottla.platform.result.ServiceError;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -15,22 +17,30 @@ public final class KnownFields {
   private final Map<String, String> fieldHints;
   private final String generalHint;
 
-  private KnownFields(Set<String> names, Map<String, String> fieldHints, String generalHint) {
+  /** The allowed field that each commonly guessed name stands for. */
+  private final Map<String, String> synonyms;
+
+  private KnownFields(
+      Set<String> names,
+      Map<String, String> fieldHints,
+      String generalHint,
+      Map<String, String> synonyms) {
     this.names = names;
+    this.synonyms = synonyms;
     this.fieldHints = fieldHints;
     this.generalHint = generalHint;
   }
 
   /** Returns an instance that allows the given names and has no hints. */
   public static KnownFields of(Set<String> names) {
-    return new KnownFields(Set.copyOf(names), Map.of(), "");
+    return new KnownFields(Set.copyOf(names), Map.of(), "", Map.of());
   }
 
   /** Returns a copy that also allows {@code extraNames}. */
   public KnownFields and(Set<String> extraNames) {
     Set<String> union = new TreeSet<>(names);
     union.addAll(extraNames);
-    return new KnownFields(Set.copyOf(union), fieldHints, generalHint);
+    return new KnownFields(Set.copyOf(union), fieldHints, generalHint, synonyms);
   }
 
   /**
@@ -42,12 +52,19 @@ public final class KnownFields {
   public KnownFields withFieldHint(String name, String fieldHint) {
     Map<String, String> hints = new HashMap<>(fieldHints);
     hints.put(name, fieldHint);
-    return new KnownFields(names, Map.copyOf(hints), generalHint);
+    return new KnownFields(names, Map.copyOf(hints), generalHint, synonyms);
   }
 
   /** Returns a copy that appends a sentence to the error message for unknown fields. */
   public KnownFields withGeneralHint(String sentence) {
-    return new KnownFields(names, fieldHints, " " + sentence);
+    return new KnownFields(names, fieldHints, " " + sentence, synonyms);
+  }
+
+  /** Returns a copy that suggests {@code name} for each of the guesses. They remain errors. */
+  public KnownFields withSynonyms(String name, Set<String> guesses) {
+    Map<String, String> all = new HashMap<>(synonyms);
+    guesses.forEach(guess -> all.put(guess, name));
+    return new KnownFields(names, fieldHints, generalHint, Map.copyOf(all));
   }
 
   public boolean contains(String name) {
@@ -66,11 +83,18 @@ public final class KnownFields {
     if (fieldHint != null) {
       return InvalidJsonException.field(displayName, "\"" + displayName + "\" " + fieldHint + ".");
     }
+    Set<String> sortedNames = new TreeSet<>(names);
+    String suggestion =
+        Optional.ofNullable(synonyms.get(name))
+            .or(() -> NameSuggester.closest(ServiceError.abbreviate(name), sortedNames))
+            .map(intended -> " Did you mean \"" + intended + "\"?")
+            .orElse("");
     String allowedFields =
         names.isEmpty()
             ? " This request takes no fields."
-            : " Allowed fields: " + String.join(", ", new TreeSet<>(names)) + ".";
+            : " Allowed fields: " + String.join(", ", sortedNames) + ".";
     return InvalidJsonException.field(
-        displayName, "Unknown field \"" + displayName + "\"." + allowedFields + generalHint);
+        displayName,
+        "Unknown field \"" + displayName + "\"." + suggestion + allowedFields + generalHint);
   }
 }

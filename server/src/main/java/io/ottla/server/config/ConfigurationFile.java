@@ -1,5 +1,6 @@
 package io.ottla.server.config;
 
+import io.ottla.platform.result.NameSuggester;
 import io.ottla.platform.yaml.YamlNode;
 import io.ottla.platform.yaml.YamlNode.InvalidYamlException;
 import io.ottla.server.config.ValueType.Shape;

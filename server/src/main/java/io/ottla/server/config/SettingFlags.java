@@ -1,5 +1,6 @@
 package io.ottla.server.config;
 
+import io.ottla.platform.result.NameSuggester;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -1,5 +1,6 @@
 package io.ottla.server.config;
 
+import io.ottla.platform.result.NameSuggester;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -58,6 +58,14 @@ final class EventRules {
               .inField("key")
               .notAppended());
     }
+    if (event.isValueOmitted() && config.compacted()) {
+      return Optional.of(
+          ServiceError.invalid(
+                  "value",
+                  "topic %s is compacted: send a value, or \"value\":null to delete the key"
+                      .formatted(topic.name()))
+              .notAppended());
+    }
     Optional<ServiceError> tooLarge = validateSize(topic, event);
     if (tooLarge.isPresent()) {
       return tooLarge;

@@ -187,7 +187,9 @@ class ErasureTest {
              "configs":{"max.compaction.lag.ms":"100","delete.retention.ms":"100"}}
             """)
         .ok(200);
-    api.post("/events", "{\"topic\":\"compacted\",\"key\":\"%scompacted\"}".formatted(MARKER))
+    api.post(
+            "/events",
+            "{\"topic\":\"compacted\",\"key\":\"%scompacted\",\"value\":null}".formatted(MARKER))
         .ok(201);
   }
 

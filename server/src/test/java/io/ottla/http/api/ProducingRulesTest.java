@@ -265,7 +265,8 @@ class ProducingRulesTest {
     }
     switch (format) {
       case SINGLE, EVENT_LINES -> format.post("tables", "{\"key\":\"\",\"value\":1}").ok(201);
-      case BATCH -> format.post("tables", "{\"events\":[{\"key_base64\":\"\"}]}").ok(201);
+      case BATCH ->
+          format.post("tables", "{\"events\":[{\"key_base64\":\"\",\"value\":1}]}").ok(201);
       case VALUE_LINES -> format.post("tables&key=/k", "{\"k\":\"\"}").ok(201);
       case BYTES -> format.post("tables&key=", "1").ok(201);
     }

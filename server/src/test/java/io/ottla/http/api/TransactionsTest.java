@@ -273,15 +273,6 @@ class TransactionsTest {
   }
 
   @Test
-  void eventWithOnlyATopicIsRejected() {
-    post("/events", "'topic':'#-a'").invalid("value");
-    transact("'events':[{'topic':'#-a'}]").invalid("value");
-
-    post("/events", "'topic':'#-a','value':null").ok(201);
-    assertThat(publishedValues()).containsExactly("null");
-  }
-
-  @Test
   void rejectedTransactionHasNoEffect() {
     String cursor = poll(false) + ",";
     Map.of(

@@ -71,9 +71,11 @@ final class EventJson {
       Map.Entry<String, String> key = textOrBase64("key", record.key());
       writeField(out, key.getKey(), Json.write(key.getValue()));
     }
-    if (record.value() != null && JsonText.isSingleValue(record.value())) {
+    if (record.value() == null) {
+      writeField(out, "value", "null".getBytes(StandardCharsets.UTF_8));
+    } else if (JsonText.isSingleValue(record.value())) {
       writeField(out, "value", record.value());
-    } else if (record.value() != null) {
+    } else {
       writeField(
           out, "value_base64", Json.write(Base64.getEncoder().encodeToString(record.value())));
     }

@@ -28,8 +28,9 @@ class EventJsonTest {
   }
 
   @Test
-  void omitsValueOfTombstone() {
-    assertThat(encode(record(utf8("k"), null))).isEqualTo("\"timestamp\":7,\"key\":\"k\"}");
+  void writesExplicitNullForTombstone() {
+    assertThat(encode(record(utf8("k"), null)))
+        .isEqualTo("\"timestamp\":7,\"key\":\"k\",\"value\":null}");
   }
 
   @Test
@@ -61,7 +62,8 @@ class EventJsonTest {
 
   @Test
   void preservesExplicitTimestampAndRejectsNegative() {
-    assertThat(encode(record(null, null).withTimestamp(0))).isEqualTo("\"timestamp\":0}");
+    assertThat(encode(record(null, null).withTimestamp(0)))
+        .isEqualTo("\"timestamp\":0,\"value\":null}");
     assertThatThrownBy(() -> encode(record(null, null).withTimestamp(-1)))
         .isInstanceOf(OttlaException.class)
         .hasMessageContaining("timestamp");

@@ -45,6 +45,12 @@ record UploadQuery(StreamRequest streamRequest, LineParser parser) {
 
   /** Parses the parameters of a JSON array upload. */
   static UploadQuery ofItems(Request request) throws InvalidJsonException {
+    if (!request.query().containsKey("topic")) {
+      throw InvalidJsonException.field(
+          "topic",
+          "An array needs its topic in the query, as in /events?topic=orders. Or send an object:"
+              + " {\"topic\":\"orders\",\"events\":[{\"value\":1}]}.");
+    }
     return parse(request, ARRAY_FIELDS, ITEMS);
   }
 

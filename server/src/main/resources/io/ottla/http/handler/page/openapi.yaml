@@ -6197,7 +6197,7 @@ components:
               remote_bytes: {description: The part that has been offloaded to the bucket, type: integer, format: int64}
 
     NewEvent:
-      description: An event to publish. Without a value, it is a tombstone, which deletes its key from a compacted topic.
+      description: An event to publish. Its value may be omitted, except in a compacted topic, where an explicit `null` deletes the key.
       type: object
       additionalProperties: false
       properties:

@@ -1,11 +1,11 @@
-package io.ottla.server.config;
+package io.ottla.platform.result;
 
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.Optional;
 
-/** Suggests the intended name for a misspelled setting, flag or variable. Stateless. */
-final class NameSuggester {
+/** Suggests the intended name for a misspelled field, setting, flag or variable. Stateless. */
+public final class NameSuggester {
   /**
    * The edit distance tolerated in short input. Longer input may have one edit per {@link
    * #CHARS_PER_EDIT} characters.
@@ -20,7 +20,7 @@ final class NameSuggester {
    * Returns a "did you mean" suffix for an error message, or the empty string if no name is
    * similar.
    */
-  static String hint(String input, Collection<String> names) {
+  public static String hint(String input, Collection<String> names) {
     return closest(input, names).map(name -> "; did you mean " + name + "?").orElse("");
   }
 
@@ -28,7 +28,7 @@ final class NameSuggester {
    * Returns the name with the smallest edit distance to the input, or empty if none is close
    * enough. The input may omit the name's section prefix.
    */
-  static Optional<String> closest(String input, Collection<String> names) {
+  public static Optional<String> closest(String input, Collection<String> names) {
     int maxEdits =
         Math.min(input.length() / 2, Math.max(BASE_EDITS, input.length() / CHARS_PER_EDIT));
     return names.stream()
