@@ -1,5 +1,6 @@
 package io.ottla.service.admin;
 
+import io.ottla.cluster.directory.layout.LogDirectories;
 import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.membership.BrokerControl.BrokerAction;
 import io.ottla.cluster.runtime.Broker;
@@ -88,7 +89,8 @@ public final class Clusters {
     if (topicDefaultsError.isPresent()) {
       return ServiceResult.rejected(topicDefaultsError.get());
     }
-    String logDirectory = request.logDirectory().orElse(request.name());
+    String logDirectory =
+        request.logDirectory().map(LogDirectories::normalize).orElse(request.name());
     audit
         .with("num_brokers", brokers)
         .with("log_directory", logDirectory)

@@ -23,6 +23,8 @@ public final class LogDirectories {
           "(deployment|node|cluster|recovery|broker)\\.(json|copy|lock)(\\.tmp)?",
           Pattern.CASE_INSENSITIVE);
 
+  private static final Pattern REDUNDANT_PART = Pattern.compile("(?<=^|/)\\./|(?<=[^/])/\\z");
+
   private static final int MAX_SEGMENTS = 4;
 
   private final List<Path> dataDirectories;
@@ -45,10 +47,23 @@ public final class LogDirectories {
   }
 
   /**
+   * Removes each {@code ./} and a trailing slash, so that a directory has only one spelling. The
+   * result still has to be validated.
+   */
+  public static String normalize(String logDirectory) {
+    return REDUNDANT_PART.matcher(logDirectory).replaceAll("");
+  }
+
+  /**
    * Returns an error if {@code logDirectory} is malformed, or if its path contains a symbolic link
    * or a file. Does not check for other problems, such as conflicts with existing clusters.
    */
   public Optional<ServiceError> validate(String logDirectory) {
+    if (logDirectory.startsWith("/")) {
+      return invalid(
+          "must be a relative path, such as logs. It is created in the server's data directory,"
+              + " which --data-dir selects");
+    }
     String[] segments = logDirectory.split("/", -1);
     if (segments.length > MAX_SEGMENTS) {
       return invalid("has more than " + MAX_SEGMENTS + " segments");
@@ -56,9 +71,9 @@ public final class LogDirectories {
     for (String segment : segments) {
       if (!Names.isClusterName(segment)) {
         return invalid(
-            "must be relative to the data directory, with 1 to 4 segments of the form "
-                + Names.CLUSTER_REGEX
-                + ", separated by \"/\"");
+            "must be a path within the data directory, such as logs or logs/main. Each of its names"
+                + " starts with a letter or digit, and has at most 100 letters, digits, dots,"
+                + " hyphens and underscores");
       }
       if (RESERVED_NAME.matcher(segment).matches()) {
         return invalid("must not contain the reserved name " + segment);
