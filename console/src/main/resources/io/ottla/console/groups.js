@@ -114,7 +114,7 @@ export function GroupList({ cluster, topic = '' }) {
         search: (group) => `${group.group} ${group.topics.join(' ')}`,
         empty: topic ? 'No consumer groups.' : 'No consumer groups yet. A group is created when its first consumer joins.',
       },
-      h(QueryCheckbox, { label: 'Show inactive consumers without a group', name: 'all' }),
+      h(QueryCheckbox, { label: 'Show inactive consumers that never committed', name: 'all' }),
     ),
   );
 }

@@ -92,7 +92,7 @@ public final class GroupRoutes {
 
   /**
    * {@code GET /group}: lists the consumer groups of one or all clusters. With {@code all}, the
-   * list includes groups that belong to a single inactive consumer.
+   * list includes the groups of inactive consumers that have never committed.
    */
   private Reply list(Request request) throws InvalidJsonException, ProblemException {
     Fields fields = request.fields(Set.of("cluster", "all", "topic", SummaryView.FIELD));

@@ -47,14 +47,11 @@ public final class DescribeConsumerGroups {
   public enum GroupFilter {
     /** Every group. */
     ALL,
-    /**
-     * Excludes the implicit single-member groups of inactive consumers. Every read without a group
-     * creates such a consumer.
-     */
+    /** The groups for which {@link Group#isListed} holds. */
     IN_USE;
 
     private boolean includes(Group group) {
-      return this == ALL || group.hasActiveMembers() || !group.isImplicit();
+      return this == ALL || group.isListed();
     }
   }
 

@@ -7,16 +7,27 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Lists consumer groups sorted by name, excluding the implicit groups of standalone consumers.
- * Groups whose coordinator is unavailable are omitted. Stateless.
+ * Lists consumer groups sorted by name, by default without the implicit groups of standalone
+ * consumers. Groups whose coordinator is unavailable are omitted. Stateless.
  */
 final class NamedGroups {
   private NamedGroups() {}
 
   static List<Group> listAll(ServingCluster cluster) {
-    return namedGroups(
-        cluster.dataGroups().stream()
-            .flatMap(group -> group.consumerGroups().toOptional().orElse(List.of()).stream()));
+    return namedGroups(allGroups(cluster));
+  }
+
+  /** Also returns the implicit groups that have committed offsets. */
+  static List<Group> listWithCommittedConsumers(ServingCluster cluster) {
+    return allGroups(cluster)
+        .filter(group -> !group.isImplicit() || group.isCommittedConsumer())
+        .sorted(Comparator.comparing(Group::name))
+        .toList();
+  }
+
+  private static Stream<Group> allGroups(ServingCluster cluster) {
+    return cluster.dataGroups().stream()
+        .flatMap(group -> group.consumerGroups().toOptional().orElse(List.of()).stream());
   }
 
   /** Returns only the groups that this process coordinates. */

@@ -75,7 +75,7 @@ public final class SummarizeTopics {
     GroupLags groupLags = new GroupLags(cluster);
     Map<String, Long> activeLags = new HashMap<>();
     Map<String, Long> idleLags = new HashMap<>();
-    for (Group group : NamedGroups.listAll(cluster)) {
+    for (Group group : NamedGroups.listWithCommittedConsumers(cluster)) {
       Map<String, OptionalLong> lags = groupLags.lagByTopic(group);
       lags.keySet()
           .removeIf(

@@ -201,7 +201,7 @@ class DisconnectedConsumersTest {
   }
 
   @Test
-  void listsImplicitGroupAsUsedOnlyWhileItsConsumerIsActive() {
+  void listsImplicitGroupWithoutCommitsOnlyWhileItsConsumerIsActive() {
     long consumerId = fixture.poll(Poll.subscribe(topic)).consumerId();
     fixture.poll(groupPoll);
     assertThat(usedGroups()).contains("consumer-" + consumerId, groupPoll.group().orElseThrow());
@@ -217,6 +217,22 @@ class DisconnectedConsumersTest {
             });
     assertThat(value(fixture.describeGroups.list(Optional.empty(), GroupFilter.ALL)))
         .anyMatch(group -> group.group().equals("consumer-" + consumerId));
+  }
+
+  @Test
+  void listsImplicitGroupWithCommittedOffsetsAfterItsSessionExpires() {
+    fixture.publish(topic, 0, "1");
+    long consumerId = fixture.poll(Poll.subscribe(topic)).consumerId();
+    value(fixture.tryCommit(consumerId));
+    String group = "consumer-" + consumerId;
+
+    fixture.nowMs.addAndGet(46_000);
+
+    await()
+        .until(
+            () -> value(fixture.describeGroups.describe(Optional.empty(), group)).summary(),
+            summary -> summary.members() == 0);
+    assertThat(usedGroups()).contains(group);
   }
 
   private static List<String> usedGroups() {

@@ -76,7 +76,7 @@ public final class CoordinatedGroups {
     return groupsByName.values().stream()
         .filter(group -> !group.isAbsent())
         .filter(group -> authorization.allowsGroup(cluster, group.persisted().name()))
-        .filter(group -> !group.persisted().isImplicit() || group.persisted().hasActiveMembers())
+        .filter(group -> group.persisted().isListed())
         .toList();
   }
 

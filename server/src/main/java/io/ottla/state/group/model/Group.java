@@ -70,6 +70,19 @@ public record Group(
     return members.isEmpty() && isImplicit();
   }
 
+  /**
+   * Returns whether listings show the group by default. Every read without a group creates an
+   * implicit one, so those are shown only while they are active, or once they have committed.
+   */
+  public boolean isListed() {
+    return !isImplicit() || hasActiveMembers() || isCommittedConsumer();
+  }
+
+  /** Returns whether this is an implicit group whose consumer exists and has committed offsets. */
+  public boolean isCommittedConsumer() {
+    return isImplicit() && !members.isEmpty() && !offsets.isEmpty();
+  }
+
   /** Returns whether the group has no header, no members and no committed offsets. */
   public boolean isEmpty() {
     return header.isEmpty() && members.isEmpty() && offsets.isEmpty();

@@ -2177,7 +2177,7 @@ paths:
           schema: {type: string}
         - name: all
           in: query
-          description: Whether to include the private groups of inactive consumers
+          description: Whether to include the private groups of inactive consumers that have never committed
           schema: {type: boolean, default: false}
         - $ref: '#/components/parameters/View'
       responses:
