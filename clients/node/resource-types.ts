@@ -21,7 +21,7 @@ export interface TopicSettings {
   configs?: Record<string, string | null>;
 }
 
-export interface Topic extends Required<Omit<TopicSettings, 'partitions' | 'replication_factor'>> {
+export interface Topic extends Required<Omit<TopicSettings, 'partitions' | 'replication_factor' | 'retention_ms'>> {
   name: string;
   cluster: string;
   internal: boolean;

@@ -50,7 +50,7 @@ class Topic(TypedDict):
     queues: list[str]
     num_partitions: int
     partitions: list[Partition]
-    retention_ms: int
+    retention_hours: float
     retention_bytes: int
     segment_bytes: int
     max_record_bytes: int

@@ -59,7 +59,7 @@ class ConfirmationPromptTest {
     String cluster =
         "{\"cluster_id\":\"i\",\"name\":\"c\",\"num_brokers\":3,\"replication_factor\":3,"
             + "\"durability\":\"survives\",\"log_directory\":\"c\",\"partitions\":3,"
-            + "\"retention_policies\":1,\"created_at\":\"x\",\"brokers\":["
+            + "\"retention_hours\":1,\"created_at\":\"x\",\"brokers\":["
             + broker.replace("%d", "1").replace("%s", "running")
             + ","
             + broker.replace("%d", "2").replace("%s", "running")

@@ -14,7 +14,7 @@ final class Shell implements AutoCloseable {
   static final String TOPIC =
       """
       {"topic_id":"id2","name":"liked","cluster":"c1","internal":false,"num_partitions":2,\
-      "retention_policies":168,"retention_bytes":-1,"segment_bytes":134217728,\
+      "retention_hours":168,"retention_bytes":-1,"segment_bytes":134217728,\
       "compression":"lz4","cleanup_policy":"delete","max_record_bytes":1048576,\
       "timestamp_type":"create_time",\
       "created_at":"2026-01-01T00:00:00Z","partitions":[{"partition":0,"leader":1,\

@@ -118,11 +118,13 @@ export function decodeText(base64, isPrefix = false) {
   }
 }
 
-/** Formats a duration in the largest unit that fits; -1 means unlimited. */
+/** Formats a retention time in hours; -1 means unlimited. */
+export function retention(hours) {
+  return hours === -1 ? 'unlimited' : duration(Math.round(hours * 3_600_000));
+}
+
+/** Formats a duration in the largest unit that fits. */
 export function duration(ms) {
-  if (ms === -1) {
-    return 'unlimited';
-  }
   const units = [
     ['day', 86_400_000],
     ['hour', 3_600_000],

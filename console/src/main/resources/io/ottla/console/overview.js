@@ -4,7 +4,7 @@ import { Alerts, fetchDisks } from './alerts.js';
 import { get, pathOf, sendJson } from './api.js';
 import { Durability } from './cluster.js';
 import { Features } from './features.js';
-import { bytes, duration, number, pluralize, rate } from './format.js';
+import { bytes, number, pluralize, rate, retention } from './format.js';
 import { byUrgency, GROUP_COLUMNS, groupStatus } from './groups.js';
 import { IncomingHealth } from './incoming-webhooks.js';
 import { useAction, useLive } from './live.js';
@@ -178,7 +178,7 @@ function ClusterCard({ cluster }) {
             ? `${cluster.num_brokers}, all running`
             : h(Badge, { tone: 'warning', text: `${down.length} of ${cluster.num_brokers} not running` }),
         ],
-        ['Default retention', duration(cluster.retention_ms)],
+        ['Default retention', retention(cluster.retention_hours)],
       ],
     }),
   );

@@ -3,7 +3,7 @@
 import { get, pathOf, sendJson } from './api.js';
 import { DeleteSection } from './delete.js';
 import { Events } from './events.js';
-import { bytes, duration, number, pluralize, time } from './format.js';
+import { bytes, number, pluralize, retention, time } from './format.js';
 import { NO_POLLING, useAction, useLive } from './live.js';
 import { canOperate, canProduce } from './permissions.js';
 import { h, useState } from './preact.js';
@@ -147,7 +147,7 @@ function retentionOf(topic) {
   }
   return topic.cleanup_policy === 'compact'
     ? 'latest event of each key'
-    : `${duration(topic.retention_ms)}${topic.cleanup_policy === 'delete' ? '' : ', compacted'}`;
+    : `${retention(topic.retention_hours)}${topic.cleanup_policy === 'delete' ? '' : ', compacted'}`;
 }
 
 function propertiesOf(topic) {

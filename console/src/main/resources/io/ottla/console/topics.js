@@ -1,7 +1,7 @@
 /** The topic list, for one cluster or all clusters. */
 
 import { get, sendJson } from './api.js';
-import { bytes, duration, number, rate } from './format.js';
+import { bytes, number, rate, retention } from './format.js';
 import { NO_POLLING, useAction, useLive } from './live.js';
 import { canOperate } from './permissions.js';
 import { h, useState } from './preact.js';
@@ -33,9 +33,9 @@ const DETAILS = [
     name: 'retention',
     isMinor: true,
     isNumber: true,
-    value: (topic) => topic.retention_ms,
+    value: (topic) => topic.retention_hours,
     show: (topic) =>
-      topic.cleanup_policy === 'compact' ? 'compacted' : duration(topic.cleanup_policy === 'none' ? -1 : topic.retention_ms),
+      topic.cleanup_policy === 'compact' ? 'compacted' : retention(topic.cleanup_policy === 'none' ? -1 : topic.retention_hours),
   },
 ];
 

@@ -299,7 +299,7 @@ class ReadmeIT {
                 + " \"retention_policies\": 0.5}");
 
     assertThat(cluster.required("brokers").size()).isEqualTo(1);
-    assertThat(cluster.required("retention_policies").asDouble()).isEqualTo(0.5);
+    assertThat(cluster.required("retention_hours").asDouble()).isEqualTo(0.5);
     assertThat(fixture.dataDirectory().resolve("logs")).isDirectory();
     JsonNode topic = curl("POST", "/topic", "{\"name\": \"t\", \"cluster\": \"c2\"}");
     assertThat(topic.required("partitions").size()).isEqualTo(2);

@@ -8,7 +8,6 @@ import io.ottla.http.json.JsonDocument;
 import io.ottla.service.admin.ClusterDescription;
 import io.ottla.service.admin.TopicDescription;
 import io.ottla.service.admin.backup.BackupDurability;
-import io.ottla.state.metadata.TopicConfig;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
@@ -29,9 +28,7 @@ record ClusterJson(
     int toleratedFailures,
     String logDirectory,
     int partitions,
-    Number retentionPolicies,
     Number retentionHours,
-    long retentionMs,
     List<BrokerJson> brokers,
     Optional<String> kafka,
     Instant createdAt,
@@ -82,7 +79,6 @@ record ClusterJson(
   }
 
   static ClusterJson of(ClusterDescription cluster, Optional<BackupDurability> backup) {
-    Number retentionHours = JsonDocument.number(cluster.retentionHours());
     return new ClusterJson(
         cluster.durability() + backup.map(BackupDurability::describe).orElse(""),
         backup.map(BackupJson::of),
@@ -93,9 +89,7 @@ record ClusterJson(
         cluster.toleratedFailures(),
         cluster.logDirectory(),
         cluster.partitions(),
-        retentionHours,
-        retentionHours,
-        TopicConfig.defaults(cluster.retentionHours()).retentionMs(),
+        JsonDocument.number(cluster.retentionHours()),
         cluster.brokers().stream().map(BrokerJson::of).toList(),
         cluster.kafkaBootstrap(),
         Instant.ofEpochMilli(cluster.createdAtMs()),

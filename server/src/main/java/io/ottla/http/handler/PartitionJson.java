@@ -15,7 +15,8 @@ import java.util.OptionalInt;
 /**
  * JSON representation of a partition.
  *
- * @param replicaDetails the directory and size of each replica; omitted in a cluster description
+ * @param replicaDetails the directory and size of each replica; only in the description of one
+ *     topic
  * @param waitsFor omitted unless a transaction is open in the partition
  * @param unavailable omitted unless the only copy of offloaded events is damaged
  */

@@ -10,16 +10,14 @@ import java.util.Map;
 import java.util.OptionalInt;
 import java.util.UUID;
 
-/** JSON representation of a topic, with its configuration, partitions and replicas. */
+/** JSON representation of a topic, with its configuration and partitions. */
 record TopicJson(
     UUID topicId,
     String name,
     String cluster,
     boolean internal,
     int numPartitions,
-    Number retentionPolicies,
     Number retentionHours,
-    long retentionMs,
     long retentionBytes,
     long segmentBytes,
     String compression,
@@ -34,21 +32,27 @@ record TopicJson(
     List<PartitionJson> partitions) {
 
   static TopicJson of(TopicDescription topic) {
-    return of(topic, List.of());
+    return of(topic, PartitionJson.of(topic));
   }
 
-  static TopicJson of(TopicDescription topic, List<TransactionDescription> openTransactions) {
+  /** Also shows each replica, and the transactions that block readers. */
+  static TopicJson detailed(TopicDescription topic, List<TransactionDescription> openTransactions) {
+    return of(
+        topic,
+        PartitionJson.withReplicas(topic).stream()
+            .map(partition -> partition.withBlockingTransaction(topic.name(), openTransactions))
+            .toList());
+  }
+
+  private static TopicJson of(TopicDescription topic, List<PartitionJson> partitions) {
     TopicConfig config = topic.config();
-    Number retentionHours = JsonDocument.number(config.retentionHours());
     return new TopicJson(
         topic.topicId(),
         topic.name(),
         topic.cluster(),
         topic.internal(),
         topic.partitions().size(),
-        retentionHours,
-        retentionHours,
-        config.retentionMs(),
+        JsonDocument.number(config.retentionHours()),
         config.retentionBytes(),
         config.segmentBytes(),
         config.compression().configName(),
@@ -62,8 +66,6 @@ record TopicJson(
         config.overridesByName(),
         Instant.ofEpochMilli(topic.createdAtMs()),
         topic.queues(),
-        PartitionJson.withReplicas(topic).stream()
-            .map(partition -> partition.withBlockingTransaction(topic.name(), openTransactions))
-            .toList());
+        partitions);
   }
 }

@@ -103,7 +103,7 @@ public final class TopicRoutes {
 
   /**
    * {@code GET /topic}: lists the topics of one or all clusters. The summary view has per-topic
-   * totals instead of partitions and replicas.
+   * totals instead of partitions.
    */
   private Reply list(Request request) throws InvalidJsonException, ProblemException {
     Fields fields = request.fields(Set.of("cluster", SummaryView.FIELD));
@@ -129,7 +129,7 @@ public final class TopicRoutes {
                 .describe(cluster, request.pathParameter(0)));
     return Reply.json(
         200,
-        TopicJson.of(
+        TopicJson.detailed(
             topic,
             services.describeTransactions(request.permissions()).listAvailable(topic.cluster())));
   }

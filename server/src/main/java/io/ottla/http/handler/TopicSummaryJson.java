@@ -19,7 +19,7 @@ record TopicSummaryJson(
     OptionalLong sizeBytes,
     OptionalLong lag,
     String cleanupPolicy,
-    long retentionMs,
+    Number retentionHours,
     Optional<Number> publishedPerSecond,
     Optional<Number> readPerSecond) {
 
@@ -35,7 +35,7 @@ record TopicSummaryJson(
         summary.sizeBytes(),
         summary.lag(),
         topic.config().cleanupPolicy().text(),
-        topic.config().retentionMs(),
+        JsonDocument.number(topic.config().retentionHours()),
         roundRate(summary.publishedPerSecond()),
         roundRate(summary.readPerSecond()));
   }

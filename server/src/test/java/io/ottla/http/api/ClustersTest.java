@@ -75,7 +75,7 @@ class ClustersTest {
     assertThat(cluster.get("tolerated_failures").asInt()).isEqualTo(1);
     assertThat(cluster.get("log_directory").asString()).isEqualTo("c1");
     assertThat(cluster.get("partitions").asInt()).isEqualTo(3);
-    assertThat(cluster.get("retention_policies").asInt()).isEqualTo(168);
+    assertThat(cluster.get("retention_hours").asInt()).isEqualTo(168);
     assertThat(Instant.parse(cluster.get("created_at").asString())).isBefore(Instant.MAX);
     assertThat(cluster.get("brokers")).hasSize(3);
     JsonNode broker = cluster.get("brokers").get(1);
@@ -118,11 +118,11 @@ class ClustersTest {
 
     assertThat(created.get("replication_factor").asInt()).isEqualTo(1);
     assertThat(created.get("tolerated_failures").asInt()).isZero();
-    assertThat(created.get("retention_policies").asDouble()).isEqualTo(0.5);
+    assertThat(created.get("retention_hours").asDouble()).isEqualTo(0.5);
     assertThat(server.directory().resolve("deep/er/broker-1")).isDirectory();
     JsonNode topic = api.post("/topic", "{\"name\":\"t\",\"cluster\":\"one\"}").ok(201);
     assertThat(topic.get("partitions")).hasSize(2);
-    assertThat(topic.get("retention_policies").asDouble()).isEqualTo(0.5);
+    assertThat(topic.get("retention_hours").asDouble()).isEqualTo(0.5);
 
     Response removed = api.delete("/cluster/one");
 
@@ -255,7 +255,7 @@ class ClustersTest {
 
     assertThat(created.get("topic_id").asString()).hasSize(36);
     assertThat(created.get("cluster").asString()).isEqualTo("c1");
-    assertThat(created.get("retention_policies").asInt()).isEqualTo(-1);
+    assertThat(created.get("retention_hours").asInt()).isEqualTo(-1);
     assertThat(created.get("retention_bytes").asInt()).isEqualTo(1000000);
     assertThat(created.get("compression").asString()).isEqualTo("zstd");
     assertThat(described.get("topic_id")).isEqualTo(created.get("topic_id"));

@@ -127,10 +127,8 @@ class FormatsTest {
         api.post("/topic", "{\"name\":\"" + topic + "\",\"" + name + "\":" + value + "}").ok(201);
     JsonNode altered = api.send("PATCH", "/topic/" + topic, "{\"" + name + "\":-1}").ok(200);
 
-    assertThat(created.get("retention_policies").asInt()).isEqualTo(24);
     assertThat(created.get("retention_hours").asInt()).isEqualTo(24);
-    assertThat(created.get("retention_ms").asInt()).isEqualTo(86_400_000);
-    assertThat(altered.get("retention_ms").asInt()).isEqualTo(-1);
+    assertThat(altered.get("retention_hours").asInt()).isEqualTo(-1);
   }
 
   @Test

@@ -166,7 +166,7 @@ class ResponseJsonTest {
             """
             {"clusters":[{"durability":"little","cluster_id":"00000000-0000-0001-0000-000000000002","name":"c1","num_brokers":2,\
             "replication_factor":2,"tolerated_failures":0,"log_directory":"c1","partitions":3,\
-            "retention_policies":1.5,"retention_hours":1.5,"retention_ms":5400000,"brokers":[{"id":1,\
+            "retention_hours":1.5,"brokers":[{"id":1,\
             "host":"127.0.0.1","port":8080,"kafka_port":9092,"state":"running","directory":"c1/broker-1"},{"id":2,\
             "host":"127.0.0.1","port":8080,"state":"failed","directory":"c1/broker-2",\
             "reason":"disk\\n\\t</b>é"}],"kafka":"127.0.0.1:9092","created_at":"2025-10-09T08:53:20Z"}],\
@@ -196,7 +196,7 @@ class ResponseJsonTest {
             """
             {"durability":"little","cluster_id":"00000000-0000-0001-0000-000000000002","name":"c1","num_brokers":2,\
             "replication_factor":2,"tolerated_failures":0,"log_directory":"c1","partitions":3,\
-            "retention_policies":1.5,"retention_hours":1.5,"retention_ms":5400000,"brokers":[{"id":1,\
+            "retention_hours":1.5,"brokers":[{"id":1,\
             "host":"127.0.0.1","port":8080,"kafka_port":9092,"state":"running","directory":"c1/broker-1"},{"id":2,\
             "host":"127.0.0.1","port":8080,"state":"failed","directory":"c1/broker-2",\
             "reason":"disk\\n\\t</b>é"}],"kafka":"127.0.0.1:9092","created_at":"2025-10-09T08:53:20Z",\
@@ -209,7 +209,7 @@ class ResponseJsonTest {
             """
             {"durability":"little","cluster_id":"00000000-0000-0001-0000-000000000002","name":"c1","num_brokers":2,\
             "replication_factor":2,"tolerated_failures":0,"log_directory":"c1","partitions":3,\
-            "retention_policies":1.5,"retention_hours":1.5,"retention_ms":5400000,"brokers":[{"id":1,\
+            "retention_hours":1.5,"brokers":[{"id":1,\
             "host":"127.0.0.1","port":8080,"kafka_port":9092,"state":"running","directory":"c1/broker-1"},{"id":2,\
             "host":"127.0.0.1","port":8080,"state":"failed","directory":"c1/broker-2",\
             "reason":"disk\\n\\t</b>é"}],"kafka":"127.0.0.1:9092","created_at":"2025-10-09T08:53:20Z","quarantined":[],"topics":[]}
@@ -269,37 +269,32 @@ class ResponseJsonTest {
         .isEqualTo(
             """
             {"topics":[{"topic_id":"00000000-0000-0001-0000-000000000002","name":"liked","cluster":"c1",\
-            "internal":false,"num_partitions":1,"retention_policies":-1,"retention_hours":-1,\
-            "retention_ms":-1,"retention_bytes":-1,"segment_bytes":1048576,"compression":"zstd",\
+            "internal":false,"num_partitions":1,"retention_hours":-1,\
+            "retention_bytes":-1,"segment_bytes":1048576,"compression":"zstd",\
             "cleanup_policy":"compact,delete","max_record_bytes":1000,\
             "timestamp_type":"create_time","schema_validation":"off",\
             "replication_factor":null,"configs":{"cleanup.policy":"compact,delete","compression.type":"zstd",\
             "max.message.bytes":"1000","segment.bytes":"1048576"},\
             "created_at":"2025-10-09T08:53:20Z","queues":[],\
             "partitions":[{"partition":0,"leader":null,"replicas":[1,2],"start_offset":3,\
-            "end_offset":1099511627776,"last_stable_offset":1099511627776,"replica_details":[{"broker":1,\
-            "directory":"c1/broker-1/topics/liked-0","start_offset":3,"end_offset":9,"size_bytes":1024,\
-            "local_bytes":24,"remote_bytes":1000}]}]},\
+            "end_offset":1099511627776,"last_stable_offset":1099511627776}]},\
             {"topic_id":"00000000-0000-0001-0000-000000000002","name":"liked","cluster":"c1",\
-            "internal":false,"num_partitions":1,"retention_policies":2.7777777777777776E-7,\
-            "retention_hours":2.7777777777777776E-7,"retention_ms":1,"retention_bytes":-1,\
+            "internal":false,"num_partitions":1,\
+            "retention_hours":2.7777777777777776E-7,"retention_bytes":-1,\
             "segment_bytes":1048576,"compression":"zstd","cleanup_policy":"compact,delete",\
             "max_record_bytes":1000,\
             "timestamp_type":"create_time","schema_validation":"off",\
             "replication_factor":null,"configs":{"cleanup.policy":"compact,delete","compression.type":"zstd",\
             "max.message.bytes":"1000","segment.bytes":"1048576"},\
             "created_at":"2025-10-09T08:53:20Z","queues":[],"partitions":[{"partition":0,\
-            "leader":1,"replicas":[1,2],"start_offset":3,"end_offset":1099511627776,"last_stable_offset":1099511627776,\
-            "replica_details":[{"broker":1,"directory":"c1/broker-1/topics/liked-0","start_offset":3,\
-            "end_offset":9,"size_bytes":1024,\
-            "local_bytes":24,"remote_bytes":1000}]}]}]}
+            "leader":1,"replicas":[1,2],"start_offset":3,"end_offset":1099511627776,"last_stable_offset":1099511627776}]}]}
             """);
-    assertThat(json(TopicJson.of(topic(168, OptionalInt.of(1)))))
+    assertThat(json(TopicJson.detailed(topic(168, OptionalInt.of(1)), List.of())))
         .isEqualTo(
             """
             {"topic_id":"00000000-0000-0001-0000-000000000002","name":"liked","cluster":"c1",\
-            "internal":false,"num_partitions":1,"retention_policies":168,"retention_hours":168,\
-            "retention_ms":604800000,"retention_bytes":-1,"segment_bytes":1048576,"compression":"zstd",\
+            "internal":false,"num_partitions":1,"retention_hours":168,\
+            "retention_bytes":-1,"segment_bytes":1048576,"compression":"zstd",\
             "cleanup_policy":"compact,delete","max_record_bytes":1000,\
             "timestamp_type":"create_time","schema_validation":"off",\
             "replication_factor":null,"configs":{"cleanup.policy":"compact,delete","compression.type":"zstd",\
@@ -371,11 +366,11 @@ class ResponseJsonTest {
             """
             {"topics":[{"name":"liked","cluster":"c1","topic_id":"00000000-0000-0001-0000-000000000002",\
             "internal":false,"num_partitions":2,"events":1099511627776,"size_bytes":7,"lag":9,\
-            "cleanup_policy":"compact,delete","retention_ms":-1,"published_per_second":20,\
+            "cleanup_policy":"compact,delete","retention_hours":-1,"published_per_second":20,\
             "read_per_second":0.1},\
             {"name":"liked","cluster":"c1","topic_id":"00000000-0000-0001-0000-000000000002",\
             "internal":false,"num_partitions":2,"events":null,"size_bytes":null,"lag":null,\
-            "cleanup_policy":"compact,delete","retention_ms":-1,"published_per_second":null,\
+            "cleanup_policy":"compact,delete","retention_hours":-1,"published_per_second":null,\
             "read_per_second":null}]}
             """);
     assertThat(

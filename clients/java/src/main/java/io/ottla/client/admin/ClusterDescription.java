@@ -68,7 +68,7 @@ public record ClusterDescription(
         fields.text("durability"),
         fields.text("log_directory"),
         fields.integer("partitions"),
-        fields.decimal("retention_policies"),
+        fields.decimal("retention_hours"),
         fields.objects("brokers", Broker::of),
         fields.optionalText("kafka"),
         fields.text("created_at"),

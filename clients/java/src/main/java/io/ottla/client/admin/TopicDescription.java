@@ -53,7 +53,7 @@ public record TopicDescription(
         fields.text("name"),
         fields.text("cluster"),
         fields.flag("internal"),
-        fields.decimal("retention_policies"),
+        fields.decimal("retention_hours"),
         fields.number("retention_bytes"),
         fields.number("segment_bytes"),
         fields.text("compression"),

@@ -18,14 +18,14 @@ class OttlaAdminTest {
   private static final String CLUSTER =
       """
       {"cluster_id":"id1","name":"c1","num_brokers":1,"replication_factor":1,\
-      "durability":"survives","log_directory":"c1","partitions":3,"retention_policies":0.5,\
+      "durability":"survives","log_directory":"c1","partitions":3,"retention_hours":0.5,\
       "brokers":[{"id":1,"host":"h","port":8080,"state":"running","directory":"c1/broker-1"}],\
       "created_at":"2026-01-01T00:00:00Z","new_field":[1,{"a":null}]}\
       """;
   private static final String TOPIC =
       """
       {"topic_id":"id2","name":"liked","cluster":"c1","internal":false,"num_partitions":1,\
-      "retention_policies":168,"retention_bytes":-1,"segment_bytes":134217728,\
+      "retention_hours":168,"retention_bytes":-1,"segment_bytes":134217728,\
       "compression":"lz4","cleanup_policy":"delete","max_record_bytes":1048576,\
       "timestamp_type":"create_time",\
       "created_at":"2026-01-01T00:00:00Z","partitions":[{"partition":0,"leader":null,\

@@ -5681,9 +5681,7 @@ components:
         - durability
         - log_directory
         - partitions
-        - retention_policies
         - retention_hours
-        - retention_ms
         - brokers
         - kafka
         - created_at
@@ -5710,9 +5708,7 @@ components:
             has_error: {type: boolean, description: Whether `GET /backup` reports an error for this cluster}
         log_directory: {type: string}
         partitions: {description: The default partition count for new topics, type: integer}
-        retention_policies: {description: Alias of `retention_hours`, type: number}
         retention_hours: {description: 'The default retention time for topics, in hours; -1 means unlimited', type: number}
-        retention_ms: {description: The retention time in milliseconds; -1 means unlimited, type: integer, format: int64}
         brokers: {type: array, items: {$ref: '#/components/schemas/Broker'}}
         kafka:
           description: |
@@ -6059,9 +6055,7 @@ components:
         - cluster
         - internal
         - num_partitions
-        - retention_policies
         - retention_hours
-        - retention_ms
         - retention_bytes
         - segment_bytes
         - compression
@@ -6080,9 +6074,7 @@ components:
         internal: {description: Whether this is an internal topic, type: boolean}
         queues: {description: 'The queues and webhooks that consume the topic, if the caller may describe them', type: array, items: {type: string}}
         num_partitions: {type: integer}
-        retention_policies: {description: Alias of `retention_hours`, type: number}
         retention_hours: {description: The retention time; -1 means unlimited, type: number}
-        retention_ms: {type: integer, format: int64}
         retention_bytes: {description: 'The retention size per partition, in bytes; -1 means unlimited', type: integer, format: int64}
         segment_bytes: {type: integer, format: int64}
         compression: {$ref: '#/components/schemas/Compression'}
@@ -6110,7 +6102,7 @@ components:
         - size_bytes
         - lag
         - cleanup_policy
-        - retention_ms
+        - retention_hours
         - published_per_second
         - read_per_second
       properties:
@@ -6132,7 +6124,7 @@ components:
           type: [integer, 'null']
           format: int64
         cleanup_policy: {type: string, enum: [delete, compact, 'compact,delete', none]}
-        retention_ms: {description: The retention time; -1 means unlimited, type: integer, format: int64}
+        retention_hours: {description: The retention time; -1 means unlimited, type: number}
         published_per_second: {description: Events per second over the last ten seconds; `null` if not measured, type: [number, 'null']}
         read_per_second: {description: Events per second over the last ten seconds; `null` if not measured, type: [number, 'null']}
 
@@ -6182,7 +6174,7 @@ components:
           type: object
           properties: {transactional_id: {type: string}, since: {type: string, format: date-time}}
         replica_details:
-          description: Returned only when describing a topic
+          description: Returned only by `GET /topic/{name}`
           type: array
           items:
             type: object
