@@ -249,9 +249,18 @@ public record Route(
       return switch (this) {
         case None _ -> "nothing";
         case Authenticated _ -> "valid credentials";
-        case AnyResource(Action action) ->
-            action == Action.READ ? "consume or read" : action.text();
-        case AllResources(Action action) -> action.text() + " on all resources";
+        case AnyResource(Action action) -> describe(action);
+        case AllResources(Action action) ->
+            action.isGrantable() ? action.text() + " on all resources" : describe(action);
+      };
+    }
+
+    private static String describe(Action action) {
+      return switch (action) {
+        case READ -> "consume or read";
+        case OPERATE -> "the role operator";
+        case ADMINISTER -> "the role admin";
+        default -> action.text();
       };
     }
 

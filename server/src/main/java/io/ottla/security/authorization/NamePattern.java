@@ -24,7 +24,7 @@ public record NamePattern(String text) {
     }
   }
 
-  boolean matches(String name) {
+  public boolean matches(String name) {
     return isPrefix() ? name.regionMatches(0, text, 0, text.length() - 1) : name.equals(text);
   }
 

@@ -193,6 +193,28 @@ class ReadGrantTest {
   }
 
   @Test
+  void grantThatNamesAQueueInsteadOfItsTopicIsRejected() throws Exception {
+    post("/queue", "{'name':'alerts','topics':['large']}").ok(201);
+    post("/queue", "{'name':'large','topics':['large']}").ok(201);
+
+    JsonNode problem = post("/token", "{'name':'y','grants':['consume:alerts']}").invalid("grants");
+
+    assertThat(problem.get("detail").asString()).contains("consume:large@alerts");
+    post("/token", "{'name':'y','grants':['consume:large','consume:other/alerts','consume:later']}")
+        .ok(201);
+  }
+
+  @Test
+  void refusalNamesTheRequiredRole() throws Exception {
+    String[] header = {"Authorization", "Bearer " + storedToken};
+
+    assertThat(api.post("/topic", new byte[0], header).problem(403, "forbidden").toString())
+        .contains("the role operator");
+    assertThat(api.post("/token", new byte[0], header).problem(403, "forbidden").toString())
+        .contains("the role admin");
+  }
+
+  @Test
   void cursorDoesNotOpenAnotherTopic() throws Exception {
     String token = "&access_token=" + jwt("ada", "mine all", 60);
     String cursor = api.get("/events?topic=live" + token).ok(200).required("cursor").asString();

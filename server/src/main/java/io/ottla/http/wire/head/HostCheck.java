@@ -6,7 +6,10 @@ import io.ottla.platform.result.ServiceError;
 import java.net.InetAddress;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Protects against cross-site requests and DNS rebinding by validating the {@code Host}, {@code
@@ -22,6 +25,7 @@ import java.util.regex.Pattern;
  * spellings of a loopback address. See {@link #checkUnmarkedRequest} for the other hosts.
  */
 public final class HostCheck {
+  private static final Logger LOG = LoggerFactory.getLogger(HostCheck.class);
   private static final String FETCH_SITE = "Sec-Fetch-Site";
 
   /** The hosts for which browsers send Fetch Metadata without TLS, as they spell them. */
@@ -30,6 +34,7 @@ public final class HostCheck {
 
   private final AllowedOrigins origins;
   private final boolean remotelyReachable;
+  private final AtomicBoolean hasRejectedOrigin = new AtomicBoolean();
 
   /** Caches the last accepted {@code Host}, because clients usually send the same value. */
   private volatile String lastAcceptedHost = "";
@@ -62,6 +67,13 @@ public final class HostCheck {
     if (origin.isPresent() && !origin.get().equalsIgnoreCase(origins.scheme() + host)) {
       if (isAllowedOrigin(origin.get())) {
         return origin;
+      }
+      // A browser hides the response from the page, so only the log can tell its developer why.
+      if (!hasRejectedOrigin.getAndSet(true)) {
+        LOG.warn(
+            "rejected a request from a web page; to allow it, add its origin to --allowed-origins;"
+                + " further rejections are not logged: origin={}",
+            ServiceError.abbreviate(origin.get()));
       }
       throw forbidden(
           ("Origin %s is not allowed. Add it to allowed_origins (--allowed-origins), or"
