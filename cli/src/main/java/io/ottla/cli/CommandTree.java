@@ -1,5 +1,6 @@
 package io.ottla.cli;
 
+import io.ottla.cli.dump.DumpCommand;
 import io.ottla.cli.backup.BackupCommands;
 import io.ottla.cli.backup.RestoreCommand;
 import io.ottla.cli.cluster.BrokerCommands;
@@ -48,6 +49,7 @@ final class CommandTree {
     COMMANDS.put("topic", TopicCommands.class);
     COMMANDS.put("produce", ProduceCommand.class);
     COMMANDS.put("consume", ConsumeCommand.class);
+    COMMANDS.put("dump", DumpCommand.class);
     COMMANDS.put("offset", OffsetCommands.class);
     COMMANDS.put("group", GroupCommands.class);
     COMMANDS.put("transaction", TransactionCommands.class);

@@ -92,7 +92,8 @@ class PackageDependenciesTest {
           allow("junit", "client"),
           allow(
               "cli",
-              "client platform.disk platform.result security storage.bucket cluster.restore"),
+              "client platform.disk platform.result security storage.bucket cluster.restore",
+              "storage.record storage.segment"),
           allow("testkit"),
           allow("demo", "testkit"),
           allow("benchmarks", "testkit client platform.disk security.tls"),

@@ -48,6 +48,13 @@ public final class SegmentNames {
     return matcher.matches() ? Optional.of(matcher.group(1)) : Optional.empty();
   }
 
+  /** Returns the base offset in a file name, or empty if the file does not belong to a segment. */
+  static Optional<Long> baseOffset(Path file) {
+    return stem(file)
+        .filter(stem -> stem.startsWith("00")) // twenty other digits may not fit in a long
+        .map(stem -> Long.parseLong(stem.split("\\.", 2)[0]));
+  }
+
   /** Returns whether a file holds the batches of a segment that has never been compacted. */
   public static boolean isUncompactedLog(Path file) {
     return UNCOMPACTED_LOG_PATTERN.matcher(file.getFileName().toString()).matches();

@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
  * followed by another batch or by the end of the segment.
  */
 public final class SegmentVerifier {
+  /** The end offset of a file that is read without its log. */
+  public static final long UNKNOWN_END = Long.MAX_VALUE;
+
   private static final int CHUNK_BYTES = 256 * 1024;
 
   /** The maximum total size of the candidate batches that one search verifies. */
@@ -64,6 +67,20 @@ public final class SegmentVerifier {
     this.nextOffset = offset;
   }
 
+  /**
+   * Returns a verifier for a file that is read without its log, up to its current size. Leader
+   * epochs are not checked, and a corrupt range at the end extends to {@link #UNKNOWN_END}. The
+   * base offset is taken from the name, or from the first batch if the file was renamed.
+   */
+  public static SegmentVerifier ofFile(DiskFile file, Path path) throws IOException {
+    ByteBuffer firstOffset = ByteBuffer.allocate(Long.BYTES);
+    file.read(firstOffset, BatchFormat.BASE_OFFSET);
+    long baseOffset = SegmentNames.baseOffset(path).orElse(Math.max(0, firstOffset.getLong(0)));
+    var summary = new SegmentSummary(baseOffset, 0, file.sizeBytes(), -1, -1, -1);
+    return new SegmentVerifier(
+        file, path, new Bounds(summary, UNKNOWN_END), BatchVerifier.ANY_EPOCH, 0, baseOffset);
+  }
+
   /** Advances to the next batch or corrupt range. Returns false at the end of the segment. */
   public boolean next() throws IOException {
     positionBytes = nextPositionBytes;
@@ -89,7 +106,7 @@ public final class SegmentVerifier {
   }
 
   /** Returns the current intact batch. Its bytes are valid until the next call to {@link #next}. */
-  RecordBatch batch() {
+  public RecordBatch batch() {
     return Objects.requireNonNull(batch, "the current step is a corrupt range");
   }
 
@@ -231,7 +248,7 @@ public final class SegmentVerifier {
 
   private boolean hasSuccessor(long position, long expectedOffset) throws IOException {
     return position == bounds.sizeBytes()
-        ? expectedOffset == bounds.nextOffset()
+        ? expectedOffset == bounds.nextOffset() || bounds.nextOffset() == UNKNOWN_END
         : bytesAt(position, BatchFormat.HEADER_BYTES).getLong(0) == expectedOffset;
   }
 
