@@ -23,7 +23,7 @@ class ClusterCommandsTest {
       CLUSTER.substring(0, CLUSTER.length() - 1)
           + """
           ,"topics":[{"name":"liked","partitions":[\
-          {"partition":0,"leader":1,"replicas":[1],"start_offset":2,"end_offset":12,"last_stable_offset":12},\
+          {"partition":0,"leader":1,"replicas":[1,2],"start_offset":2,"end_offset":12,"last_stable_offset":12},\
           {"partition":1,"leader":null,"replicas":[2],"start_offset":0,"end_offset":5,"last_stable_offset":5}]}]}\
           """;
 
@@ -86,7 +86,7 @@ class ClusterCommandsTest {
   }
 
   @Test
-  void describeShowsLeaderCountsAndLeaderlessPartitions() {
+  void describeShowsTreeOfBrokersTopicsAndPartitions() {
     shell.server.stub("GET /cluster/c1", 200, CLUSTER_WITH_TOPICS);
 
     Result result = shell.run("cluster", "describe", "c1");
@@ -94,15 +94,36 @@ class ClusterCommandsTest {
     assertThat(result.out())
         .contains(
             """
-            BROKER  STATE    LEADERS  DIRECTORY
-                 1  running        1  c1/broker-1
-                 2  stopped        0  c1/broker-2
-
-            TOPIC  PARTITIONS  EVENTS  WITHOUT LEADER
-            liked           2      15               1
+            c1
+            ├── broker 1: running, in c1/broker-1
+            │   └── topic liked
+            │       └── partition 0: leader, 10 events, followers on 2
+            └── broker 2: stopped, in c1/broker-2
+                └── topic liked
+                    ├── partition 0: follower of broker 1
+                    └── partition 1: follower without a leader
             """);
     assertThat(shell.run("cluster", "describe", "c1", "--json").out())
         .isEqualTo(CLUSTER_WITH_TOPICS + "\n");
+  }
+
+  @Test
+  void describeNeedsNoNameIfThereIsOnlyOneCluster() {
+    shell.server.stub("GET /cluster", 200, "{\"clusters\":[" + CLUSTER + "]}");
+    shell.server.stub("GET /cluster/c1", 200, CLUSTER_WITH_TOPICS);
+
+    assertThat(shell.run("cluster", "describe")).isEqualTo(shell.run("cluster", "describe", "c1"));
+  }
+
+  @Test
+  void describeWithoutNameListsTheChoices() {
+    String both = CLUSTER + "," + CLUSTER.replace("c1", "c2");
+    shell.server.stub("GET /cluster", 200, "{\"clusters\":[" + both + "]}");
+
+    Result result = shell.run("cluster", "describe");
+
+    assertThat(result.exitCode()).isEqualTo(2);
+    assertThat(result.err()).contains("c1, c2");
   }
 
   @Test

@@ -1,6 +1,7 @@
 package io.ottla.cli.cluster;
 
 import io.ottla.cli.terminal.AdminCommand;
+import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
 import io.ottla.cli.terminal.NamesOption;
@@ -114,12 +115,40 @@ public final class ClusterCommands {
     }
   }
 
-  @Command(name = "describe", description = "Shows a cluster's brokers and topics.")
-  static final class ClusterDescribe extends ClusterSubcommand {
+  @Command(
+      name = "describe",
+      description =
+          "Shows the tree of a cluster's brokers, topics and partitions, with leaders and"
+              + " followers.")
+  static final class ClusterDescribe extends AdminCommand {
+    @Parameters(
+        paramLabel = "NAME",
+        arity = "0..1",
+        completionCandidates = Completions.Clusters.class,
+        description = "Cluster name. Default: the only cluster.")
+    private @Nullable String name;
+
     @Override
     protected void run(OttlaAdmin admin) {
-      ClusterDescription cluster = admin.describeCluster(name);
-      print(cluster.json(), () -> ClusterTables.printDetails(console(), cluster));
+      ClusterDescription cluster = admin.describeCluster(name == null ? onlyCluster(admin) : name);
+      print(
+          cluster.json(),
+          () -> {
+            ClusterTables.printList(console(), List.of(cluster));
+            console().printLine("");
+            ClusterTree.print(console(), cluster);
+          });
+    }
+
+    private static String onlyCluster(OttlaAdmin admin) {
+      List<String> names = admin.listClusters().stream().map(ClusterDescription::name).toList();
+      if (names.isEmpty()) {
+        throw CommandFailure.notFound("the server has no cluster yet");
+      }
+      if (names.size() > 1) {
+        throw CommandFailure.usage("name one of the clusters: " + String.join(", ", names));
+      }
+      return names.getFirst();
     }
   }
 
