@@ -1,12 +1,12 @@
 package io.ottla.cli;
 
-import io.ottla.cli.dump.DumpCommand;
 import io.ottla.cli.backup.BackupCommands;
 import io.ottla.cli.backup.RestoreCommand;
 import io.ottla.cli.cluster.BrokerCommands;
 import io.ottla.cli.cluster.ClusterCommands;
 import io.ottla.cli.cluster.LimitCommands;
 import io.ottla.cli.consume.ConsumeCommand;
+import io.ottla.cli.dump.DumpCommand;
 import io.ottla.cli.group.GroupCommands;
 import io.ottla.cli.manifest.ApplyCommand;
 import io.ottla.cli.manifest.ExportCommand;
@@ -41,7 +41,7 @@ import picocli.CommandLine.Command;
  * reference picocli, and linking the first one would take a tenth of a command's run time.
  */
 final class CommandTree {
-  /** The top-level commands, in the order of the help. */
+  /** The top-level commands. {@link CommandsByTask} arranges them in the help. */
   private static final Map<String, Class<?>> COMMANDS = new LinkedHashMap<>();
 
   static {
@@ -102,6 +102,7 @@ final class CommandTree {
     boolean isRootHelp = firstArgument.equals("--help") || firstArgument.equals("-h");
     if (isRootHelp) {
       ExternalCommands.addTo(root);
+      CommandsByTask.install(root);
     }
     for (String name :
         COMMANDS.containsKey(firstArgument) ? Set.of(firstArgument) : COMMANDS.keySet()) {

@@ -44,6 +44,19 @@ class HelpTest {
   }
 
   @Test
+  void rootHelpGroupsEveryCommandByTaskWithAdvancedOnesLast() throws IOException {
+    OutputStream discard = OutputStream.nullOutputStream();
+    Console console = new Console(InputStream.nullInputStream(), discard, discard, Map.of(), "");
+    CommandLine root = CommandTree.build(console, "--help");
+
+    String help = root.getUsageMessage(Ansi.OFF);
+
+    assertThat(root.getSubcommands().keySet())
+        .allSatisfy(name -> assertThat(help).containsOnlyOnce("\n  " + name + " "));
+    assertThat(help).containsSubsequence("\n  serve ", "\n  topic ", "\nAdvanced:", "\n  recover ");
+  }
+
+  @Test
   void connectionOptionsComeLast() throws IOException {
     try (Shell shell = new Shell()) {
       assertThat(shell.run("queue", "create", "--help").out())
