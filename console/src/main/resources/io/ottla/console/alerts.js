@@ -1,7 +1,7 @@
 /** Health alerts, derived from the readiness check and from metrics. */
 
 import { get, send } from './api.js';
-import { bytes, number } from './format.js';
+import { bytes, number, pluralize } from './format.js';
 import { useLive } from './live.js';
 import { h } from './preact.js';
 import { HealthStatus, Loaded, Notice } from './ui.js';
@@ -105,15 +105,22 @@ function mentions(text, name) {
 /**
  * Shows one line per alert, or a single healthy status. Polls less often than other views, because metrics are computed per request.
  *
- * @param {{cluster: (string|undefined), isEmpty: (boolean|undefined)}} properties `cluster` restricts the list to alerts that name it;
- *   `isEmpty` means that there are no topics
+ * @param {{cluster: (string|undefined), isEmpty: (boolean|undefined), brokers: (!Array<Broker>|undefined)}} properties `cluster`
+ *   restricts the list to alerts that name it; `isEmpty` means that there are no topics
  */
-export function Alerts({ cluster, isEmpty = false }) {
-  const live = useLive(fetchAlerts, [], 10_000);
+export function Alerts({ cluster, isEmpty = false, brokers = [] }) {
+  const down = brokers.filter((broker) => broker.state !== 'running').length;
+  const live = useLive(fetchAlerts, [down], 10_000);
   return h(Loaded, { live }, (all) => {
     const alerts = all.filter(({ text }) => !cluster || mentions(text, cluster));
     return alerts.length === 0
-      ? !live.problem && h(HealthStatus, { tone: 'good' }, isEmpty ? 'The server is ready.' : 'All topics are available.')
+      ? !live.problem &&
+          h(
+            HealthStatus,
+            { tone: down > 0 ? 'warning' : 'good' },
+            down > 0 && `${pluralize(down, 'broker')} ${down === 1 ? 'is' : 'are'} not running. `,
+            isEmpty ? 'The server is ready.' : 'All topics are available.',
+          )
       : alerts.map(({ text, tone }) => h(Notice, { key: text, tone }, text));
   });
 }

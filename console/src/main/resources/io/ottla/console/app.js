@@ -3,7 +3,7 @@
 import { Access } from './access.js';
 import { isSignedIn, onUnauthorized, signIn } from './api.js';
 import { Backups } from './backups.js';
-import { Cluster } from './cluster.js';
+import { Cluster, Clusters } from './cluster.js';
 import { Group } from './group.js';
 import { Groups } from './groups.js';
 import { IncomingWebhook } from './incoming-webhooks.js';
@@ -23,6 +23,7 @@ import { Webhooks } from './webhooks.js';
 
 const SECTIONS = [
   ['', 'Overview'],
+  ['cluster', 'Cluster'],
   ['topics', 'Topics'],
   ['groups', 'Groups'],
   ['queues', 'Queues'],
@@ -40,7 +41,7 @@ function viewOf([section = '', ...names]) {
     case '':
       return h(Overview, { key });
     case 'cluster':
-      return h(Cluster, { key, name: names[0] });
+      return names[0] ? h(Cluster, { key, name: names[0] }) : h(Clusters, { key });
     case 'topics':
       return h(Topics, { key });
     case 'topic':
@@ -142,9 +143,9 @@ function ErrorBoundary({ children }) {
   return renderError ? h(View, { title: 'This page failed to render' }, h(Notice, { tone: 'error' }, renderError.message)) : children;
 }
 
-/** Returns whether a route belongs to a navigation section, such as `topic` to `topics`, or `cluster` to the overview. */
+/** Returns whether a route belongs to a navigation section, such as `topic` to `topics`. */
 function isInSection([first = ''], section) {
-  const parent = { cluster: '', incoming: 'webhooks' }[first] ?? `${first}s`;
+  const parent = first === 'incoming' ? 'webhooks' : `${first}s`;
   return first === section || parent === section;
 }
 

@@ -4,7 +4,7 @@ import { Alerts } from './alerts.js';
 import { get, pathOf, sendJson } from './api.js';
 import { MAX_BACKUP_LAG_MS } from './backups.js';
 import { DeleteSection } from './delete.js';
-import { number } from './format.js';
+import { number, retention } from './format.js';
 import { Limits } from './limits.js';
 import { NO_POLLING, useAction, useLive } from './live.js';
 import { canOperate } from './permissions.js';
@@ -12,13 +12,56 @@ import { h, useState } from './preact.js';
 import { QuarantinedDirectories } from './quarantine.js';
 import { link, navigate } from './route.js';
 import { Traffic } from './traffic.js';
-import { Badge, Dialog, ErrorNotice, Loaded, Notice, Section, View } from './ui.js';
+import { Badge, Dialog, ErrorNotice, Loaded, Notice, PropertyList, Section, View } from './ui.js';
 
 /** Above this topic count, the broker cards omit their topic lists, which would be too long to read. */
 const MAX_TOPICS = 200;
 
-/** The maximum number of partitions shown per topic and broker. */
+/** The maximum number of partitions shown per topic, broker and role. */
 const MAX_PARTITIONS = 50;
+
+/** The only cluster, or a list to choose from. */
+export function Clusters() {
+  const live = useLive((signal) => get('/cluster', {}, signal), []);
+  return live.value?.clusters.length === 1
+    ? h(Cluster, { name: live.value.clusters[0].name })
+    : h(
+        View,
+        { title: 'Clusters' },
+        h(Loaded, { live }, ({ clusters }) => h(ClusterCards, { clusters })),
+      );
+}
+
+/** A card for each cluster, which links to its view. */
+export function ClusterCards({ clusters }) {
+  return clusters.length === 0
+    ? h('p', { class: 'empty' }, 'No clusters yet. Creating the first topic also creates the cluster “main”.')
+    : h(
+        'div',
+        { class: 'cards' },
+        clusters.map((cluster) => h(ClusterCard, { key: cluster.cluster_id, cluster })),
+      );
+}
+
+function ClusterCard({ cluster }) {
+  const down = cluster.brokers.filter((broker) => broker.state !== 'running');
+  return h(
+    'article',
+    { class: 'card' },
+    h('header', { class: 'title' }, h('h3', null, h('a', { href: link(['cluster', cluster.name]) }, cluster.name))),
+    h(PropertyList, {
+      items: [
+        [
+          'Brokers',
+          down.length === 0
+            ? `${cluster.num_brokers}, all running`
+            : h(Badge, { tone: 'warning', text: `${down.length} of ${cluster.num_brokers} not running` }),
+        ],
+        ['Default retention', retention(cluster.retention_hours)],
+      ],
+    }),
+  );
+}
 
 /** A cluster as a tree: its brokers, their topics, and the partitions with their leaders and followers. */
 export function Cluster({ name }) {
@@ -33,11 +76,11 @@ export function Cluster({ name }) {
         h('a', { href: link(['groups'], { cluster: name }) }, 'Groups'),
       ],
     },
-    h(Alerts, { cluster: name }),
+    h(Alerts, { cluster: name, brokers: live.value?.brokers }),
     h(Loaded, { live }, (cluster) => [
       h(Durability, { cluster }),
-      h(Traffic, { query: { cluster: name } }),
       h(Brokers, { cluster, reload: live.reload }),
+      h(Traffic, { query: { cluster: name } }),
       canOperate() && h(Limits, { cluster: name }),
       h(QuarantinedDirectories, { directories: cluster.quarantined }),
     ]),
@@ -98,14 +141,9 @@ function Brokers({ cluster, reload }) {
       { class: 'hint' },
       count > MAX_TOPICS
         ? `This cluster has ${number(count)} topics. See the Partitions tab of a topic for its leaders.`
-        : topics.length > 0
-          ? [
-              'Partitions that a broker ',
-              h('span', { class: 'broker leads' }, 'leads'),
-              ' and ',
-              h('span', { class: 'broker follows' }, 'follows'),
-            ]
-          : count === 0 && 'No topics yet.',
+        : count === 0
+          ? 'No topics yet.'
+          : 'Each broker leads some partitions of a topic, and follows the leaders of the others.',
     ),
     h(
       'div',
@@ -161,29 +199,35 @@ function Broker({ cluster, broker, topics, reload }) {
 
 function BrokerTopic({ cluster, broker, topic }) {
   const hosted = topic.partitions.filter((partition) => partition.replicas.includes(broker));
-  const roleOf = (partition) => (partition.leader === broker ? 'leads' : 'follows');
-  return h(
-    'li',
-    null,
-    h('a', { href: link(['topic', cluster, topic.name, 'partitions']) }, topic.name),
+  return (
+    hosted.length > 0 &&
+    h(
+      'li',
+      null,
+      h('a', { href: link(['topic', cluster, topic.name, 'partitions']) }, topic.name),
+      h(
+        'span',
+        { class: 'roles' },
+        h(Role, { role: 'leads', partitions: hosted.filter((partition) => partition.leader === broker) }),
+        h(Role, { role: 'follows', partitions: hosted.filter((partition) => partition.leader !== broker) }),
+      ),
+    )
+  );
+}
+
+/** The partitions of one topic that a broker leads, or that it follows. */
+function Role({ role, partitions }) {
+  return (
+    partitions.length > 0 &&
     h(
       'span',
       null,
-      hosted
+      h('small', { class: 'muted' }, `${role} `),
+      partitions
         .slice(0, MAX_PARTITIONS)
-        .map((partition) =>
-          h(
-            'span',
-            {
-              key: partition.partition,
-              class: `broker ${roleOf(partition)}`,
-              title: `${roleOf(partition)} partition ${partition.partition}`,
-            },
-            partition.partition,
-          ),
-        ),
-      hosted.length > MAX_PARTITIONS && `and ${number(hosted.length - MAX_PARTITIONS)} more`,
-    ),
+        .map(({ partition }) => h('span', { key: partition, class: `broker ${role}`, title: `${role} partition ${partition}` }, partition)),
+      partitions.length > MAX_PARTITIONS && ` and ${number(partitions.length - MAX_PARTITIONS)} more`,
+    )
   );
 }
 

@@ -10,8 +10,11 @@ import { Notice, Section } from './ui.js';
 /** The threshold of the alert OttlaStateNearLimit. */
 const WARNING_FRACTION = 0.75;
 
+/** A limit is listed once this much of it is used. */
+const LISTED_FRACTION = 0.5;
+
 const COLUMNS = [
-  { name: 'kind', value: (row) => row.kind },
+  { name: 'kind', value: (row) => nameOf(row.kind) },
   { name: 'used', isNumber: true, value: (row) => amount(row, row.usage.used) },
   { name: 'limit', isNumber: true, value: (row) => amount(row, row.usage.limit) },
   {
@@ -21,6 +24,10 @@ const COLUMNS = [
     value: (row) => row.largest_holders.map(({ name, used }) => `${name} (${amount(row, used)})`).join(', '),
   },
 ];
+
+function nameOf(kind) {
+  return kind.replaceAll('_', ' ').replace('http', 'HTTP').replace('kafka', 'Kafka');
+}
 
 function amount(row, value) {
   return row.usage.unit === 'bytes' ? bytes(value) : number(value);
@@ -37,17 +44,26 @@ function fullestByKind(limits) {
   return [...fullest.values()];
 }
 
-/** Shows the kinds of state that a cluster uses, with a warning for each one that is near its limit. */
+/** Shows the limits that a cluster has half used, with a warning for each one that it has nearly reached. Usually there are none. */
 export function Limits({ cluster }) {
   const live = useLive((signal) => get('/limits', { cluster }, signal), [cluster], 30_000);
-  const rows = fullestByKind(live.value?.limits ?? []);
+  const rows = fullestByKind(live.value?.limits ?? []).filter(({ usage }) => usage.used >= LISTED_FRACTION * usage.limit);
   const nearLimit = rows.filter(({ evicts, usage }) => !evicts && usage.used > WARNING_FRACTION * usage.limit);
   const isIncomplete = Boolean(live.problem) || live.value?.unavailable_groups.length > 0;
-  return h(
-    Section,
-    { title: 'Limits' },
-    nearLimit.map(({ kind, remedy }) => h(Notice, { tone: 'warning', key: kind }, `The limit on ${kind} is nearly reached: ${remedy}.`)),
-    h('p', { class: 'hint' }, isIncomplete ? 'Some Raft groups did not report their usage.' : 'Sizes are those of the fullest data group.'),
-    h(Rows, { label: 'Limits', columns: COLUMNS, rows, keyOf: (row) => row.kind }),
+  return (
+    (rows.length > 0 || isIncomplete) &&
+    h(
+      Section,
+      { title: 'Limits' },
+      nearLimit.map(({ kind, remedy }) =>
+        h(Notice, { tone: 'warning', key: kind }, `The limit on ${nameOf(kind)} is nearly reached: ${remedy}.`),
+      ),
+      h(
+        'p',
+        { class: 'hint' },
+        isIncomplete ? 'Some Raft groups did not report their usage.' : 'Sizes are those of the fullest data group.',
+      ),
+      rows.length > 0 && h(Rows, { label: 'Limits', columns: COLUMNS, rows, keyOf: (row) => row.kind }),
+    )
   );
 }

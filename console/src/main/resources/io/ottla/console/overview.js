@@ -2,9 +2,9 @@
 
 import { Alerts, fetchDisks } from './alerts.js';
 import { get, pathOf, sendJson } from './api.js';
-import { Durability } from './cluster.js';
+import { ClusterCards, Durability } from './cluster.js';
 import { Features } from './features.js';
-import { bytes, number, pluralize, rate, retention } from './format.js';
+import { bytes, number, pluralize, rate } from './format.js';
 import { byUrgency, GROUP_COLUMNS, groupStatus } from './groups.js';
 import { IncomingHealth } from './incoming-webhooks.js';
 import { useAction, useLive } from './live.js';
@@ -18,7 +18,7 @@ import { link, navigate } from './route.js';
 import { Rows } from './table.js';
 import { CreateTopic, TOPIC_COLUMNS } from './topics.js';
 import { TotalTraffic } from './traffic.js';
-import { Badge, Dialog, ErrorNotice, Field, Form, HealthStatus, LimitField, Loaded, Notice, PropertyCard, PropertyList, Section, Stats, useFields, View } from './ui.js';
+import { Badge, Dialog, ErrorNotice, Field, Form, HealthStatus, LimitField, Loaded, Notice, PropertyCard, Section, Stats, useFields, View } from './ui.js';
 import { WebhookConditions } from './webhooks.js';
 
 /** The maximum number of groups, of topics and of queues listed. */
@@ -47,7 +47,7 @@ export function Overview() {
     h(
       'div',
       { class: 'health-summary' },
-      h(Alerts, { isEmpty: topics.value?.length === 0 }),
+      h(Alerts, { isEmpty: topics.value?.length === 0, brokers: live.value?.clusters.flatMap((cluster) => cluster.brokers) }),
       h(QueueHealth, { live: queueHealth }),
       h(IncomingHealth),
       h(GroupHealth, { groups: groups.value ?? [] }),
@@ -66,16 +66,7 @@ export function Overview() {
         h(Loaded, { live: topics }, (all) =>
           h(Activity, { clusters, topics: withQueueLag(all, queueHealth.value), groups, ...queueHealth.value }),
         ),
-      h(
-        Section,
-        { title: 'Clusters', actions: create('cluster', 'plain link') },
-        clusters.length === 0 && h('p', { class: 'empty' }, 'No clusters yet. Creating the first topic also creates the cluster “main”.'),
-        h(
-          'div',
-          { class: 'cards' },
-          clusters.map((cluster) => h(ClusterCard, { key: cluster.cluster_id, cluster })),
-        ),
-      ),
+      h(Section, { title: 'Clusters', actions: create('cluster', 'plain link') }, h(ClusterCards, { clusters })),
     ]),
     !live.problem && h(ErrorNotice, { problem: deployment.problem, retry: deployment.reload }),
     hasSeveralNodes && h(Nodes, deployment.value),
@@ -162,26 +153,6 @@ function Activity({ clusters, topics, groups, queues = [], webhooks = { total: 0
         h(Section, { title: 'Webhooks', actions: h('a', { href: link(['webhooks']) }, 'All webhooks') }, h(WebhookConditions, webhooks)),
     ),
   ];
-}
-
-function ClusterCard({ cluster }) {
-  const down = cluster.brokers.filter((broker) => broker.state !== 'running');
-  return h(
-    'article',
-    { class: 'card' },
-    h('header', { class: 'title' }, h('h3', null, h('a', { href: link(['cluster', cluster.name]) }, cluster.name))),
-    h(PropertyList, {
-      items: [
-        [
-          'Brokers',
-          down.length === 0
-            ? `${cluster.num_brokers}, all running`
-            : h(Badge, { tone: 'warning', text: `${down.length} of ${cluster.num_brokers} not running` }),
-        ],
-        ['Default retention', retention(cluster.retention_hours)],
-      ],
-    }),
-  );
 }
 
 /** Summarizes a node's brokers, data size, zone and drain state. */

@@ -48,6 +48,7 @@ export const CONDITIONS = [
   },
   {
     name: 'failing',
+    tab: 'retrying',
     tone: 'error',
     text: 'Failing',
     singular: 'is failing',
@@ -78,7 +79,7 @@ export const CONDITIONS = [
     plural: 'are throttled',
     explanation: 'The endpoint asked for a delay with a Retry-After header.',
   },
-  { name: 'dead_letters', tone: 'warning', text: 'Dead letters', singular: 'has dead letters', plural: 'have dead letters' },
+  { name: 'dead_letters', tone: 'warning', text: 'Dead letters', singular: 'has dead letters', plural: 'have dead letters', tab: 'dead' },
   { name: 'retrying', tone: 'warning', text: 'Retrying' },
   {
     name: 'paused',
@@ -147,12 +148,12 @@ export function QueueHealth({ live }) {
   if (!live.value) {
     return null;
   }
-  return CONDITIONS.filter((condition) => condition.singular).map(({ name, tone, text, singular, plural }) => {
+  return CONDITIONS.filter((condition) => condition.singular).map(({ name, tone, text, singular, plural, tab = 'ready' }) => {
     const message = (href, sentence) => h(HealthStatus, { tone }, h('a', { href }, sentence));
     const queues = live.value.queues.filter((queue) => queue.status === name);
     const webhooks = live.value.webhooks.conditions[name] ?? 0;
     return [
-      queues.length === 1 && message(link(['queue', queues[0].cluster, queues[0].name]), `Queue "${queues[0].name}" ${singular}.`),
+      queues.length === 1 && message(link(['queue', queues[0].cluster, queues[0].name, tab]), `Queue "${queues[0].name}" ${singular}.`),
       queues.length > 1 && message(link(['queues'], { find: text }), `${pluralize(queues.length, 'queue')} ${plural}.`),
       webhooks > 0 &&
         message(link(['webhooks'], { condition: name }), `${pluralize(webhooks, 'webhook')} ${webhooks === 1 ? singular : plural}.`),

@@ -80,9 +80,10 @@ export function QueueSummary({ queue, stats, properties }) {
 /** A tab for each job state and for the settings, after `firstTabs`, whose content is `children`. */
 export function QueueTabs({ queue, tab, firstTabs = [], onChange, children }) {
   const { query } = useRoute();
-  const isByKey = queue.ordered === 'key';
-  const isPossible = { blocked: isByKey, unscanned: isByKey || Boolean(queue.filter) };
-  const states = JOB_STATES.filter(({ name, counter }) => counter && ((isPossible[name] ?? true) || queue[counter] > 0 || name === tab));
+  const isShownIfEmpty = { blocked: queue.ordered === 'key', unscanned: false };
+  const states = JOB_STATES.filter(
+    ({ name, counter }) => counter && ((isShownIfEmpty[name] ?? true) || queue[counter] > 0 || name === tab),
+  );
   const state = states.find(({ name }) => name === tab);
   const titleOf = ({ text, counter, tone }) => [
     text,

@@ -39,6 +39,7 @@ class AppearanceIT {
       new TreeMap<>(
           Map.ofEntries(
               Map.entry("", "rejects new events"),
+              Map.entry("cluster", "follows"),
               Map.entry("cluster/c1", "Events per second"),
               Map.entry("topics", "quakes"),
               Map.entry("topic/c1/quakes", "Older events"),
@@ -190,8 +191,8 @@ class AppearanceIT {
     var completely = new IsInViewportOptions().setRatio(0.99);
     assertThat(console.button("Discard").first()).isInViewport(completely);
     assertThat(console.link("API")).isInViewport(completely);
-    assertThat(console.link("API").boundingBox().y)
-        .isEqualTo(console.link("Overview").boundingBox().y);
+    List<Locator> links = console.page().locator("header nav a").all();
+    assertThat(links.stream().map(link -> link.boundingBox().y).distinct()).as("rows").hasSize(2);
     console.page().setViewportSize(1400, 900);
   }
 
