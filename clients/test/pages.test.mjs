@@ -13,7 +13,7 @@ const blocks = new Map(
     .filter(([, language, code]) => !['', 'json', 'text'].includes(language) || code.startsWith('# '))
     .map(([, , code]) => [code.split(/\s/)[1], code]),
 );
-blocks.set('worker.mjs', readFileSync('README.md', 'utf8').match(/^```js\n(.*?)^```/ms)[1]);
+for (const [, code] of readFileSync('README.md', 'utf8').matchAll(/^```js\n(.*?)^```/gms)) blocks.set(code.split(/\s/)[1], code);
 const untested = new Set(blocks.keys());
 const timeout = 300_000;
 
@@ -151,6 +151,14 @@ test('the pages', async (suite) => {
     writeFileSync('charge.sh', 'true');
     assert.match(await run(t, ['sh', '-e', extract('redrive.sh', server)], env), /"reason":"exit code 1".*\n.*"reason":"exit code 65"/);
     await until(async () => (await accepted('billing')) === 3);
+  });
+
+  await it("the README's producer sends its events in one request", async (t) => {
+    await server.request('/topic', { name: 'numbers' });
+    const proxy = await startProxy(t, server.url);
+    await run(t, ['node', extract('producer.mjs', proxy)]);
+    assert.deepEqual((await server.events('numbers')).map((event) => event.value).sort(), [1, 2, 3]);
+    assert.equal(proxy.requests.length, 1);
   });
 
   await it("the README's worker processes and accepts an order", async (t) => {

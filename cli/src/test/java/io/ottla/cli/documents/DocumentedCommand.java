@@ -103,6 +103,11 @@ public record DocumentedCommand(String location, String command, List<String> ex
     return command.contains("follow") || command.contains("text/event-stream");
   }
 
+  /** Returns whether the command reads a broker's files, which are updated after a commit. */
+  boolean readsDataFiles() {
+    return command.contains(" ottla-data/main/broker-");
+  }
+
   /**
    * Returns a pattern for the expected output that ignores column widths and values that vary
    * between runs.

@@ -1,6 +1,7 @@
 package io.ottla.cli.documents;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.ottla.testkit.HangTimeout;
 import java.io.BufferedReader;
@@ -98,7 +99,14 @@ public final class ShellSession implements AutoCloseable {
       }
       return;
     }
-    Result result = run(command);
+    if (documented.readsDataFiles()) {
+      await().untilAsserted(() -> verify(documented, description, run(command)));
+    } else {
+      verify(documented, description, run(command));
+    }
+  }
+
+  private static void verify(DocumentedCommand documented, String description, Result result) {
     if (documented.expectedOutput().isEmpty()) {
       assertThat(result.exitCode()).as(description + "\n" + result.output()).isZero();
       assertThat(result.output()).as(description).doesNotContain("\"code\":\"");
