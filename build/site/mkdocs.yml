@@ -1,0 +1,34 @@
+# The manual as a static site. qa/checks/site builds it.
+site_name: Ottla
+docs_dir: ../../docs
+site_dir: ../../target/site
+hooks: [hooks.py]
+strict: true
+
+validation:
+  links:
+    not_found: warn
+    anchors: warn
+    absolute_links: warn
+    unrecognized_links: warn
+  nav:
+    omitted_files: warn
+not_in_nav: |
+  /examples/
+  /docs/decisions/0*
+
+theme:
+  name: material
+  font: false # it would be loaded from another host
+  features: [content.code.copy, navigation.footer, navigation.sections, search.highlight]
+  palette:
+    - {media: '(prefers-color-scheme: light)', scheme: default, primary: white}
+    - {media: '(prefers-color-scheme: dark)', scheme: slate, primary: black}
+
+# These make a page look as it does on GitHub, and give its headings the same anchors.
+markdown_extensions:
+  - mdx_truly_sane_lists
+  - pymdownx.superfences
+  - toc:
+      permalink: true
+      slugify: !!python/object/apply:pymdownx.slugs.slugify {kwds: {case: lower}}
