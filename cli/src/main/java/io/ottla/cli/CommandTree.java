@@ -6,6 +6,7 @@ import io.ottla.cli.cluster.BrokerCommands;
 import io.ottla.cli.cluster.ClusterCommands;
 import io.ottla.cli.cluster.LimitCommands;
 import io.ottla.cli.consume.ConsumeCommand;
+import io.ottla.cli.dump.DumpCommand;
 import io.ottla.cli.group.GroupCommands;
 import io.ottla.cli.manifest.ApplyCommand;
 import io.ottla.cli.manifest.ExportCommand;
@@ -40,7 +41,7 @@ import picocli.CommandLine.Command;
  * reference picocli, and linking the first one would take a tenth of a command's run time.
  */
 final class CommandTree {
-  /** The top-level commands, in the order of the help. */
+  /** The top-level commands. {@link CommandsByTask} arranges them in the help. */
   private static final Map<String, Class<?>> COMMANDS = new LinkedHashMap<>();
 
   static {
@@ -48,6 +49,7 @@ final class CommandTree {
     COMMANDS.put("topic", TopicCommands.class);
     COMMANDS.put("produce", ProduceCommand.class);
     COMMANDS.put("consume", ConsumeCommand.class);
+    COMMANDS.put("dump", DumpCommand.class);
     COMMANDS.put("offset", OffsetCommands.class);
     COMMANDS.put("group", GroupCommands.class);
     COMMANDS.put("transaction", TransactionCommands.class);
@@ -100,6 +102,7 @@ final class CommandTree {
     boolean isRootHelp = firstArgument.equals("--help") || firstArgument.equals("-h");
     if (isRootHelp) {
       ExternalCommands.addTo(root);
+      CommandsByTask.install(root);
     }
     for (String name :
         COMMANDS.containsKey(firstArgument) ? Set.of(firstArgument) : COMMANDS.keySet()) {

@@ -2188,7 +2188,7 @@ paths:
           schema: {type: string}
         - name: all
           in: query
-          description: Whether to include the private groups of inactive consumers
+          description: Whether to include the private groups of inactive consumers that have never committed
           schema: {type: boolean, default: false}
         - $ref: '#/components/parameters/View'
       responses:
@@ -5745,9 +5745,7 @@ components:
         - durability
         - log_directory
         - partitions
-        - retention_policies
         - retention_hours
-        - retention_ms
         - brokers
         - kafka
         - created_at
@@ -5774,9 +5772,7 @@ components:
             has_error: {type: boolean, description: Whether `GET /backup` reports an error for this cluster}
         log_directory: {type: string}
         partitions: {description: The default partition count for new topics, type: integer}
-        retention_policies: {description: Alias of `retention_hours`, type: number}
         retention_hours: {description: 'The default retention time for topics, in hours; -1 means unlimited', type: number}
-        retention_ms: {description: The retention time in milliseconds; -1 means unlimited, type: integer, format: int64}
         brokers: {type: array, items: {$ref: '#/components/schemas/Broker'}}
         kafka:
           description: |
@@ -6123,9 +6119,7 @@ components:
         - cluster
         - internal
         - num_partitions
-        - retention_policies
         - retention_hours
-        - retention_ms
         - retention_bytes
         - segment_bytes
         - compression
@@ -6144,9 +6138,7 @@ components:
         internal: {description: Whether this is an internal topic, type: boolean}
         queues: {description: 'The queues and webhooks that consume the topic, if the caller may describe them', type: array, items: {type: string}}
         num_partitions: {type: integer}
-        retention_policies: {description: Alias of `retention_hours`, type: number}
         retention_hours: {description: The retention time; -1 means unlimited, type: number}
-        retention_ms: {type: integer, format: int64}
         retention_bytes: {description: 'The retention size per partition, in bytes; -1 means unlimited', type: integer, format: int64}
         segment_bytes: {type: integer, format: int64}
         compression: {$ref: '#/components/schemas/Compression'}
@@ -6174,7 +6166,7 @@ components:
         - size_bytes
         - lag
         - cleanup_policy
-        - retention_ms
+        - retention_hours
         - published_per_second
         - read_per_second
       properties:
@@ -6196,7 +6188,7 @@ components:
           type: [integer, 'null']
           format: int64
         cleanup_policy: {type: string, enum: [delete, compact, 'compact,delete', none]}
-        retention_ms: {description: The retention time; -1 means unlimited, type: integer, format: int64}
+        retention_hours: {description: The retention time; -1 means unlimited, type: number}
         published_per_second: {description: Events per second over the last ten seconds; `null` if not measured, type: [number, 'null']}
         read_per_second: {description: Events per second over the last ten seconds; `null` if not measured, type: [number, 'null']}
 
@@ -6246,7 +6238,7 @@ components:
           type: object
           properties: {transactional_id: {type: string}, since: {type: string, format: date-time}}
         replica_details:
-          description: Returned only when describing a topic
+          description: Returned only by `GET /topic/{name}`
           type: array
           items:
             type: object
@@ -6261,7 +6253,7 @@ components:
               remote_bytes: {description: The part that has been offloaded to the bucket, type: integer, format: int64}
 
     NewEvent:
-      description: An event to publish. Without a value, it is a tombstone, which deletes its key from a compacted topic.
+      description: An event to publish. Its value may be omitted, except in a compacted topic, where an explicit `null` deletes the key.
       type: object
       additionalProperties: false
       properties:
