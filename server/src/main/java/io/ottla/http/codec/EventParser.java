@@ -23,6 +23,9 @@ import tools.jackson.core.JsonToken;
 /**
  * Builds an event field by field from a streaming JSON parser. Can be reused for consecutive
  * events. Not thread-safe.
+ *
+ * <p>A field is <em>set</em> unless it is null or an empty collection of headers. Only fields that
+ * are set conflict with others, because generated clients also send their unset ones.
  */
 final class EventParser {
   private static final int MAX_HEADERS_PER_BODY = 100_000;
@@ -70,12 +73,14 @@ final class EventParser {
   private final int toBytes;
   private int seenFields;
   private @Nullable String firstField;
+  private @Nullable String firstSetField;
   private @Nullable Integer partition;
   private @Nullable ByteBuffer key;
   private @Nullable ByteBuffer value;
   private List<Header> headers = List.of();
   private long timestampMs = Event.NO_TIMESTAMP;
   private @Nullable String id;
+  private boolean isDelayed;
   private long delayMs;
   private long dueMs = DueTime.NONE;
   private int schemaId = Event.NO_SCHEMA;
@@ -98,7 +103,9 @@ final class EventParser {
   void reset() {
     seenFields = 0;
     firstField = null;
+    firstSetField = null;
     id = null;
+    isDelayed = false;
     delayMs = 0;
     schemaId = Event.NO_SCHEMA;
     dueMs = DueTime.NONE;
@@ -123,52 +130,66 @@ final class EventParser {
     return firstField;
   }
 
+  /** Returns the name of the first field that is set, if any. */
+  @Nullable String firstSetField() {
+    return firstSetField;
+  }
+
   /**
    * Reads the field whose name is the current token. Leaves the parser at the last token of its
    * value.
    */
   void readField(String name) throws InvalidJsonException {
+    readContent(name);
+    boolean hasNoHeaders =
+        headers.isEmpty() && (name.equals("headers") || name.equals("header_list"));
+    if (firstSetField == null && parser.currentToken() != JsonToken.VALUE_NULL && !hasNoHeaders) {
+      firstSetField = name;
+    }
+  }
+
+  private void readContent(String name) throws InvalidJsonException {
     switch (name) {
       case "id" -> readId(name);
       case "schema_id" -> readSchemaId(name);
       case "delay_ms" -> readDelay(name);
       case "due_at_ms" -> readDueTime(name);
       case "key" -> {
-        markSeen(KEY, KEY_BASE64, name);
-        key = readKey(name);
+        markSeen(KEY, name);
+        key = either(key, readKey(name), name);
       }
       case "key_base64" -> {
-        markSeen(KEY_BASE64, KEY, name);
-        key = readBase64(name);
+        markSeen(KEY_BASE64, name);
+        key = either(key, readBase64(name), name);
       }
       case "value" -> {
-        markSeen(VALUE, VALUE_BASE64 | VALUE_TEXT, name);
-        value = readValue();
+        markSeen(VALUE, name);
+        value = either(value, readValue(), name);
       }
       case "value_base64" -> {
-        markSeen(VALUE_BASE64, VALUE | VALUE_TEXT, name);
-        value = readBase64(name);
+        markSeen(VALUE_BASE64, name);
+        value = either(value, readBase64(name), name);
       }
       case "value_text" -> {
-        markSeen(VALUE_TEXT, VALUE | VALUE_BASE64, name);
-        value = readText(name);
+        markSeen(VALUE_TEXT, name);
+        value = either(value, readText(name), name);
       }
       case "headers" -> {
-        markSeen(HEADERS, HEADER_LIST, name);
+        markSeen(HEADERS, name);
         readHeaders(name);
       }
       case "header_list" -> {
-        markSeen(HEADER_LIST, HEADERS, name);
+        markSeen(HEADER_LIST, name);
         readHeaderList(name);
       }
       case "timestamp" -> {
-        markSeen(TIMESTAMP, 0, name);
+        markSeen(TIMESTAMP, name);
         if (parser.nextToken() != JsonToken.VALUE_NULL) {
           timestampMs = readInteger(parser, name, 0, Long.MAX_VALUE);
         }
       }
       case "partition" -> {
-        markSeen(PARTITION, 0, name);
+        markSeen(PARTITION, name);
         if (parser.nextToken() != JsonToken.VALUE_NULL) {
           partition = (int) readInteger(parser, name, 0, Fields.MAX_PARTITION);
         }
@@ -185,22 +206,24 @@ final class EventParser {
   }
 
   private void readSchemaId(String name) throws InvalidJsonException {
-    markSeen(SCHEMA_ID, 0, name);
+    markSeen(SCHEMA_ID, name);
     if (parser.nextToken() != JsonToken.VALUE_NULL) {
       schemaId = (int) readInteger(parser, name, 1, Integer.MAX_VALUE);
     }
   }
 
   private void readDelay(String name) throws InvalidJsonException {
-    markSeen(DELAY, DUE_AT, name);
+    markSeen(DELAY, name);
     if (parser.nextToken() != JsonToken.VALUE_NULL) {
+      markDelayed(name);
       delayMs = readInteger(parser, name, 0, Event.MAX_DELAY_MS);
     }
   }
 
   private void readDueTime(String name) throws InvalidJsonException {
-    markSeen(DUE_AT, DELAY, name);
+    markSeen(DUE_AT, name);
     if (parser.nextToken() != JsonToken.VALUE_NULL) {
+      markDelayed(name);
       dueMs = readInteger(parser, name, 0, Long.MAX_VALUE);
       if (DueTime.looksLikeSeconds(dueMs)) {
         throw InvalidJsonException.field(
@@ -210,7 +233,7 @@ final class EventParser {
   }
 
   private void readId(String name) throws InvalidJsonException {
-    markSeen(ID, 0, name);
+    markSeen(ID, name);
     ByteBuffer bytes = readText(name);
     if (bytes != null && (!bytes.hasRemaining() || bytes.remaining() > Event.MAX_ID_BYTES)) {
       throw InvalidJsonException.field(
@@ -230,19 +253,44 @@ final class EventParser {
     return token == JsonToken.VALUE_NULL ? null : ByteBuffer.wrap(utf8(name));
   }
 
-  private void markSeen(int fieldBit, int conflictingBits, String name)
-      throws InvalidJsonException {
+  private void markSeen(int fieldBit, String name) throws InvalidJsonException {
     if ((seenFields & fieldBit) != 0) {
       throw InvalidJsonException.duplicateField(name);
-    }
-    if ((seenFields & conflictingBits) != 0) {
-      throw InvalidJsonException.field(
-          name, "\"" + name + "\" cannot be combined with another encoding of the same field.");
     }
     if (firstField == null) {
       firstField = name;
     }
     seenFields |= fieldBit;
+  }
+
+  /** Returns the one of two encodings of a field that is set, or null if neither is. */
+  private static @Nullable ByteBuffer either(
+      @Nullable ByteBuffer earlier, @Nullable ByteBuffer later, String name)
+      throws InvalidJsonException {
+    if (earlier != null && later != null) {
+      throw conflict(name);
+    }
+    return later == null ? earlier : later;
+  }
+
+  private void setHeaders(List<Header> parsed, String name) throws InvalidJsonException {
+    if (headers.isEmpty()) {
+      headers = parsed;
+    } else if (!parsed.isEmpty()) {
+      throw conflict(name);
+    }
+  }
+
+  private void markDelayed(String name) throws InvalidJsonException {
+    if (isDelayed) {
+      throw conflict(name);
+    }
+    isDelayed = true;
+  }
+
+  private static InvalidJsonException conflict(String name) {
+    return InvalidJsonException.field(
+        name, "\"" + name + "\" cannot be combined with another encoding of the same field.");
   }
 
   private @Nullable ByteBuffer readKey(String name) throws InvalidJsonException {
@@ -329,7 +377,7 @@ final class EventParser {
       }
       addHeader(parsed, new Header(validateHeaderName(headerName, name), utf8(name)), name);
     }
-    headers = parsed;
+    setHeaders(parsed, name);
   }
 
   private void readHeaderList(String name) throws InvalidJsonException {
@@ -347,13 +395,13 @@ final class EventParser {
       }
       addHeader(parsed, readHeader(name), name);
     }
-    headers = parsed;
+    setHeaders(parsed, name);
   }
 
   private Header readHeader(String name) throws InvalidJsonException {
     String headerName = null;
     byte[] content = null;
-    boolean hasContent = false;
+    String contentField = null;
     while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
       String field = parser.currentName();
       JsonToken token = parser.nextToken();
@@ -366,12 +414,15 @@ final class EventParser {
           headerName = validateHeaderName(parser.getString(), name);
         }
         case "value", "value_base64" -> {
-          if (hasContent) {
+          boolean isSet = token != JsonToken.VALUE_NULL;
+          if (field.equals(contentField) || (isSet && content != null)) {
             throw InvalidJsonException.field(
                 name, "A header must have exactly one \"value\" or \"value_base64\".");
           }
-          hasContent = true;
-          content = headerContent(token, field, name);
+          contentField = field;
+          if (isSet) {
+            content = headerContent(token, field, name);
+          }
         }
         default ->
             throw InvalidJsonException.field(
@@ -381,18 +432,15 @@ final class EventParser {
                     + "\" in a header of \"header_list\".");
       }
     }
-    if (headerName == null || !hasContent) {
+    if (headerName == null || contentField == null) {
       throw InvalidJsonException.field(
           name, "A header needs a \"name\" and a \"value\" or \"value_base64\".");
     }
     return new Header(headerName, content);
   }
 
-  private byte @Nullable [] headerContent(JsonToken token, String field, String name)
+  private byte[] headerContent(JsonToken token, String field, String name)
       throws InvalidJsonException {
-    if (token == JsonToken.VALUE_NULL) {
-      return null;
-    }
     if (field.equals("value_base64")) {
       return decodeBase64(token, name);
     }

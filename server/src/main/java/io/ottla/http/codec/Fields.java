@@ -134,6 +134,11 @@ public final class Fields {
     return values.containsKey(name);
   }
 
+  /** Like {@link #has}, but false for an empty list, which some clients send for an unset one. */
+  public boolean hasNonEmpty(String name) {
+    return has(name) && !List.of().equals(values.get(name));
+  }
+
   /** Returns a required string field. */
   public String requiredText(String name) throws InvalidJsonException {
     Optional<String> text = text(name);

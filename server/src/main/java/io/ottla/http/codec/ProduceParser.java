@@ -64,7 +64,12 @@ final class ProduceParser {
     try (JsonParser parser = Json.parser(body, fromBytes, toBytes)) {
       EventParser topLevelEvent = new EventParser(FIELDS, parser, body, fromBytes, toBytes);
       readDocument(parser, topLevelEvent);
-      fields.firstTopLevelEventField = topLevelEvent.firstField();
+      String setField = topLevelEvent.firstSetField();
+      if (setField != null && fields.events != null && fields.events.isEmpty()) {
+        fields.events = null;
+      }
+      fields.firstTopLevelEventField =
+          fields.events == null ? topLevelEvent.firstField() : setField;
       fields.singleEvent = topLevelEvent.build();
       return fields;
     }
@@ -104,7 +109,10 @@ final class ProduceParser {
   }
 
   private void readEvents(JsonParser parser) throws InvalidJsonException {
-    if (parser.nextToken() != JsonToken.START_ARRAY) {
+    if (parser.nextToken() == JsonToken.VALUE_NULL) {
+      return;
+    }
+    if (parser.currentToken() != JsonToken.START_ARRAY) {
       throw InvalidJsonException.field(EVENTS, "\"events\" must be a list of objects.");
     }
     fields.events = new ArrayList<>();

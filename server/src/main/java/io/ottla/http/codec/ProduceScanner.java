@@ -100,6 +100,8 @@ final class ProduceScanner {
     supported &= position == to;
     if (fields.events == null) {
       fields.singleEvent = buildEvent();
+    } else {
+      supported &= fields.firstTopLevelEventField == null;
     }
   }
 

@@ -167,7 +167,7 @@ public final class ConsumerRoutes {
     Fields fields = request.fields(Set.of("offsets", "to"));
     long consumerId = consumerId(request);
     Optional<StartFrom> to = fields.startFrom("to");
-    if (to.isPresent() == fields.has("offsets")) {
+    if (to.isPresent() ? fields.hasNonEmpty("offsets") : !fields.has("offsets")) {
       throw InvalidJsonException.field("to", "Exactly one of \"to\" and \"offsets\" is required.");
     }
     SeekRequest seekRequest =

@@ -101,16 +101,16 @@ public final class OffsetRoutes {
   static CommitRequest.ByConsumer parseCommit(Fields fields, long consumerId)
       throws InvalidJsonException {
     Optional<String> cursor = fields.text("cursor");
-    if (!fields.has("offsets")) {
-      return cursor.isPresent()
-          ? new CommitRequest.UpToCursor(consumerId, cursor.get())
-          : new CommitRequest.Position(consumerId);
-    }
     if (cursor.isPresent()) {
-      throw InvalidJsonException.field(
-          "offsets", "\"offsets\" cannot be combined with \"cursor\".");
+      if (fields.hasNonEmpty("offsets")) {
+        throw fields.invalid("offsets", "cannot be combined with \"cursor\"");
+      }
+      return new CommitRequest.UpToCursor(consumerId, cursor.get());
     }
-    return new CommitRequest.Offsets(consumerId, parseOffsets(fields, OFFSET_FIELDS));
+    // An empty list is rejected here: treating it as omitted would commit all delivered events.
+    return fields.has("offsets")
+        ? new CommitRequest.Offsets(consumerId, parseOffsets(fields, OFFSET_FIELDS))
+        : new CommitRequest.Position(consumerId);
   }
 
   private static CommitRequest parseReset(Fields fields) throws InvalidJsonException {
@@ -124,7 +124,7 @@ public final class OffsetRoutes {
     }
     Optional<StartFrom> to = fields.startFrom("to");
     List<PartitionOffset> offsets =
-        fields.has("offsets") ? parseOffsets(fields, OFFSET_FIELDS) : List.of();
+        fields.hasNonEmpty("offsets") ? parseOffsets(fields, OFFSET_FIELDS) : List.of();
     if (to.isPresent() == !offsets.isEmpty()) {
       throw InvalidJsonException.field("to", "Exactly one of \"to\" and \"offsets\" is required.");
     }

@@ -161,8 +161,8 @@ public final class TransactionRoutes {
     Permissions permissions = request.permissions();
     PublishAndCommit service = services.publishAndCommit(permissions, request.memory().request());
     boolean commitsOffsets =
-        fields.has("consumer_id") || fields.has("cursor") || fields.has("offsets");
-    if (fields.has("queue") || fields.has("accept")) {
+        fields.has("consumer_id") || fields.has("cursor") || fields.hasNonEmpty("offsets");
+    if (fields.has("queue") || fields.hasNonEmpty("accept")) {
       if (commitsOffsets) {
         throw fields.invalid("accept", "cannot be combined with an offset commit");
       }

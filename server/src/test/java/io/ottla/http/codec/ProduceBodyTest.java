@@ -15,6 +15,7 @@ import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.service.produce.ProducerSequence;
+import io.ottla.storage.record.Header;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Optional;
@@ -41,6 +42,30 @@ class ProduceBodyTest {
     assertThat(event.headers()).isEmpty();
     assertThat(event.partition()).isNull();
     assertThat(event.timestampMs()).isEqualTo(Event.NO_TIMESTAMP);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "#,'header_list':[],'events':[]",
+        "'header_list':[],'events':null,#",
+        "#,'key_base64':null,'value_text':null,'value_base64':null,'header_list':null",
+        "'key_base64':null,'value_text':null,'value_base64':null,'header_list':null,#",
+        "#,'delay_ms':0,'due_at_ms':null",
+        "'key':null,'value':null,'headers':{},'header_list':[],'events':[{#,'header_list':[]}]",
+        "'events':[{'key':'k','value':7,'header_list':[{'name':'h','value':'x'}],'headers':{}}]",
+        "'events':[{'key':'k','value':7,'header_list':[{'name':'h','value':'x','value_base64':null}]}]",
+        "'events':[{'key':'k','value':7,'header_list':[{'name':'h','value':null,'value_base64':'eA=='}]}]"
+      })
+  void unsetFieldsDoNotAffectAnEvent(String fields) throws InvalidJsonException {
+    String body = "{'topic':'t'," + fields.replace("#", "'key':'k','value':7,'headers':{'h':'x'}");
+
+    Event event = read(body.replace('\'', '"') + "}").request().events().getFirst();
+
+    assertThat(text(event.key())).isEqualTo("k");
+    assertThat(text(event.value())).isEqualTo("7");
+    assertThat(event.headers()).map(Header::name).containsExactly("h");
+    assertThat(event.headers().getFirst().value()).asString(UTF_8).isEqualTo("x");
   }
 
   @Test
@@ -192,7 +217,9 @@ class ProduceBodyTest {
         "header_list  | {\"topic\":\"a\",\"header_list\":[{\"name\":\"x\",\"value\":1}]}",
         "header_list  |"
             + " {\"topic\":\"a\",\"header_list\":[{\"name\":\"x\",\"value\":\"\",\"y\":1}]}",
-        "header_list  | {\"topic\":\"a\",\"headers\":{},\"header_list\":[]}",
+        "header_list  |"
+            + " {\"topic\":\"a\",\"headers\":{\"h\":\"1\"},\"header_list\":[{\"name\":\"h\",\"value\":null}]}",
+        "due_at_ms    | {\"topic\":\"a\",\"delay_ms\":0,\"due_at_ms\":0}",
         "timestamp    | {\"topic\":\"a\",\"timestamp\":-1}",
         "timestamp    | {\"topic\":\"a\",\"timestamp\":9300000000000000000}",
         "timestamp    | {\"topic\":\"a\",\"timestamp\":\"2026\"}",
@@ -212,7 +239,6 @@ class ProduceBodyTest {
         "colour       | {\"topic\":\"a\",\"colour\":1}",
         "events       | {\"topic\":\"a\",\"events\":[]}",
         "events       | {\"topic\":\"a\",\"events\":{}}",
-        "events       | {\"topic\":\"a\",\"events\":null}",
         "events       | {\"topic\":\"a\",\"events\":[{}],\"events\":[{}]}",
         "value        | {\"topic\":\"a\",\"events\":[{}],\"value\":1}",
         "key          | {\"topic\":\"a\",\"key\":\"k\",\"events\":[{}]}"
