@@ -231,8 +231,10 @@ final class SchemaValues {
     return strings;
   }
 
+  /** Returns the declared types, and those that the document hides from generators. */
   private static Set<String> types(JsonNode schema) {
     Set<String> types = new TreeSet<>();
+    schema.path("x-also-accepts").forEach(type -> types.add(type.asString()));
     JsonNode type = schema.path("type");
     if (type instanceof ArrayNode typeArray) {
       typeArray.forEach(element -> types.add(element.asString()));

@@ -12,8 +12,8 @@ info:
     3. `GET /events?topic=liked&partition=2` reads it.
 
     **Request fields** may be sent in the query string or in a JSON body, but not in both. This document shows the typical location. Unknown
-    fields, duplicate fields and values of the wrong type are rejected. A `null` field is treated as omitted. Integers have at most 18
-    digits.
+    fields, duplicate fields and values of the wrong type are rejected. A `null` field is treated as omitted. So is an empty list or
+    map that would conflict with another field. Integers have at most 18 digits.
 
     **Bodies** are UTF-8. `Content-Encoding` may be `gzip`, `deflate` or `zstd`. A body without a `Content-Type` is parsed as JSON. Later
     versions may add response fields, so clients should ignore unknown ones. Large responses are compressed if `Accept-Encoding` includes
@@ -606,6 +606,7 @@ paths:
         default: {$ref: '#/components/responses/GenericError'}
     post:
       operationId: restoreBackup
+      x-group-parameters: true
       tags: [Operating]
       summary: Restore a cluster or topics
       description: |
@@ -738,10 +739,9 @@ paths:
               additionalProperties: false
               properties:
                 mode:
-                  description: '`clean` transfers leadership to other brokers first. `crash` simulates a machine failure.'
+                  description: '`clean` transfers leadership to other brokers first. `crash` simulates a machine failure. Default: `clean`.'
                   type: string
                   enum: [clean, crash]
-                  default: clean
             example: {mode: clean}
       responses:
         '200':
@@ -1248,13 +1248,14 @@ paths:
   /events:
     post:
       operationId: publish
+      x-group-parameters: true
       tags: [Publishing]
       summary: Publish events
       description: |
         `201` means that a majority of the replicas has fsynced the events. `Content-Type` selects the body format:
 
         - `application/json`: an object with `topic` and either the fields of one event or a list of `events`. The body may also be an array
-          of events, with `topic` in the query. An array is committed in chunks, and the response is `PublishedPartitions`. `text/plain`,
+          of events, with `topic` in the query. An array is committed in chunks, and the response has `partitions`. `text/plain`,
           the default of `fetch`, is treated as JSON.
         - `application/x-ndjson`: any number of events, one per line. They are committed as they arrive. `topic` is in the query.
         - `application/octet-stream`: the value of one event. `topic`, `key`, `partition` and `timestamp` are in the query. Request headers
@@ -1372,9 +1373,7 @@ paths:
             example: plain text
       responses:
         '201':
-          description: |
-            All events are committed. The response is `PublishedEvent` for one event, `PublishedEvents` for a list of `events`, and
-            `PublishedPartitions` for NDJSON, arrays and `results=partitions`.
+          description: All events are committed
           content:
             application/json:
               schema: {$ref: '#/components/schemas/PublishResponse'}
@@ -1472,6 +1471,7 @@ paths:
         default: {$ref: '#/components/responses/GenericError'}
     get:
       operationId: read
+      x-group-parameters: true
       tags: [Reading]
       summary: Read events
       description: |
@@ -1520,10 +1520,7 @@ paths:
         - name: partition
           in: query
           description: Reads this partition without a consumer, or every partition if it is `all`
-          schema:
-            anyOf:
-              - {type: integer, minimum: 0, maximum: 1000000}
-              - {type: string, enum: [all]}
+          schema: {type: string, pattern: '^([0-9]{1,7}|all)$', examples: ['0', all]}
         - name: offset
           in: query
           description: 'With `partition`: the offset of the first event'
@@ -1726,6 +1723,7 @@ paths:
   /search:
     get:
       operationId: search
+      x-group-parameters: true
       tags: [Reading]
       summary: Search events
       description: |
@@ -1901,7 +1899,7 @@ paths:
           description: The consumer
           content:
             application/json:
-              schema: {$ref: '#/components/schemas/Consumer'}
+              schema: {$ref: '#/components/schemas/ConsumerDescription'}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -1971,7 +1969,7 @@ paths:
               properties:
                 to: {description: The new position in all partitions of the consumer, $ref: '#/components/schemas/StartFrom'}
                 offsets:
-                  type: array
+                  type: [array, 'null']
                   minItems: 1
                   items:
                     type: object
@@ -2432,8 +2430,8 @@ paths:
                     `compatibility`, `metadata`, `id` and `version`.
                   type: string
                 cluster: {description: Required if there are several clusters, type: string}
-                dry_run: {description: 'Only validate, and return the changes, including those that can delete data', type: boolean, default: false}
-                allow_data_loss: {description: 'Allow changes that can delete data, such as a lower retention', type: boolean, default: false}
+                dry_run: {description: 'Only validate, and return the changes, including those that can delete data. Default: `false`.', type: boolean}
+                allow_data_loss: {description: 'Allow changes that can delete data, such as a lower retention. Default: `false`.', type: boolean}
             example: {yaml: 'topics: [{name: shipments, partitions: 6}]', dry_run: true}
       responses:
         '200':
@@ -2450,8 +2448,8 @@ paths:
                       type: object
                       required: [action, kind, name, fields]
                       properties:
-                        action: {enum: [create, update]}
-                        kind: {enum: [schema, topic, queue, webhook, incoming_webhook]}
+                        action: {type: string, enum: [create, update]}
+                        kind: {type: string, enum: [schema, topic, queue, webhook, incoming_webhook]}
                         name: {type: string}
                         fields:
                           type: array
@@ -3141,6 +3139,7 @@ paths:
         default: {$ref: '#/components/responses/GenericError'}
     get:
       operationId: listWebhooks
+      x-group-parameters: true
       tags: [Webhooks]
       summary: List the webhooks
       parameters:
@@ -3252,6 +3251,7 @@ paths:
       - $ref: '#/components/parameters/Cluster'
     get:
       operationId: listWebhookAttempts
+      x-group-parameters: true
       tags: [Webhooks]
       summary: Search the attempt log
       description: The log is replicated and bounded, so an old attempt may have been evicted.
@@ -4509,9 +4509,8 @@ paths:
               additionalProperties: false
               properties:
                 lost:
-                  description: Rebuild the brokers of an unreachable node from the other replicas now
+                  description: 'Rebuild the brokers of an unreachable node from the other replicas now. Default: `false`.'
                   type: boolean
-                  default: false
             example: {lost: false}
       responses:
         '200':
@@ -4637,10 +4636,10 @@ paths:
               additionalProperties: false
               properties:
                 lost:
-                  type: array
+                  type: [array, 'null']
                   items: {type: integer, minimum: 1, maximum: 999999999}
                   description: The ids of all unreachable nodes, which must be stopped. Optional for a dry run.
-                execute: {type: boolean, default: false, description: Whether to carry out the plan instead of only returning it}
+                execute: {type: boolean, description: 'Whether to carry out the plan instead of only returning it. Default: `false`.'}
             example: {lost: [2, 3], execute: true}
       responses:
         '200':
@@ -5538,7 +5537,7 @@ components:
         appended:
           description: |
             Present for every failed publish. `false`: this request appends nothing. `"unknown"`: events may have been appended.
-          enum: [false, unknown]
+          $ref: '#/components/schemas/Appended'
         error_code: {description: Confluent's code for an error of the schema registry, type: integer}
         message: {description: 'A copy of `detail`, for clients of the schema registry', type: string}
         field: {description: The field that caused the error, type: string}
@@ -5563,6 +5562,9 @@ components:
           type: object
           additionalProperties: {$ref: '#/components/schemas/OffsetRange'}
 
+    Appended:
+      oneOf: [{type: boolean, const: false}, {type: string, enum: [unknown]}]
+
     ClusterName: {type: string, pattern: '^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$'}
     TopicName:
       description: Must not be `.` or `..`. `__consumer_offsets` is read-only, and the names of Kafka's other internal topics are reserved.
@@ -5571,13 +5573,14 @@ components:
     Label: {type: string, minLength: 1, maxLength: 249}
     StartFrom:
       description: '`earliest`, `latest`, milliseconds since the Unix epoch, a date, or a time with a zone such as `2026-01-31T12:00:00Z`'
-      type: [string, integer]
+      type: string
+      x-also-accepts: [integer]
       pattern: '^(earliest|latest|[0-9]{1,18}|[0-9]{4}-[0-9]{2}-[0-9]{2}([Tt ][0-9:.,]+([Zz]|[+ -][0-9:]{2,5}))?)$'
       examples: [earliest, latest, '1797613193783', '2026-01-31', '2026-01-31T12:00:00Z']
 
     Time:
       description: Milliseconds since the Unix epoch, a date, or a time with a zone such as `2026-01-31T12:00:00Z`
-      type: [string, integer]
+      type: string
       pattern: '^([0-9]{1,18}|[0-9]{4}-[0-9]{2}-[0-9]{2}([Tt ][0-9:.,]+([Zz]|[+ -][0-9:]{2,5}))?)$'
       examples: ['1797613193783', '2026-01-31', '2026-01-31T12:00:00Z']
 
@@ -5591,23 +5594,20 @@ components:
           description: |
             With three or more brokers, each partition has three replicas and tolerates the loss of one broker. A single node supports up to
             9 brokers. In a multi-node deployment, the number must be a multiple of three, and limits how many nodes the cluster can use.
-            With more than three nodes, the default is two brokers per node.
+            Default: 3, or two brokers per node with more than three nodes.
           type: integer
           minimum: 1
           maximum: 99
-          default: 3
         partitions:
-          description: The default partition count for new topics
+          description: 'The default partition count for new topics. Default: 3.'
           type: integer
           minimum: 1
           maximum: 1000
-          default: 3
         retention_policies:
-          description: The default retention time for new topics, in hours. Fractions are allowed; -1 means unlimited.
+          description: 'The default retention time for new topics, in hours. Fractions are allowed; -1 means unlimited. Default: 168.'
           type: number
           minimum: -1
           maximum: 1000000
-          default: 168
         retention_hours: {description: Alias of `retention_policies`, type: number, minimum: -1, maximum: 1000000}
         retention_ms:
           description: The retention time in milliseconds; -1 means unlimited
@@ -5631,9 +5631,8 @@ components:
           minimum: 1
           maximum: 99
         allow_shorter_id_window:
-          description: Split even if the remaining memory per data group may not hold the current event ids and idempotency keys.
+          description: 'Split even if the remaining memory per data group may not hold the current event ids and idempotency keys. Default: `false`.'
           type: boolean
-          default: false
         kafka_port: {$ref: '#/components/schemas/KafkaPort'}
 
     KafkaPort:
@@ -5806,7 +5805,7 @@ components:
                   properties:
                     cluster: {type: string}
                     id: {type: integer}
-                    size_bytes: {type: integer}
+                    size_bytes: {type: integer, format: int64}
                     in_sync: {description: Whether the broker is running and all its replicas are in sync, type: boolean}
               unused:
                 description: Why the node will have no brokers unless an operator acts; otherwise `null`
@@ -5939,34 +5938,30 @@ components:
           minimum: -1
           maximum: 3600000000000
         retention_bytes:
-          description: The retention size per partition, in bytes; -1 means unlimited
+          description: 'The retention size per partition, in bytes. Default: -1, which means unlimited.'
           type: integer
           format: int64
           minimum: -1
-          default: -1
         segment_bytes:
-          description: The size in bytes at which a new segment file is started
+          description: 'The size in bytes at which a new segment file is started. Default: 134217728.'
           type: integer
           minimum: 1024
           maximum: 1073741824
-          default: 134217728
-        compression: {$ref: '#/components/schemas/Compression', default: gzip}
+        compression: {description: 'Default: `gzip`', $ref: '#/components/schemas/Compression'}
         cleanup_policy:
           description: |
             `delete` removes events that exceed the retention time or size. `compact` retains the latest event of each key. `compact,delete`
-            does both, and `none` retains all events.
+            does both, and `none` retains all events. Default: `delete`.
           type: string
           enum: [delete, compact, 'compact,delete', 'delete,compact', none]
-          default: delete
         max_record_bytes:
           description: |
             Maximum combined size of an event's key, value and headers, in bytes. It is the setting `max.message.bytes`, which limits
-            each compressed batch of a Kafka client.
+            each compressed batch of a Kafka client. Default: 1048576.
           type: integer
           minimum: 1
           maximum: 3145728
-          default: 1048576
-        timestamp_type: {$ref: '#/components/schemas/TimestampType', default: create_time}
+        timestamp_type: {$ref: '#/components/schemas/TimestampType'}
         schema_validation: {$ref: '#/components/schemas/SchemaValidation'}
         replication_factor: {$ref: '#/components/schemas/DeclaredReplicationFactor'}
         configs: {$ref: '#/components/schemas/TopicConfigChanges'}
@@ -6039,11 +6034,13 @@ components:
       description: |
         Topic settings under their Kafka names, such as `segment.ms` or `max.compaction.lag.ms`. `null` restores a default, and omitted
         settings are unchanged. If the request also has a field for the same setting, such as `retention_ms`, the values must agree.
-      type: object
-      additionalProperties: {type: [string, number, boolean, 'null']}
+      type: [object, 'null']
+      additionalProperties: {type: [string, 'null'], x-also-accepts: [number, boolean]}
 
     TimestampType:
-      description: "`create_time` keeps the producer's `timestamp`. `log_append_time` replaces it with the time of the append."
+      description: |
+        `create_time` keeps the producer's `timestamp`. `log_append_time` replaces it with the time of the append. A new topic has
+        `create_time`.
       type: string
       enum: [create_time, log_append_time]
 
@@ -6204,10 +6201,10 @@ components:
         value_text: {description: 'Alternative to `value`: non-JSON text', type: string}
         value_base64: {description: 'Alternative to `value`: Base64-encoded bytes', type: string, contentEncoding: base64}
         schema_id: {$ref: '#/components/schemas/EncodingSchemaId'}
-        headers: {type: object, additionalProperties: {type: string}}
+        headers: {type: [object, 'null'], additionalProperties: {type: string}}
         header_list:
           description: Alternative to `headers` that supports duplicate names and binary values
-          type: array
+          type: [array, 'null']
           items: {$ref: '#/components/schemas/Header'}
         timestamp:
           description: 'Milliseconds since the Unix epoch. Default: the time of the request.'
@@ -6237,11 +6234,10 @@ components:
         topic: {description: Required unless it is in the query, $ref: '#/components/schemas/TopicName'}
         cluster: {description: Optional if only one cluster has the topic, type: string}
         timeout_ms:
-          description: 'Maximum time to wait for the commit, in milliseconds'
+          description: 'Maximum time to wait for the commit, in milliseconds. Default: 10000.'
           type: integer
           minimum: 1
           maximum: 60000
-          default: 10000
         producer_id: {description: The id of a registered producer. Requires `sequence`., type: integer, format: int64, minimum: 1}
         sequence:
           description: The sequence number of this request. A retry reuses it.
@@ -6252,7 +6248,7 @@ components:
           description: 'With `events`: whether results are reported per event or per partition. Default: `events`.'
           type: string
           enum: [events, partitions]
-        events: {type: array, minItems: 1, maxItems: 100000, items: {$ref: '#/components/schemas/NewEvent'}}
+        events: {type: [array, 'null'], minItems: 1, maxItems: 100000, items: {$ref: '#/components/schemas/NewEvent'}}
         id: {$ref: '#/components/schemas/EventId'}
         key: {description: 'Events with the same key go to the same partition, which preserves their order', type: string}
         key_base64: {description: 'Alternative to `key`: Base64-encoded bytes', type: string, contentEncoding: base64}
@@ -6260,10 +6256,10 @@ components:
         value_text: {description: 'Alternative to `value`: non-JSON text', type: string}
         value_base64: {description: 'Alternative to `value`: Base64-encoded bytes', type: string, contentEncoding: base64}
         schema_id: {$ref: '#/components/schemas/EncodingSchemaId'}
-        headers: {type: object, additionalProperties: {type: string}}
+        headers: {type: [object, 'null'], additionalProperties: {type: string}}
         header_list:
           description: Alternative to `headers` that supports duplicate names and binary values
-          type: array
+          type: [array, 'null']
           items: {$ref: '#/components/schemas/Header'}
         timestamp:
           description: 'Milliseconds since the Unix epoch. Default: the time of the request.'
@@ -6295,29 +6291,20 @@ components:
         value_base64: {description: 'Alternative to `value`: Base64-encoded bytes', type: string, contentEncoding: base64}
 
     PublishResponse:
-      anyOf:
-        - {$ref: '#/components/schemas/PublishedEvent'}
-        - {$ref: '#/components/schemas/PublishedEvents'}
-        - {$ref: '#/components/schemas/PublishedPartitions'}
-
-    PublishedEvent:
+      description: Has `offset` for one event, `events` for a list of `events`, and `partitions` for NDJSON, arrays and `results=partitions`.
       type: object
-      required: [topic, partition, offset, timestamp, committed]
-      properties:
-        topic: {type: string}
-        partition: {type: integer}
-        offset: {type: integer, format: int64}
-        timestamp: {type: integer, format: int64}
-        committed: {type: boolean}
-        repeated: {$ref: '#/components/schemas/Repeated'}
-        id_window_ms: {$ref: '#/components/schemas/IdWindow'}
-
-    PublishedEvents:
-      type: object
-      required: [topic, committed, events]
+      required: [topic, committed]
+      minProperties: 3
+      dependentRequired: {offset: [partition, timestamp], partition: [offset], partitions: [count], count: [partitions]}
       properties:
         topic: {type: string}
         committed: {description: Whether all events are committed, type: boolean}
+        partition: {description: For one event, type: integer}
+        offset: {description: For one event, type: integer, format: int64}
+        timestamp: {description: For one event, type: integer, format: int64}
+        repeated:
+          description: 'For one event: present and `true` if its id shows it to be a duplicate. With `partitions`: the number of duplicates.'
+          oneOf: [{type: boolean}, {type: integer, format: int64}]
         id_window_ms: {$ref: '#/components/schemas/IdWindow'}
         events:
           description: One result per event, in request order
@@ -6327,18 +6314,9 @@ components:
             properties:
               partition: {type: integer}
               offset: {type: integer, format: int64}
-              repeated: {$ref: '#/components/schemas/Repeated'}
+              repeated: {description: Present if the event was detected as a duplicate by its id, type: boolean}
               error: {$ref: '#/components/schemas/PublishError'}
-
-    PublishedPartitions:
-      type: object
-      required: [topic, committed, count, partitions]
-      properties:
-        topic: {type: string}
-        committed: {description: Whether all events are committed, type: boolean}
-        count: {description: The number of committed events, type: integer, format: int64}
-        repeated: {description: 'With ids: the number of events that were duplicates', type: integer, format: int64}
-        id_window_ms: {$ref: '#/components/schemas/IdWindow'}
+        count: {description: 'With `partitions`: the number of committed events', type: integer, format: int64}
         partitions:
           description: The results, keyed by partition number
           type: object
@@ -6357,7 +6335,7 @@ components:
       properties:
         code: {type: string}
         retriable: {type: boolean}
-        appended: {enum: [false, unknown]}
+        appended: {$ref: '#/components/schemas/Appended'}
         id: {description: 'With `id_reused`: the conflicting id. The other events can be retried.', type: string}
 
     EventId:
@@ -6368,8 +6346,6 @@ components:
       type: string
       minLength: 1
       maxLength: 256
-
-    Repeated: {description: Present if the event was detected as a duplicate by its id, type: boolean}
 
     IdWindow:
       description: 'With ids: the current deduplication window in milliseconds. It is 24 hours, or less if the id cache is full.'
@@ -6419,13 +6395,6 @@ components:
           type: array
           items: {$ref: '#/components/schemas/Header'}
 
-    Events:
-      description: The result of reading a partition, a topic or as a consumer
-      anyOf:
-        - {$ref: '#/components/schemas/PartitionEvents'}
-        - {$ref: '#/components/schemas/ConsumerEvents'}
-        - {$ref: '#/components/schemas/TopicEvents'}
-
     FilterExpression:
       description: |
         A condition on `topic`, `key`, `headers`, `timestamp` and `value` in a subset of CEL, of at most 1,024 characters
@@ -6442,24 +6411,21 @@ components:
       description: Present and `true` if a filtered read stopped early. More events may match even if this response has none.
       type: boolean
 
-    TopicEvents:
+    Events:
+      description: |
+        A read of one partition has the fields from `topic` to `leader`, and a consumer's poll those from `consumer_id` to `skipped`.
+        A read with `partition=all` has `topic`, `cursor` and `skipped`.
       type: object
-      required: [topic, events, cursor]
+      required: [events]
+      dependentRequired:
+        topic_id: [partition]
+        partition: [topic, next_offset, end_offset, last_stable_offset, topic_id]
+        group: [consumer_id]
+        consumer_id: [group, generation, assignment, revoking, cursor]
       properties:
-        topic: {type: string}
         events: {type: array, items: {$ref: '#/components/schemas/Event'}}
-        cursor: {description: The cursor for the next request, type: string}
-        skipped: {$ref: '#/components/schemas/Skipped'}
-        filter_errors: {$ref: '#/components/schemas/FilterErrors'}
-        scan_limit_reached: {$ref: '#/components/schemas/ScanLimitReached'}
-
-    PartitionEvents:
-      type: object
-      required: [topic, partition, events, next_offset, end_offset, last_stable_offset, topic_id]
-      properties:
         topic: {type: string}
         partition: {type: integer}
-        events: {type: array, items: {$ref: '#/components/schemas/Event'}}
         next_offset: {description: The next offset to read. Offsets may have gaps., type: integer, format: int64}
         end_offset: {description: The offset of the next event to be appended to the partition, type: integer, format: int64}
         last_stable_offset: {$ref: '#/components/schemas/LastStableOffset'}
@@ -6472,13 +6438,6 @@ components:
         leader:
           description: Present and `false` if no leader was reachable, so recent events may be missing
           type: boolean
-        filter_errors: {$ref: '#/components/schemas/FilterErrors'}
-        scan_limit_reached: {$ref: '#/components/schemas/ScanLimitReached'}
-
-    ConsumerEvents:
-      type: object
-      required: [consumer_id, group, generation, assignment, revoking, events, cursor]
-      properties:
         consumer_id: {type: integer, format: int64}
         group: {type: string}
         generation: {description: 'The group generation, which increases with each rebalance', type: integer}
@@ -6492,7 +6451,6 @@ components:
             next poll.
           type: array
           items: {$ref: '#/components/schemas/TopicPartition'}
-        events: {type: array, items: {$ref: '#/components/schemas/Event'}}
         cursor: {description: The cursor for the next request, type: string}
         skipped: {$ref: '#/components/schemas/Skipped'}
         filter_errors: {$ref: '#/components/schemas/FilterErrors'}
@@ -6581,21 +6539,19 @@ components:
         cluster: {description: Optional if only one cluster has the first topic, type: string}
         group: {description: 'Default: a private group, `consumer-<id>`', $ref: '#/components/schemas/Label'}
         from:
-          description: The start position in partitions for which the group has no committed offset
+          description: 'The start position in partitions for which the group has no committed offset. Default: `earliest`.'
           $ref: '#/components/schemas/StartFrom'
-          default: earliest
         session_timeout_ms:
-          description: Milliseconds of inactivity after which the consumer's partitions are reassigned to other members
+          description: "Milliseconds of inactivity after which the consumer's partitions are reassigned to other members. Default: 45000."
           type: integer
           minimum: 1000
           maximum: 3600000
-          default: 45000
         client_id:
           description: 'A human-readable name for the consumer, such as its host name'
           type: string
           minLength: 1
           maxLength: 249
-        auto_commit: {description: Whether each poll commits the events of previous responses, type: boolean, default: true}
+        auto_commit: {description: 'Whether each poll commits the events of previous responses. Default: `true`.', type: boolean}
         filter: {$ref: '#/components/schemas/FilterExpression'}
 
     Membership:
@@ -6616,7 +6572,7 @@ components:
       examples:
         - {consumer_id: 2, group: g1, generation: 1, assignment: [{topic: liked, partition: 0}, {topic: liked, partition: 1}], revoking: []}
 
-    Consumer:
+    ConsumerDescription:
       type: object
       required:
         - consumer_id
@@ -6637,7 +6593,9 @@ components:
         group: {type: string}
         cluster: {type: string}
         topics: {type: array, items: {type: string}}
-        from: {description: '`earliest`, `latest` or milliseconds since the Unix epoch', type: [string, integer, 'null'], format: int64}
+        from:
+          description: '`earliest`, `latest` or milliseconds since the Unix epoch'
+          oneOf: [{type: string}, {type: integer, format: int64}, {type: 'null'}]
         session_timeout_ms: {type: [integer, 'null'], format: int64}
         auto_commit: {type: [boolean, 'null']}
         filter: {$ref: '#/components/schemas/FilterExpression'}
@@ -6683,22 +6641,24 @@ components:
       properties:
         consumer_id: {type: integer, format: int64, minimum: 1}
         cursor: {description: 'The `cursor` of a response, or the `id` of a server-sent event', type: string}
-        offsets:
-          type: array
-          minItems: 1
-          items:
-            type: object
-            additionalProperties: false
-            required: [partition, offset]
-            properties:
-              topic: {description: Optional if there is only one topic, type: string}
-              partition: {type: integer, minimum: 0, maximum: 1000000}
-              offset: {description: The offset of the next event to read, type: integer, format: int64, minimum: 0}
-              metadata: {description: 'Application-defined metadata, up to 4096 bytes', type: string, maxLength: 4096}
+        offsets: {$ref: '#/components/schemas/OffsetsToCommit'}
         group: {type: string}
         topic: {type: string}
         to: {$ref: '#/components/schemas/StartFrom'}
         cluster: {type: string}
+
+    OffsetsToCommit:
+      type: [array, 'null']
+      minItems: 1
+      items:
+        type: object
+        additionalProperties: false
+        required: [partition, offset]
+        properties:
+          topic: {description: Optional if there is only one topic, type: string}
+          partition: {type: integer, minimum: 0, maximum: 1000000}
+          offset: {description: The offset of the next event to read, type: integer, format: int64, minimum: 0}
+          metadata: {description: 'Application-defined metadata, up to 4096 bytes', type: string, maxLength: 4096}
 
     LastStableOffset:
       description: |
@@ -6795,20 +6755,22 @@ components:
       required: [schema]
       properties:
         schema: {description: 'The text, of at most 256 KiB. Protobuf may also be a descriptor in base64', type: string}
-        schemaType: {description: '`AVRO`, `JSON` or `PROTOBUF`', type: string, default: AVRO}
-        references:
-          description: The versions that the schema depends on
-          type: array
-          items:
-            type: object
-            required: [name, subject, version]
-            properties:
-              name: {description: 'The type name, URI or file name that the text uses', type: string}
-              subject: {type: string}
-              version: {type: integer, minimum: 1, maximum: 2147483647}
-        metadata: {description: 'Tags and properties, of at most 16,384 characters', type: object}
+        schemaType: {description: '`AVRO`, `JSON` or `PROTOBUF`. Default: `AVRO`.', type: string}
+        references: {$ref: '#/components/schemas/SchemaReferences'}
+        metadata: {$ref: '#/components/schemas/SchemaMetadata'}
         id: {description: 'The id to keep, in the mode `IMPORT`', type: integer, minimum: -1, maximum: 2147483647}
         version: {description: The version number. Only an import can skip numbers, type: integer, minimum: -1, maximum: 999999999}
+    SchemaReferences:
+      description: The versions that the schema depends on
+      type: [array, 'null']
+      items:
+        type: object
+        required: [name, subject, version]
+        properties:
+          name: {description: 'The type name, URI or file name that the text uses', type: string}
+          subject: {type: string}
+          version: {type: integer, minimum: 1, maximum: 2147483647}
+    SchemaMetadata: {description: 'Tags and properties, of at most 16,384 characters', type: [object, 'null'], additionalProperties: true}
     SchemaVersion:
       description: A schema or a version. Each operation returns the members that apply to it.
       type: object
@@ -6816,9 +6778,9 @@ components:
         subject: {type: string}
         version: {type: integer}
         id: {description: The id in the wire format, type: integer}
-        schemaType: {description: Omitted for Avro, enum: [JSON, PROTOBUF]}
-        references: {$ref: '#/components/schemas/SchemaSubmission/properties/references'}
-        metadata: {$ref: '#/components/schemas/SchemaSubmission/properties/metadata'}
+        schemaType: {description: Omitted for Avro, type: string, enum: [JSON, PROTOBUF]}
+        references: {$ref: '#/components/schemas/SchemaReferences'}
+        metadata: {$ref: '#/components/schemas/SchemaMetadata'}
         schema: {description: The text, type: string}
         deleted: {description: Present if the version is soft-deleted, type: boolean}
         maxId: {description: The highest id in the registry, type: integer}
@@ -6832,16 +6794,16 @@ components:
       type: object
       additionalProperties: false
       properties:
-        compatibility:
-          description: '`NONE`; or `BACKWARD`, `FORWARD` or `FULL`, each optionally followed by `_TRANSITIVE`'
-          type: string
-        normalize: {description: Stored for clients that read it. Schemas are always normalized, type: boolean}
+        compatibility: {$ref: '#/components/schemas/CompatibilityLevel'}
+        normalize: {$ref: '#/components/schemas/Normalize'}
+    CompatibilityLevel: {description: '`NONE`; or `BACKWARD`, `FORWARD` or `FULL`, each optionally followed by `_TRANSITIVE`', type: string}
+    Normalize: {description: Stored for clients that read it. Schemas are always normalized, type: boolean}
     RegistryConfig:
       type: object
       required: [compatibilityLevel]
       properties:
-        compatibilityLevel: {$ref: '#/components/schemas/RegistryConfigChange/properties/compatibility'}
-        normalize: {$ref: '#/components/schemas/RegistryConfigChange/properties/normalize'}
+        compatibilityLevel: {$ref: '#/components/schemas/CompatibilityLevel'}
+        normalize: {$ref: '#/components/schemas/Normalize'}
     RegistryMode:
       type: object
       additionalProperties: false
@@ -6857,34 +6819,40 @@ components:
         name: {description: The last segment of the URL, type: string, pattern: '^[A-Za-z0-9._-]{1,249}$'}
         cluster: {$ref: '#/components/schemas/ClusterName'}
         topic: {$ref: '#/components/schemas/TopicName'}
-        verification:
-          description: How a request proves that its sender has the secret. It cannot be changed.
-          type: string
-          enum: [standard_webhooks, github, stripe, password]
-        secret: {description: The provider's secret. Only an export returns it., type: string, minLength: 16, maxLength: 256}
-        tolerance_ms:
-          description: 'For `standard_webhooks` and `stripe`: the maximum age of a signature. Default: 300000.'
-          type: integer
-          minimum: 1000
-          maximum: 86400000
-        id_from:
-          description: >-
-            The header or JSON Pointer that supplies the event's id, `body:sha256` for the hash of the body, or empty for none. The default
-            fits the `verification`. If this or `key_from` names an unsigned header, a captured request can be stored again.
-          type: [string, 'null']
-        key_from: {description: The header or JSON Pointer that supplies the event's key; empty for none, type: [string, 'null']}
-        keep_headers: {description: Up to 20 request headers to store with the event, type: [array, 'null'], items: {type: string}}
+        verification: {$ref: '#/components/schemas/Verification'}
+        secret: {$ref: '#/components/schemas/ProviderSecret'}
+        tolerance_ms: {$ref: '#/components/schemas/ToleranceMs'}
+        id_from: {$ref: '#/components/schemas/IdFrom'}
+        key_from: {$ref: '#/components/schemas/KeyFrom'}
+        keep_headers: {$ref: '#/components/schemas/KeepHeaders'}
+    Verification:
+      description: How a request proves that its sender has the secret. It cannot be changed.
+      type: string
+      enum: [standard_webhooks, github, stripe, password]
+    ProviderSecret: {description: The provider's secret. Only an export returns it., type: string, minLength: 16, maxLength: 256}
+    ToleranceMs:
+      description: 'For `standard_webhooks` and `stripe`: the maximum age of a signature. Default: 300000.'
+      type: integer
+      minimum: 1000
+      maximum: 86400000
+    IdFrom:
+      description: >-
+        The header or JSON Pointer that supplies the event's id, `body:sha256` for the hash of the body, or empty for none. The default
+        fits the `verification`. If this or `key_from` names an unsigned header, a captured request can be stored again.
+      type: [string, 'null']
+    KeyFrom: {description: The header or JSON Pointer that supplies the event's key; empty for none, type: [string, 'null']}
+    KeepHeaders: {description: Up to 20 request headers to store with the event, type: [array, 'null'], items: {type: string}}
     IncomingWebhookChange:
       type: object
       additionalProperties: false
       properties:
-        topic: {$ref: '#/components/schemas/NewIncomingWebhook/properties/topic'}
-        verification: {$ref: '#/components/schemas/NewIncomingWebhook/properties/verification'}
-        secret: {$ref: '#/components/schemas/NewIncomingWebhook/properties/secret'}
-        tolerance_ms: {$ref: '#/components/schemas/NewIncomingWebhook/properties/tolerance_ms'}
-        id_from: {$ref: '#/components/schemas/NewIncomingWebhook/properties/id_from'}
-        key_from: {$ref: '#/components/schemas/NewIncomingWebhook/properties/key_from'}
-        keep_headers: {$ref: '#/components/schemas/NewIncomingWebhook/properties/keep_headers'}
+        topic: {$ref: '#/components/schemas/TopicName'}
+        verification: {$ref: '#/components/schemas/Verification'}
+        secret: {$ref: '#/components/schemas/ProviderSecret'}
+        tolerance_ms: {$ref: '#/components/schemas/ToleranceMs'}
+        id_from: {$ref: '#/components/schemas/IdFrom'}
+        key_from: {$ref: '#/components/schemas/KeyFrom'}
+        keep_headers: {$ref: '#/components/schemas/KeepHeaders'}
         previous_secret_ttl_ms:
           description: 'How much longer the previous secret is valid. 0 revokes it. Default after a new `secret`: 24 hours.'
           type: integer
@@ -6899,10 +6867,10 @@ components:
         topic: {$ref: '#/components/schemas/TopicName'}
         topic_exists: {description: Requests are rejected while the topic is deleted, type: boolean}
         path: {description: The path and query of the URL for the provider, type: string}
-        verification: {$ref: '#/components/schemas/NewIncomingWebhook/properties/verification'}
-        id_from: {$ref: '#/components/schemas/NewIncomingWebhook/properties/id_from'}
-        key_from: {$ref: '#/components/schemas/NewIncomingWebhook/properties/key_from'}
-        keep_headers: {$ref: '#/components/schemas/NewIncomingWebhook/properties/keep_headers'}
+        verification: {$ref: '#/components/schemas/Verification'}
+        id_from: {$ref: '#/components/schemas/IdFrom'}
+        key_from: {$ref: '#/components/schemas/KeyFrom'}
+        keep_headers: {$ref: '#/components/schemas/KeepHeaders'}
         tolerance_ms: {description: The maximum age of a signature; null if it has no timestamp, type: [integer, 'null']}
         previous_secret_expires_at: {description: Null if only one secret is valid, type: [string, 'null'], format: date-time}
         accepted: {description: Requests that stored an event since the reachable nodes started, type: integer, format: int64}
@@ -6935,22 +6903,21 @@ components:
       type: object
       additionalProperties: false
       properties:
-        events: {type: array, items: {$ref: '#/components/schemas/TransactionEvent'}}
+        events: {type: [array, 'null'], items: {$ref: '#/components/schemas/TransactionEvent'}}
         trace: {description: As for `POST /events`, type: boolean}
         consumer_id: {description: A consumer that was created with `auto_commit=false`, type: integer, format: int64, minimum: 1}
         cursor: {description: Commits the consumer's offsets up to this cursor, type: string}
-        offsets: {$ref: '#/components/schemas/Commit/properties/offsets'}
+        offsets: {$ref: '#/components/schemas/OffsetsToCommit'}
         queue: {description: 'Alternative to `consumer_id`: the queue that issued the leases in `accept`', type: string}
         accept: {$ref: '#/components/schemas/Leases'}
         producer_id: {description: The id of a registered producer. Requires `sequence`., type: integer, format: int64, minimum: 1}
         sequence: {description: The sequence number of this request. A retry reuses it., type: integer, format: int64, minimum: 0}
         cluster: {description: 'Default: the cluster of the consumer, the queue or the first topic', type: string}
         timeout_ms:
-          description: Milliseconds to wait for the events to reach their partitions before responding with `202`
+          description: 'Milliseconds to wait for the events to reach their partitions before responding with `202`. Default: 10000.'
           type: integer
           minimum: 1
           maximum: 60000
-          default: 10000
 
     TransactionEvent:
       type: object
@@ -6964,10 +6931,10 @@ components:
         value_text: {description: 'Alternative to `value`: non-JSON text', type: string}
         value_base64: {description: 'Alternative to `value`: Base64-encoded bytes', type: string, contentEncoding: base64}
         schema_id: {$ref: '#/components/schemas/EncodingSchemaId'}
-        headers: {type: object, additionalProperties: {type: string}}
+        headers: {type: [object, 'null'], additionalProperties: {type: string}}
         header_list:
           description: Alternative to `headers` that supports duplicate names and binary values
-          type: array
+          type: [array, 'null']
           items: {$ref: '#/components/schemas/Header'}
         timestamp:
           description: 'Milliseconds since the Unix epoch. Default: the time of the request.'
@@ -7087,7 +7054,7 @@ components:
           description: |
             Replaces the topics. An added topic starts at the `from` position with which the queue was created. The queue discards its
             unfinished events and dead letters of a removed topic.
-          type: array
+          type: [array, 'null']
           minItems: 1
           maxItems: 100
           items: {type: string}
@@ -7235,15 +7202,15 @@ components:
           deliveries: {description: The number of deliveries so far, type: integer}
           due_at: {description: The time of the next delivery; null if the event is due or in flight, type: [string, 'null']}
 
-    Leases: {description: A lease or a list of leases, type: [string, array], items: {type: string}}
+    Leases: {description: A list of leases. A single one may also be sent as a string., type: [array, 'null'], x-also-accepts: [string], items: {type: string}}
 
     TakeRequest:
       type: object
       additionalProperties: false
       properties:
-        max_events: {type: integer, minimum: 1, maximum: 1000, default: 1}
-        raw: {description: 'Whether values that start with a schema id are returned as stored, instead of as JSON', type: boolean, default: false}
-        wait_ms: {description: 'Maximum time to wait for an event, in milliseconds', type: integer, minimum: 0, maximum: 60000, default: 0}
+        max_events: {description: 'Default: 1', type: integer, minimum: 1, maximum: 1000}
+        raw: {description: 'Whether values that start with a schema id are returned as stored, instead of as JSON. Default: `false`.', type: boolean}
+        wait_ms: {description: 'Maximum time to wait for an event, in milliseconds. Default: 0.', type: integer, minimum: 0, maximum: 60000}
         id:
           description: 'A request id, unique across workers. A take that acknowledges nothing needs one to be retried safely.'
           type: string
@@ -7387,8 +7354,8 @@ components:
       additionalProperties: false
       properties:
         events:
-          description: 'Default: all dead letters'
-          type: array
+          description: 'Default: all dead letters. An empty list selects none.'
+          type: [array, 'null']
           items:
             type: object
             additionalProperties: false
@@ -7423,7 +7390,7 @@ components:
           description: All headers to add to each request, with at most 4,096 characters in total
           type: [object, 'null']
           maxProperties: 20
-          additionalProperties: {type: [string, number, boolean]}
+          additionalProperties: {type: string, x-also-accepts: [number, boolean]}
         forward_headers: {description: The event headers to send as request headers, type: [array, 'null'], maxItems: 20, items: {type: string}}
         ca_certificate: {description: PEM certificates to trust instead of the public CAs; empty for none, type: [string, 'null'], maxLength: 8192}
         restricted:
@@ -7451,7 +7418,7 @@ components:
           description: All headers to add to each request, with at most 4,096 characters in total
           type: [object, 'null']
           maxProperties: 20
-          additionalProperties: {type: [string, number, boolean]}
+          additionalProperties: {type: string, x-also-accepts: [number, boolean]}
         forward_headers: {description: The event headers to send as request headers, type: [array, 'null'], maxItems: 20, items: {type: string}}
         ca_certificate: {description: PEM certificates to trust instead of the public CAs; empty for none, type: [string, 'null'], maxLength: 8192}
         restricted:
@@ -7465,7 +7432,7 @@ components:
         filter: {$ref: '#/components/schemas/QueueFilter'}
         ordered: {$ref: '#/components/schemas/QueueOrder'}
         paused: {description: Whether delivery is paused. Acknowledgements are still accepted., type: boolean}
-        topics: {description: Replaces the topics, type: array, minItems: 1, maxItems: 100, items: {type: string}}
+        topics: {description: Replaces the topics, type: [array, 'null'], minItems: 1, maxItems: 100, items: {type: string}}
         new_secret: {description: Generates a signing secret. Previous secrets also sign for 24 hours., type: boolean}
 
     Webhook:
