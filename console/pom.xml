@@ -11,7 +11,7 @@
 
   <artifactId>ottla-console</artifactId>
   <name>Ottla console</name>
-  <description>Static resources of the web console.</description>
+  <description>Static resources of the web console and the API reference.</description>
 
   <build>
     <plugins>
@@ -53,6 +53,17 @@
                     <org.codehaus.plexus.components.io.filemappers.FlattenFileMapper/>
                   </fileMappers>
                 </artifactItem>
+                <!-- This jar has no licence file, so scalar.LICENSE.txt is among our resources. -->
+                <artifactItem>
+                  <groupId>com.scalar.maven</groupId>
+                  <artifactId>scalar-core</artifactId>
+                  <version>${scalar.version}</version>
+                  <includes>**/scalar.js</includes>
+                  <outputDirectory>${project.build.outputDirectory}/io/ottla/reference</outputDirectory>
+                  <fileMappers>
+                    <org.codehaus.plexus.components.io.filemappers.FlattenFileMapper/>
+                  </fileMappers>
+                </artifactItem>
               </artifactItems>
             </configuration>
           </execution>
@@ -76,6 +87,12 @@
           <groupId>org.webjars.npm</groupId>
           <artifactId>uplot</artifactId>
           <version>${uplot.version}</version>
+          <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+        </dependency>
+        <dependency>
+          <groupId>com.scalar.maven</groupId>
+          <artifactId>scalar-core</artifactId>
+          <version>${scalar.version}</version>
           <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
         </dependency>
       </dependencies>

@@ -175,14 +175,6 @@ var ConsumerSummary;
 var AuditEntry;
 
 /**
- * A node of the OpenAPI document, with the keywords that the console reads.
- *
- * @typedef {{paths: ?, info: ?, tags: ?, operationId: ?, parameters: ?, in: ?, requestBody: ?, responses: ?, schema: ?, properties: ?,
- *   additionalProperties: ?, enum: ?, oneOf: ?, anyOf: ?, allOf: ?, example: ?, examples: ?}}
- */
-var OpenApiPart;
-
-/**
  * @typedef {{code: (string|undefined), detail: (string|undefined), retriable: (boolean|undefined), reasons: (!Array<string>|undefined),
  *   status: (number|undefined), field: (string|undefined)}}
  */

@@ -1,7 +1,7 @@
 /** The console's entry point: routing, navigation and sign-in. */
 
 import { Access } from './access.js';
-import { isSignedIn, onUnauthorized, signIn } from './api.js';
+import { isSignedIn, onUnauthorized, signIn, urlOf } from './api.js';
 import { Backups } from './backups.js';
 import { Cluster } from './cluster.js';
 import { Group } from './group.js';
@@ -12,7 +12,6 @@ import { isReadOnly, loadPermissions, principalName, setReadOnly } from './permi
 import { h, render, useEffect, useErrorBoundary, useState } from './preact.js';
 import { Queue } from './queue.js';
 import { Queues } from './queues.js';
-import { Reference } from './reference.js';
 import { link, useRoute } from './route.js';
 import { Schemas, Subject } from './schemas.js';
 import { Topic } from './topic.js';
@@ -30,7 +29,6 @@ const SECTIONS = [
   ['schemas', 'Schemas'],
   ['backups', 'Backups'],
   ['access', 'Access'],
-  ['api', 'API'],
 ];
 
 /** Returns the view for a route. Its key prevents component state from carrying over between resources. */
@@ -67,8 +65,6 @@ function viewOf([section = '', ...names]) {
       return h(Backups, { key });
     case 'access':
       return h(Access, { key: section, tab: names[0] });
-    case 'api':
-      return h(Reference, { key, id: names[0] });
     default:
       return h(View, { key, title: 'Not found' }, h(Notice, { tone: 'error' }, 'This page does not exist. The link may be incomplete.'));
   }
@@ -117,6 +113,8 @@ function App() {
             title,
           ),
         ),
+        // A new tab keeps this page's token, which is only in memory.
+        h('a', { href: urlOf('/docs'), target: '_blank' }, h(Icon, { name: 'api' }), 'API'),
       ),
       h(
         'div',
@@ -130,7 +128,7 @@ function App() {
           ],
       ),
     ),
-    authError && path[0] !== 'api'
+    authError
       ? h(SignIn, { onSignIn: handleSignIn })
       : generation !== null && h(ErrorBoundary, { key: `${generation} ${view.key}` }, view),
   ];

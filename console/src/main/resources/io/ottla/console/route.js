@@ -8,12 +8,12 @@ import { useEffect, useState } from './preact.js';
 let Route;
 
 /**
- * Parses the current route. At `/docs`, the default route is the API reference.
+ * Parses the current route.
  *
  * @return {Route}
  */
 function current() {
-  const [path, query] = (location.hash || (location.pathname.endsWith('/docs') ? 'api' : '')).replace(/^#\/?/, '').split('?');
+  const [path, query] = location.hash.replace(/^#\/?/, '').split('?');
   return {
     path: path.split('/').filter(Boolean).map(decoded),
     query: Object.fromEntries(new URLSearchParams(query || '')),

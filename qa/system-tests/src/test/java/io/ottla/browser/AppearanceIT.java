@@ -47,8 +47,6 @@ class AppearanceIT {
               Map.entry("topic/c1/quakes/partitions", "Events per second"),
               Map.entry("topic/c1/quakes/settings", "Delete this topic"),
               Map.entry("topic/c1/quakes/readers", "alarms"),
-              Map.entry("api", "/health/live"),
-              Map.entry("api/createTopic", "Try it"),
               Map.entry("groups", "readers"),
               Map.entry("group/c1/readers", "Members"),
               Map.entry("queues", "mappers"),

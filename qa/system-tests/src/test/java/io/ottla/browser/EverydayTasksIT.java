@@ -6,13 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.testkit.Api;
 import java.io.IOException;
 import java.util.List;
-import java.util.Locale;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import tools.jackson.databind.JsonNode;
 
 /** Tests common console workflows on a server that starts without a cluster. */
 class EverydayTasksIT {
@@ -149,34 +147,5 @@ class EverydayTasksIT {
 
     assertThat(console.dialog()).containsText("Nothing was changed.");
     assertThat(committedOffsets("raced")).containsOnly("1");
-  }
-
-  @Test
-  void everyApiOperationHasReferencePage() throws IOException, InterruptedException {
-    JsonNode paths = console.api().get("/docs/openapi.json").expect(200).required("paths");
-    console.open("api");
-    assertThat(console.page().locator(".operation"))
-        .hasCount(paths.findValues("operationId").size());
-
-    for (var path : paths.properties()) {
-      for (var method : path.getValue().properties()) {
-        if (method.getValue().has("operationId")) {
-          console.open("api/" + method.getValue().required("operationId").asString());
-          assertThat(console.page().locator("h1"))
-              .hasText(method.getKey().toUpperCase(Locale.ROOT) + " " + path.getKey());
-        }
-      }
-    }
-  }
-
-  @Test
-  void apiExplorerSendsBodyAndShowsErrorResponse() {
-    console.allowFailedRequests();
-    console.open("api/createTopic");
-    console.field("Body").fill("{\"name\":\"orders\"}");
-
-    console.click("Send");
-
-    assertThat(console.page().locator("pre")).containsText("topic_exists");
   }
 }

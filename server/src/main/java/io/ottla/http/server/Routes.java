@@ -111,7 +111,6 @@ final class Routes {
             routes.addAll(new TokenRoutes(tokenStore, services::validateGrants).routes()));
     GetConsole console = new GetConsole(ConsoleFiles.loadFromClassPath());
     routes.add(Route.of("GET", RouteTable.CONSOLE, console).allowAnonymous().onAnyNode());
-    routes.add(Route.of("GET", "/docs", console).allowAnonymous().onAnyNode());
     routes.add(Route.of("GET", "/console/{file}", console).allowAnonymous().onAnyNode());
     routes.add(
         Route.listing("/metrics", new GetMetrics(services, counts))

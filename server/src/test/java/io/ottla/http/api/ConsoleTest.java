@@ -111,6 +111,25 @@ class ConsoleTest {
   }
 
   @Test
+  void apiReferenceLoadsItsScriptsFromThisServerAndMayContactNoOther() throws Exception {
+    HttpResponse<byte[]> page = get("/docs");
+    List<String> scripts =
+        Pattern.compile("src=\"([^\"]+)\"")
+            .matcher(new String(page.body(), StandardCharsets.UTF_8))
+            .results()
+            .map(match -> match.group(1))
+            .toList();
+
+    assertThat(page.headers().firstValue("Content-Security-Policy").orElseThrow())
+        .contains("default-src 'none';", "script-src 'self';", "connect-src 'self';");
+    assertThat(scripts).containsExactly("docs/scalar.js", "docs/reference.js");
+    for (String script : scripts) {
+      assertThat(get("/" + script).headers().firstValue("Content-Type").orElseThrow())
+          .startsWith("text/javascript");
+    }
+  }
+
+  @Test
   void returnsNotModifiedForMatchingEtag() throws Exception {
     String etag = get("/console/bundle.js").headers().firstValue("ETag").orElseThrow();
 

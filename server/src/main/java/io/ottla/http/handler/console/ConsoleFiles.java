@@ -1,5 +1,6 @@
 package io.ottla.http.handler.console;
 
+import io.ottla.http.wire.response.PageFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -29,12 +30,11 @@ public final class ConsoleFiles {
 
   private static @Nullable ConsoleFiles loaded; // guarded by the class
 
-  private final Map<String, ConsoleFile> files;
+  private final Map<String, PageFile> files;
 
   private ConsoleFiles(Map<String, byte[]> contents) {
-    Map<String, ConsoleFile> filesByName = new HashMap<>();
-    Bundle.of(contents)
-        .forEach((name, bytes) -> filesByName.put(name, ConsoleFile.of(name, bytes)));
+    Map<String, PageFile> filesByName = new HashMap<>();
+    Bundle.of(contents).forEach((name, bytes) -> filesByName.put(name, PageFile.of(name, bytes)));
     this.files = Map.copyOf(filesByName);
   }
 
@@ -98,7 +98,7 @@ public final class ConsoleFiles {
   }
 
   /** Returns the file with the given name, or empty if there is none. */
-  Optional<ConsoleFile> file(String name) {
+  Optional<PageFile> file(String name) {
     return Optional.ofNullable(files.get(name));
   }
 }

@@ -5,14 +5,13 @@ import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
+import io.ottla.http.wire.response.PageFile;
 import io.ottla.http.wire.response.Reply;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 
 /**
- * Serves the console page at {@code GET /console} and {@code GET /docs}, and its assets at {@code
- * GET /console/{file}}. Browsers may cache the responses but must revalidate them on each use.
+ * Serves the console page at {@code GET /console}, and its assets at {@code GET /console/{file}}.
  */
 public final class GetConsole implements RequestHandler {
   /** Restricts the page's scripts, styles and requests to this server. */
@@ -30,26 +29,13 @@ public final class GetConsole implements RequestHandler {
   public Reply handle(Request request) throws InvalidJsonException, ProblemException {
     request.fields(Set.of());
     List<String> path = request.pathParameters();
-    ConsoleFile file =
+    PageFile file =
         files
             .file(path.isEmpty() ? ConsoleFiles.INDEX_PAGE : path.getFirst())
             .orElseThrow(
                 () ->
                     new ProblemException(
                         Problem.of(404, "route_not_found", "The console has no such file.")));
-    boolean etagMatches = request.headers().list("If-None-Match").contains(file.etag());
-    return (etagMatches ? Reply.notModified() : file.body().replyTo(request.headers()))
-        .withHeaders(
-            Map.of(
-                "Vary",
-                "Accept-Encoding",
-                "Cache-Control",
-                "no-cache",
-                "Content-Security-Policy",
-                CONTENT_SECURITY_POLICY,
-                "ETag",
-                file.etag(),
-                "Referrer-Policy",
-                "same-origin"));
+    return file.replyTo(request.headers(), CONTENT_SECURITY_POLICY);
   }
 }

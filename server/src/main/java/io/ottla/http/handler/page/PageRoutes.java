@@ -8,6 +8,7 @@ import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.ContentTypes;
+import io.ottla.http.wire.response.PageFile;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.http.wire.response.StaticBody;
 import io.ottla.security.authorization.Permissions;
@@ -21,7 +22,7 @@ import java.util.List;
 import java.util.Set;
 import tools.jackson.dataformat.yaml.YAMLMapper;
 
-/** Routes for the landing page and the API specification. Thread-safe. */
+/** Routes for the landing page, the API specification and its reference. Thread-safe. */
 public final class PageRoutes {
   private static final String INTRO =
       "This is Ottla: a replicated, partitioned log with an HTTP API.";
@@ -56,6 +57,19 @@ public final class PageRoutes {
                 .getBytes(StandardCharsets.UTF_8));
   }
 
+  /** Restricts the reference to this server. Its renderer inserts style elements. */
+  private static final String REFERENCE_POLICY =
+      "default-src 'none'; script-src 'self'; style-src 'unsafe-inline'; img-src 'self' data:;"
+          + " connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+
+  private static final PageFile REFERENCE_PAGE = referenceFile("index.html");
+  private static final PageFile REFERENCE_SCRIPT = referenceFile("reference.js");
+
+  /** Loads and compresses the renderer on first use, because it has several megabytes. */
+  private static final class RendererHolder {
+    static final PageFile SCRIPT = referenceFile("scalar.js");
+  }
+
   private final Services services;
 
   public PageRoutes(Services services) {
@@ -67,6 +81,7 @@ public final class PageRoutes {
         Route.of("GET", "/", this::index).requires(DESCRIBE),
         Route.of("GET", "/favicon.ico", this::icon).allowAnonymous().onAnyNode(),
         Route.of("GET", "/openapi.yaml", this::openApi).allowAnonymous().onAnyNode(),
+        Route.of("GET", "/docs", this::docs).allowAnonymous().onAnyNode(),
         Route.of("GET", "/docs/{file}", this::docsFile).allowAnonymous().onAnyNode());
   }
 
@@ -114,19 +129,30 @@ public final class PageRoutes {
     return OpenApiHolder.YAML.replyTo(request.headers());
   }
 
-  /**
-   * {@code GET /docs/openapi.json}: returns the specification as JSON, from which the console
-   * renders its API reference.
-   */
-  private Reply docsFile(Request request) throws InvalidJsonException, ProblemException {
+  /** {@code GET /docs}: returns the page of the API reference. */
+  private Reply docs(Request request) throws InvalidJsonException {
     request.fields(Set.of());
-    if (!request.pathParameter(0).equals("openapi.json")) {
-      throw new ProblemException(Problem.of(404, "route_not_found", "No such file under /docs."));
-    }
-    return OpenApiHolder.JSON.replyTo(request.headers());
+    return REFERENCE_PAGE.replyTo(request.headers(), REFERENCE_POLICY);
   }
 
-  /** Reads a class path resource of this package. */
+  /** {@code GET /docs/{file}}: returns a script of the reference, or the specification as JSON. */
+  private Reply docsFile(Request request) throws InvalidJsonException, ProblemException {
+    request.fields(Set.of());
+    return switch (request.pathParameter(0)) {
+      case "openapi.json" -> OpenApiHolder.JSON.replyTo(request.headers());
+      case "reference.js" -> REFERENCE_SCRIPT.replyTo(request.headers(), REFERENCE_POLICY);
+      case "scalar.js" -> RendererHolder.SCRIPT.replyTo(request.headers(), REFERENCE_POLICY);
+      default ->
+          throw new ProblemException(
+              Problem.of(404, "route_not_found", "No such file under /docs."));
+    };
+  }
+
+  private static PageFile referenceFile(String name) {
+    return PageFile.of(name, readResource("/io/ottla/reference/" + name));
+  }
+
+  /** Reads a class path resource. A relative name is resolved in this package. */
   private static byte[] readResource(String name) {
     try (InputStream in = PageRoutes.class.getResourceAsStream(name)) {
       if (in == null) {

@@ -5,11 +5,15 @@ info:
   summary: A replicated, partitioned log with a plain HTTP API.
   license: {name: Apache License 2.0, identifier: Apache-2.0}
   description: |
-    Applications publish events to the partitions of a topic, and read them by offset or through consumer groups. To get started:
+    Applications publish events to the partitions of a topic, and read them by offset or through consumer groups. Five requests cover the basics:
 
-    1. `POST /topic` with `{"name":"liked"}` creates a topic.
-    2. `POST /events` with `{"topic":"liked","key":"u42","value":{"post":99}}` publishes an event.
-    3. `GET /events?topic=liked&partition=2` reads it.
+    1. `POST /cluster` with `{"name":"c1"}` creates a cluster of three brokers.
+    2. `POST /topic` with `{"name":"liked"}` creates a topic.
+    3. `POST /events` with `{"topic":"liked","key":"u42","value":{"post":99}}` publishes an event.
+    4. `GET /events?topic=liked` creates a consumer, and returns its first events.
+    5. `POST /offset` with `{"consumer_id":1}` commits the position of that consumer.
+
+    Client generators and other tools can read this document at [`/openapi.yaml`](openapi.yaml).
 
     **Request fields** may be sent in the query string or in a JSON body, but not in both. This document shows the typical location. Unknown
     fields, duplicate fields and values of the wrong type are rejected. A `null` field is treated as omitted. So is an empty list or
@@ -4776,18 +4780,21 @@ paths:
     get:
       operationId: getDocsFile
       tags: [Operating]
-      summary: Get this document as JSON
+      summary: Get this document as JSON, or a script of the API reference
       parameters:
         - name: file
           in: path
           required: true
-          schema: {type: string, enum: [openapi.json]}
+          schema: {type: string, enum: [openapi.json, reference.js, scalar.js]}
           example: openapi.json
       responses:
         '200':
           description: The file
           content:
             application/json: {schema: {type: object, additionalProperties: true}}
+            text/javascript: {schema: {type: string}}
+        '304':
+          description: 'Not modified: `If-None-Match` matches the current version of a script'
         '404':
           description: '`route_not_found`: no such file'
           content:

@@ -1,0 +1,39 @@
+/** Renders the API reference with Scalar. URLs are relative to this page, so it works behind a proxy that adds a path prefix. */
+
+const FIRST_SECTION = {
+  name: 'The five requests',
+  description: 'Create a cluster and a topic, publish, and read. Then commit, with the `consumer_id` that the read returned.',
+};
+
+const FIRST_OPERATIONS = ['createCluster', 'createTopic', 'publish', 'read', 'commitOffsets'];
+
+const api = await (await fetch('docs/openapi.json')).json();
+
+// The section is added here, because a generator would turn a second tag in the document into a duplicate class.
+api.tags.unshift(FIRST_SECTION);
+for (const operation of Object.values(api.paths).flatMap(Object.values)) {
+  if (FIRST_OPERATIONS.includes(operation.operationId)) {
+    operation.tags.unshift(FIRST_SECTION.name);
+  }
+  // Scalar omits optional parameters from samples and tried requests, unless their example is enabled.
+  for (const parameter of operation.parameters ?? []) {
+    if ('example' in parameter && !parameter.required) {
+      parameter.examples = { default: { value: parameter.example, 'x-disabled': false } };
+      delete parameter.example;
+    }
+  }
+}
+api.servers = [{ url: new URL('.', location.href).href.slice(0, -1) }];
+
+Scalar.createApiReference('#app', {
+  content: api,
+  defaultHttpClient: { targetKey: 'shell', clientKey: 'curl' },
+  documentDownloadType: 'none',
+  orderSchemaPropertiesBy: 'preserve',
+  // These features use Scalar's own servers.
+  withDefaultFonts: false,
+  telemetry: false,
+  agent: { disabled: true },
+  hideClientButton: true,
+  showDeveloperTools: 'never',
+});
