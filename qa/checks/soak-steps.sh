@@ -44,6 +44,7 @@ for_each_step() {
   "$step" ecosystem-secured qa/checks/ecosystem -Dottla.secured=true
   "$step" registry qa/checks/registry
   "$step" librdkafka env JOBS=$((5 - scale / 15)) qa/checks/librdkafka
+  "$step" generated-clients qa/checks/generated-clients
   "$step" libraries qa/checks/libraries
   "$step" shop qa/checks/libraries shop
   # The optimizing compilers of six JVMs would take most of a small machine's CPU.

@@ -1,0 +1,61 @@
+"""Uses the Python client that OpenAPI Generator makes from openapi.yaml. The argument is the server's URL."""
+
+import sys
+
+import openapi_client as ottla
+
+client = ottla.ApiClient(ottla.Configuration(host=sys.argv[1]))
+topics = ottla.TopicsApi(client)
+publishing = ottla.PublishingApi(client)
+reading = ottla.ReadingApi(client)
+queues = ottla.QueuesApi(client)
+TOPIC = "python-orders"
+
+
+def make_five_requests():
+    cluster = ottla.ClustersApi(client).create_cluster(ottla.NewCluster(name="python", num_brokers=1, partitions=1, retention_hours=24))
+    assert (cluster.num_brokers, cluster.retention_hours) == (1, 24), cluster
+    assert topics.create_topic(ottla.NewTopic(name=TOPIC, cluster="python")).num_partitions == 1
+
+    assert publishing.publish(ottla.NewEvents(topic=TOPIC, key="u42", value={"total": 99})).offset == 0
+    batch = publishing.publish(ottla.NewEvents(topic=TOPIC, events=[ottla.NewEvent(value=15, headers={"source": "web"})]))
+    assert batch.events[0].offset == 1, batch
+
+    poll = reading.read(topic=TOPIC, wait_ms=50_000)
+    assert [event.value for event in poll.events] == [{"total": 99}, 15], poll
+    commit = ottla.OffsetsApi(client).commit_offsets(ottla.Commit(consumer_id=poll.consumer_id))
+    assert commit.committed[0].offset == 2, commit
+    assert reading.read(topic=TOPIC, partition="0", var_from="earliest").next_offset == 2
+
+
+def work_queue():
+    queues.create_queue(ottla.NewQueue(name="python-jobs", topics=[TOPIC], var_from="earliest"))
+    assert queues.update_queue("python-jobs", queue_change=ottla.QueueChange(max_deliveries=5)).topics == [TOPIC]
+
+    first, second = queues.take_events("python-jobs", take_request=ottla.TakeRequest(max_events=2, wait_ms=50_000)).events
+    ack = ottla.AckRequest(accept=[first.lease], reject=[second.lease])
+    assert queues.ack_events("python-jobs", ack_request=ack).lost == []
+    queue = queues.get_queue("python-jobs")
+    assert (queue.accepted, queue.dead) == (1, 1), queue
+    assert queues.redrive_dead_letters("python-jobs", dead_letter_selection=ottla.DeadLetterSelection()).count == 1
+
+
+def create_topic_with_settings():
+    settings = {"retention_ms": 7_200_000, "cleanup_policy": "compact,delete", "compression": ottla.Compression.LZ4}
+    topic = topics.create_topic(ottla.NewTopic(name="python-users", cluster="python", configs={"segment.ms": "600000"}, **settings))
+    assert (topic.retention_hours, topic.cleanup_policy, topic.compression) == (2, "compact,delete", "lz4"), topic
+    assert topic.configs["segment.ms"] == "600000", topic
+
+
+def read_error():
+    try:
+        publishing.publish(ottla.NewEvents(topic="missing", cluster="python", value=1))
+        raise AssertionError("published to a missing topic")
+    except ottla.ApiException as error:
+        assert (error.data.code, error.data.appended.actual_instance) == ("topic_not_found", False), error
+
+
+make_five_requests()
+work_queue()
+create_topic_with_settings()
+read_error()
