@@ -4,20 +4,21 @@ import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.EventRange;
 import io.ottla.cluster.archive.GroupCut;
 import io.ottla.cluster.archive.ObjectRef;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.Snapshot;
 import io.ottla.cluster.restore.SnapshotFiles.StoredSegment;
-import io.ottla.platform.result.ErrorCode;
 import io.ottla.state.datagroup.CheckpointedLog;
-import io.ottla.state.metadata.BackupDamage;
-import io.ottla.state.metadata.ClusterView;
 import io.ottla.storage.segment.SegmentSalvage;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Collectors;
 
 /**
  * The segments that a restore takes from a backup; see decision 114. Immutable.
@@ -36,6 +37,28 @@ public record RestoreScope(
     return new RestoreScope(Optional.of(topics), Set.of(), List.of());
   }
 
+  /** Returns the scope with all topics, and with the result of {@link #damagedBits}. */
+  static RestoreScope ofDamagedBits(List<Long> words, RestorePoint point) throws IOException {
+    List<ObjectRef> objects = words.isEmpty() ? List.of() : point.objects();
+    Set<String> keys =
+        BitSet.valueOf(words.stream().mapToLong(Long::longValue).toArray()).stream()
+            .mapToObj(index -> objects.get(index).key())
+            .collect(Collectors.toSet());
+    return new RestoreScope(Optional.empty(), keys, List.of());
+  }
+
+  /**
+   * Returns the damaged keys in a form that fits into a request: the words of a {@link BitSet}
+   * whose bit i stands for element i of {@link RestorePoint#objects}.
+   */
+  public List<Long> damagedBits(SelectedBackup backup) {
+    BitSet bits = new BitSet();
+    for (int i = 0; i < backup.objects().size(); i++) {
+      bits.set(i, damagedKeys.contains(backup.objects().get(i).key()));
+    }
+    return Arrays.stream(bits.toLongArray()).boxed().toList();
+  }
+
   boolean includes(UUID topicId) {
     return topics.map(ids -> ids.contains(topicId)).orElse(true);
   }
@@ -43,16 +66,10 @@ public record RestoreScope(
   /**
    * Downloads the segments in this scope, and returns a scope that does without their damaged
    * batches.
-   *
-   * @param readsOffloaded whether the restore downloads offloaded segments. Otherwise only those
-   *     are examined that are missing, truncated or known to be corrupt
    */
-  public RestoreScope acceptingLoss(
-      SelectedBackup backup, boolean readsOffloaded, RestoreProgress progress) throws IOException {
+  public RestoreScope acceptingLoss(SelectedBackup backup, RestoreProgress progress)
+      throws IOException {
     ClusterArchive archive = backup.point().archive();
-    ClusterView view = backup.readMetadata();
-    Set<String> suspects = new HashSet<>(archive.findAbsent(backup.objects()));
-    view.backupDamage().objects().forEach(object -> suspects.add(object.key()));
     var examined =
         new ProgressCounter(progress, "looking for damage", backup.summary().sizeBytes());
     Set<String> keys = new HashSet<>();
@@ -65,22 +82,14 @@ public record RestoreScope(
         for (StoredSegment segment :
             includes(log.metadata().topicId()) ? files.segmentsOf(log) : List.<StoredSegment>of()) {
           ObjectRef object = segment.object();
-          if (!segment.isOffloaded() || readsOffloaded || suspects.contains(object.key())) {
-            Optional<SegmentSalvage.DamagedObject> damaged = archive.findDamaged(object);
-            if (damaged.isPresent()) {
-              keys.add(object.key());
-              ranges.addAll(findLost(log, segment.salvage(damaged.get())));
-            }
+          Optional<SegmentSalvage.DamagedObject> damaged = archive.findDamaged(object);
+          if (damaged.isPresent()) {
+            keys.add(object.key());
+            ranges.addAll(findLost(log, segment.salvage(damaged.get())));
           }
           examined.add(object.sizeBytes());
         }
       }
-    }
-    if (keys.size() > BackupDamage.MAX_OBJECTS) {
-      throw new RestoreRejectedException(
-          ErrorCode.DAMAGED_BACKUP,
-          "%s segments are damaged, and a restore accepts at most %s: restore fewer topics at a time"
-              .formatted(keys.size(), BackupDamage.MAX_OBJECTS));
     }
     return new RestoreScope(topics, keys, EventRange.merge(ranges));
   }

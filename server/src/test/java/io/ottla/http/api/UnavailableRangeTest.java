@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.http.api.DamagedBucket.Damage;
 import io.ottla.storage.bucket.FaultyStore.Fault;
+import io.ottla.storage.bucket.Operation;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -38,7 +39,8 @@ class UnavailableRangeTest {
   void offloadATopic(@TempDir Path directory) throws IOException {
     server = DamagedBucket.create(directory, TieredTopic.eagerSettings(bucket.store));
     api = server.api();
-    topic = TieredTopic.create(api, "t").awaitOffloaded();
+    topic = TieredTopic.create(api, "t");
+    DamagedBucket.awaitOnlyCopy(server, topic);
   }
 
   @AfterEach
@@ -66,9 +68,11 @@ class UnavailableRangeTest {
     List<Integer> delivered = new ArrayList<>();
     eventually(
         () -> {
-          Api.Response response;
-          while ((response = api.post("/queue/q/take", "{\"wait_ms\":0}")).status() == 200
-              && !valuesOf(response).isEmpty()) {
+          while (true) {
+            Api.Response response = api.post("/queue/q/take", "{\"wait_ms\":0}");
+            if (response.status() != 200 || valuesOf(response).isEmpty()) {
+              break;
+            }
             delivered.addAll(valuesOf(response));
           }
           assertThat(delivered).containsExactlyInAnyOrderElementsOf(expected);
@@ -93,6 +97,51 @@ class UnavailableRangeTest {
 
     awaitDelivered(range(0, CLOSED_EVENTS));
     assertThat(api.get("/queue/q").ok(200).required("dead").asInt()).isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", ",\"ordered\":true", ",\"filter\":\"value >= 0\""})
+  void queueThatCannotReadItsJobsSaysSo(String moreSettings) {
+    bucket.store.inject(Fault.UNAVAILABLE);
+
+    createQueue(moreSettings);
+
+    eventually(
+        () -> {
+          api.post("/queue/q/take", "{\"wait_ms\":0}");
+          assertThat(api.get("/queue/q").ok(200).required("status").asString())
+              .isEqualTo("unreadable");
+        });
+  }
+
+  @Test
+  void unreadableJobIsCancelledByItsPosition() {
+    createQueue("");
+    bucket.store.inject(Fault.UNAVAILABLE);
+    String position = "{\"topic\":\"t\",\"partition\":0,\"offset\":0}";
+
+    assertThat(api.post("/queue/q/cancel", position).ok(200).required("jobs")).hasSize(1);
+    api.post("/queue/q/cancel", position).ok(200);
+
+    bucket.store.heal();
+    awaitDelivered(range(1, EVENTS));
+  }
+
+  @Test
+  void selectionByIdStepsOverUnreadableJobsButDoesNotDenyThatTheyExist() {
+    createQueue("");
+    api.post("/events", "{\"topic\":\"t\",\"id\":\"local\",\"value\":35}").ok(201);
+    bucket.store.inject(Fault.UNAVAILABLE);
+
+    assertThat(valuesOf(api.get("/queue/q/job?id=local"))).containsExactly(35);
+    api.get("/queue/q/job?id=other").problem(503, "bucket_unavailable");
+    Api.Response cancelled = api.post("/queue/q/cancel", "{\"id\":\"local\"}");
+
+    cancelled.problem(503, "bucket_unavailable");
+    assertThat(cancelled.text()).contains("the readable jobs with this id were changed");
+    assertThat(api.get("/queue/q").ok(200).required("cancelled").asInt()).isOne();
+    bucket.store.heal();
+    awaitDelivered(range(0, EVENTS));
   }
 
   @ParameterizedTest
@@ -140,6 +189,36 @@ class UnavailableRangeTest {
     assertThat(valuesOf(topic.read("offset=0"))).isEqualTo(allEventsExcept(10, endOfLoss));
     assertThat(unavailableRanges()).isEmpty();
     assertThat(status(api).required("state").asString()).isEqualTo("active");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"FLIPPED_BIT, 15", "REMOVED, 20"})
+  void copyHasAllOtherEventsAndIsReportedAsIncomplete(
+      Damage damage, int endOfLoss, @TempDir Path copy) throws IOException {
+    bucket.damageSegment(damage, topic, 10);
+
+    Api.Response copied = api.post("/cluster/c1/backup?to=" + copy, "{}");
+
+    copied.problem(422, "damaged_backup");
+    assertThat(copied.text()).contains("incomplete", "offsets 10 to " + (endOfLoss - 1));
+    String restore = "/restore?topics=t&as=copy&from=" + copy;
+    assertThat(api.post(restore, "{}").text()).contains("A restore with --accept-loss");
+    api.post(restore + "&accept_loss=true", "{}").ok(201);
+    assertThat(valuesOf(new TieredTopic(api, "copy").read("offset=0")))
+        .isEqualTo(allEventsExcept(10, endOfLoss));
+  }
+
+  @Test
+  void eventsThatWereGivenUpAreListedAlthoughTheBackupFails() throws IOException {
+    emptyBucket();
+    backUp(api, "").problem(409, "backup_fenced");
+    bucket.store.inject(
+        Fault.UNAVAILABLE,
+        request -> request.operation() == Operation.CREATE && request.key().contains("/snapshot/"));
+
+    Api.Response response = backUp(api, "\"take_over\":true,\"accept_loss\":true");
+
+    assertThat(response.text()).contains("bucket_unavailable", "offsets 0 to 29");
   }
 
   @Test

@@ -26,7 +26,7 @@ final class BackupProcedure implements Procedure {
     this.deployment = deployment;
     this.backups = backups;
     this.pointsBeforeFault = 1 + random.nextInt(MAX_POINTS_BEFORE_FAULT);
-    Api node = deployment.api(Procedure.choose(Deployment.NODES, random));
+    Api node = deployment.api(Procedure.choose(deployment.healthyNodes(), random));
     this.requester = Thread.ofVirtual().unstarted(() -> requestUntilFailure(node));
   }
 
@@ -58,10 +58,15 @@ final class BackupProcedure implements Procedure {
   }
 
   @Override
-  public void repairAndFinish(Fault fault, int victim) throws IOException, InterruptedException {
-    requester.interrupt();
-    requester.join();
+  public void repair(NodeFault fault, int victim) throws IOException, InterruptedException {
+    finish();
     fault.repair(deployment, victim);
     backups.verify(Objects.requireNonNull(lastPoint));
+  }
+
+  @Override
+  public void finish() throws IOException, InterruptedException {
+    requester.interrupt();
+    requester.join();
   }
 }
