@@ -62,7 +62,7 @@ class PackageDependenciesTest {
           allow("storage.bucket", "platform.disk"),
           allow("replication", "platform.concurrent platform.disk platform.metrics"),
           allow("replication.rpc", "platform.json security"),
-          allow("content.filter", "platform.memory platform.result storage.record"),
+          allow("content.filter", "platform.memory platform.result storage.record content.schema"),
           allow("content.schema", "platform.memory"),
           allow("state.limit", "platform.result"),
           allow("state.group", "platform.json platform.memory security.authorization state.limit"),

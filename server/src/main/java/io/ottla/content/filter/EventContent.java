@@ -1,5 +1,6 @@
 package io.ottla.content.filter;
 
+import io.ottla.content.schema.WireFormat;
 import io.ottla.storage.record.DecodedValue;
 import io.ottla.storage.record.Header;
 import io.ottla.storage.record.StoredRecord;
@@ -65,8 +66,14 @@ public final class EventContent {
       case FieldPath.KEY -> Optional.of(key());
       case FieldPath.HEADERS -> Optional.of(headers());
       case FieldPath.TIMESTAMP -> Optional.of(record.timestampMs());
+      case FieldPath.SCHEMA_ID -> Optional.of(schemaId());
       default -> Optional.empty();
     };
+  }
+
+  private long schemaId() {
+    ByteBuffer value = record.value();
+    return value == null ? 0 : Math.max(0, WireFormat.schemaId(value).orElse(0));
   }
 
   private Object key() {

@@ -18,6 +18,7 @@ record FieldPath(String variable, List<String> fields) {
   static final String HEADERS = "headers";
   static final String TIMESTAMP = "timestamp";
   static final String VALUE = "value";
+  static final String SCHEMA_ID = "schema_id";
   static final String AUTH = "auth";
 
   /** Returns the path that an expression denotes, or empty if it is any other expression. */

@@ -17,7 +17,12 @@ import java.util.stream.Stream;
 final class FilterAnalysis {
   private static final List<String> EVENT_VARIABLES =
       List.of(
-          FieldPath.TOPIC, FieldPath.KEY, FieldPath.HEADERS, FieldPath.TIMESTAMP, FieldPath.VALUE);
+          FieldPath.TOPIC,
+          FieldPath.KEY,
+          FieldPath.HEADERS,
+          FieldPath.TIMESTAMP,
+          FieldPath.VALUE,
+          FieldPath.SCHEMA_ID);
   private static final List<String> FUNCTIONS =
       List.of("size", "int", "double", "startsWith", "endsWith", "contains");
   private static final Set<String> OPERATORS =

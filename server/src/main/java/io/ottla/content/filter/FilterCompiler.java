@@ -57,6 +57,7 @@ final class FilterCompiler {
           .addVar(FieldPath.HEADERS, MapType.create(SimpleType.STRING, SimpleType.DYN))
           .addVar(FieldPath.TIMESTAMP, SimpleType.INT)
           .addVar(FieldPath.VALUE, SimpleType.DYN)
+          .addVar(FieldPath.SCHEMA_ID, SimpleType.INT)
           .addVar(FieldPath.AUTH, MapType.create(SimpleType.STRING, SimpleType.DYN))
           .setResultType(SimpleType.BOOL)
           .build();

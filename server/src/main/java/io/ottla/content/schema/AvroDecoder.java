@@ -1,19 +1,31 @@
 package io.ottla.content.schema;
 
+import static io.ottla.content.schema.AvroLogicalTypes.MAX_DECIMAL_BYTES;
+import static io.ottla.content.schema.JsonTrees.TYPE_FIELD;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.base.Suppliers;
 import com.google.common.base.Utf8;
+import com.google.common.primitives.Bytes;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.Arrays;
+import java.util.Base64;
 import java.util.List;
+import java.util.OptionalInt;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.apache.avro.LogicalTypes;
 import org.apache.avro.Schema;
-import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonGenerator;
 import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.BigIntegerNode;
+import tools.jackson.databind.node.DecimalNode;
+import tools.jackson.databind.node.LongNode;
+import tools.jackson.databind.node.StringNode;
 
 /**
  * Converts Avro's binary encoding (Avro specification, "Binary Encoding") to plain JSON. Avro's own
@@ -21,11 +33,10 @@ import tools.jackson.core.ObjectWriteContext;
  * Not thread-safe.
  */
 final class AvroDecoder {
-  /** Decimals with a larger precision are treated as bytes. */
-  private static final int MAX_DECIMAL_DIGITS = 300;
+  /** The encoding of a map's key {@link JsonTrees#TYPE_FIELD}: its length, and its text. */
+  private static final byte[] TYPE_KEY = ("\n" + TYPE_FIELD).getBytes(UTF_8);
 
-  /** Enough for {@link #MAX_DECIMAL_DIGITS}. */
-  private static final int MAX_DECIMAL_BYTES = 128;
+  private static final int SCANNED_BRANCHES_PER_STEP = 8;
 
   private static final Pattern UUID =
       Pattern.compile("\\p{XDigit}{8}(-?\\p{XDigit}{4}){4}\\p{XDigit}{8}");
@@ -34,42 +45,36 @@ final class AvroDecoder {
   private final ByteBuffer in;
   private final JsonGenerator out;
   private final Budget budget;
-  private final boolean checksLogicalTypes;
+  private final boolean isValidating;
+  private final Supplier<Boolean> mayHaveTypeKey;
 
-  private AvroDecoder(byte[] bytes, JsonGenerator out, Budget budget, boolean checksLogicalTypes) {
+  private AvroDecoder(byte[] bytes, JsonGenerator out, Budget budget, boolean isValidating) {
     this.bytes = bytes;
     this.in = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
     this.out = out;
     this.budget = budget;
-    this.checksLogicalTypes = checksLogicalTypes;
+    this.isValidating = isValidating;
+    this.mayHaveTypeKey = Suppliers.memoize(() -> Bytes.indexOf(bytes, TYPE_KEY) >= 0);
   }
 
   /**
    * Converts a payload.
    *
-   * @param checksLogicalTypes whether to reject malformed UUIDs, and decimals with too many digits
+   * @param isValidating whether to reject malformed UUIDs, and decimals with too many digits. The
+   *     result then does not name the branches of unions
    */
-  static byte[] toJson(Schema schema, byte[] payload, boolean checksLogicalTypes)
+  static byte[] toJson(Schema schema, byte[] payload, boolean isValidating)
       throws SchemaViolationException {
     Budget budget = Budget.forValue(payload.length);
     var json = new BoundedOutput(budget);
     try (JsonGenerator out = JsonTrees.FACTORY.createGenerator(ObjectWriteContext.empty(), json)) {
-      var decoder = new AvroDecoder(payload, out, budget, checksLogicalTypes);
+      var decoder = new AvroDecoder(payload, out, budget, isValidating);
       decoder.read(schema);
       if (decoder.in.hasRemaining()) {
         throw new SchemaViolationException("the payload continues after the end of the value");
       }
     }
     return json.toByteArray();
-  }
-
-  /** Returns the logical type of a schema whose values are JSON numbers instead of base64. */
-  static LogicalTypes.@Nullable Decimal decimalType(Schema schema) {
-    return schema.getLogicalType() instanceof LogicalTypes.Decimal decimal
-            && decimal.getPrecision() <= MAX_DECIMAL_DIGITS
-            && (schema.getType() == Schema.Type.BYTES || schema.getFixedSize() <= MAX_DECIMAL_BYTES)
-        ? decimal
-        : null;
   }
 
   private void read(Schema schema) throws SchemaViolationException {
@@ -82,11 +87,14 @@ final class AvroDecoder {
       case FLOAT -> out.writeNumber(in.getFloat(advance(Float.BYTES)));
       case DOUBLE -> out.writeNumber(in.getDouble(advance(Double.BYTES)));
       case STRING -> copyString(schema);
-      case BYTES -> readBytes(schema, readInt());
-      case FIXED -> readBytes(schema, schema.getFixedSize());
+      case BYTES, FIXED -> readBytes(schema);
       case ENUM -> out.writeString(readChoice(schema.getEnumSymbols(), "enum symbol"));
-      case UNION -> read(readChoice(schema.getTypes(), "union branch"));
-      case RECORD -> readRecord(schema);
+      case UNION -> readUnion(schema);
+      case RECORD -> {
+        out.writeStartObject();
+        readFields(schema);
+        out.writeEndObject();
+      }
       case ARRAY -> {
         out.writeStartArray();
         readBlocks(schema);
@@ -100,15 +108,81 @@ final class AvroDecoder {
     }
   }
 
-  private void readRecord(Schema schema) throws SchemaViolationException {
+  private void readUnion(Schema union) throws SchemaViolationException {
+    Schema branch = readChoice(union.getTypes(), "union branch");
+    if (isValidating || !AvroUnions.hasAlternatives(union) || !needsName(union, branch)) {
+      read(branch);
+      return;
+    }
     out.writeStartObject();
+    out.writeStringProperty(TYPE_FIELD, branch.getFullName());
+    if (branch.getType() == Schema.Type.RECORD) {
+      readFields(branch);
+    } else {
+      out.writeName(AvroUnions.VALUE_FIELD);
+      read(branch);
+    }
+    out.writeEndObject();
+  }
+
+  /** Returns whether the JSON of the next value could be taken for another branch. */
+  private boolean needsName(Schema union, Schema branch) throws SchemaViolationException {
+    return switch (branch.getType()) {
+      case NULL, BOOLEAN, ARRAY, UNION -> false;
+      case RECORD -> hasSeveralObjectTypes(union);
+      case MAP -> hasSeveralObjectTypes(union) || mayHaveTypeKey.get();
+      default -> {
+        int start = in.position();
+        OptionalInt selected = AvroUnions.select(union, readScalar(branch), budget);
+        in.position(start);
+        yield !selected.equals(OptionalInt.of(union.getIndexNamed(branch.getFullName())));
+      }
+    };
+  }
+
+  private boolean hasSeveralObjectTypes(Schema union) {
+    budget.charge(union.getTypes().size() / SCANNED_BRANCHES_PER_STEP);
+    int count = 0;
+    for (Schema branch : union.getTypes()) {
+      if (branch.getType() == Schema.Type.RECORD || branch.getType() == Schema.Type.MAP) {
+        count++;
+      }
+    }
+    return count > 1;
+  }
+
+  /** Returns a number or string as the encoder would receive it. */
+  private JsonNode readScalar(Schema schema) throws SchemaViolationException {
+    return switch (schema.getType()) {
+      case INT, LONG -> LongNode.valueOf(readLong());
+      case FLOAT -> JsonTrees.floatingPointNode(Float.toString(in.getFloat(advance(Float.BYTES))));
+      case DOUBLE ->
+          JsonTrees.floatingPointNode(Double.toString(in.getDouble(advance(Double.BYTES))));
+      case STRING -> StringNode.valueOf(readString());
+      case ENUM -> StringNode.valueOf(readChoice(schema.getEnumSymbols(), "enum symbol"));
+      default -> {
+        int length = readLength(schema);
+        int start = advance(length);
+        LogicalTypes.Decimal decimal = AvroLogicalTypes.decimalType(schema);
+        if (decimal == null) {
+          yield StringNode.valueOf(
+              Base64.getEncoder().encodeToString(Arrays.copyOfRange(bytes, start, start + length)));
+        }
+        BigDecimal number = toDecimal(decimal, start, length);
+        yield number.scale() == 0
+            ? BigIntegerNode.valueOf(number.toBigInteger())
+            : DecimalNode.valueOf(number);
+      }
+    };
+  }
+
+  private void readFields(Schema schema) throws SchemaViolationException {
     budget.enter();
     for (Schema.Field field : schema.getFields()) {
       out.writeName(field.name());
       readMember(field.schema(), field.name());
     }
     budget.exit();
-    out.writeEndObject();
   }
 
   private void readBlocks(Schema schema) throws SchemaViolationException {
@@ -142,22 +216,32 @@ final class AvroDecoder {
     }
   }
 
-  private void readBytes(Schema schema, int length) throws SchemaViolationException {
+  private void readBytes(Schema schema) throws SchemaViolationException {
+    int length = readLength(schema);
     int start = advance(length);
-    LogicalTypes.Decimal decimal = decimalType(schema);
+    LogicalTypes.Decimal decimal = AvroLogicalTypes.decimalType(schema);
     if (decimal == null) {
       out.writeBinary(bytes, start, length);
-    } else if (length == 0 || length > MAX_DECIMAL_BYTES) {
+    } else {
+      out.writeNumber(toDecimal(decimal, start, length).toPlainString());
+    }
+  }
+
+  private int readLength(Schema bytesOrFixed) throws SchemaViolationException {
+    return bytesOrFixed.getType() == Schema.Type.FIXED ? bytesOrFixed.getFixedSize() : readInt();
+  }
+
+  private BigDecimal toDecimal(LogicalTypes.Decimal type, int start, int length)
+      throws SchemaViolationException {
+    if (length == 0 || length > MAX_DECIMAL_BYTES) {
       throw new SchemaViolationException(
           "a decimal must have 1 to " + MAX_DECIMAL_BYTES + " bytes");
-    } else {
-      var number = new BigDecimal(new BigInteger(bytes, start, length), decimal.getScale());
-      if (checksLogicalTypes && number.precision() > decimal.getPrecision()) {
-        throw new SchemaViolationException(
-            "the decimal exceeds " + decimal.getPrecision() + " digits");
-      }
-      out.writeNumber(number);
     }
+    var number = new BigDecimal(new BigInteger(bytes, start, length), type.getScale());
+    if (isValidating && number.precision() > type.getPrecision()) {
+      throw new SchemaViolationException("the decimal exceeds " + type.getPrecision() + " digits");
+    }
+    return number;
   }
 
   private String readString() throws SchemaViolationException {
@@ -168,7 +252,7 @@ final class AvroDecoder {
   private void copyString(Schema schema) throws SchemaViolationException {
     int length = readInt();
     int start = advanceUtf8(length);
-    if (checksLogicalTypes
+    if (isValidating
         && schema.getLogicalType() instanceof LogicalTypes.Uuid
         && !UUID.matcher(new String(bytes, start, length, UTF_8)).matches()) {
       throw new SchemaViolationException("expected a UUID");

@@ -1,20 +1,26 @@
 package io.ottla.content.schema;
 
+import static io.ottla.content.schema.JsonTrees.TYPE_FIELD;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import java.math.BigDecimal;
+import java.math.BigInteger;
 import java.util.Arrays;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.stream.Collectors;
 import org.apache.avro.LogicalTypes;
 import org.apache.avro.Schema;
 import org.apache.avro.io.BinaryData;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Converts plain JSON to Avro's binary encoding. Fills in defaults, and rejects unknown fields. A
- * union takes the first branch that accepts the value, or else Avro's tagged form, such as {@code
- * {"string":"a"}}. Each instance encodes one value.
+ * Converts plain JSON to Avro's binary encoding. Fills in defaults, and rejects unknown fields.
+ * Each instance encodes one value.
+ *
+ * <p>In a union, an object belongs to the branch that its {@link JsonTrees#TYPE_FIELD} names, or
+ * else to the only branch that accepts it. {@link AvroUnions} decides for numbers and strings.
+ * Avro's own tagged form, such as {@code {"string":"a"}}, is tried last.
  */
 final class AvroEncoder {
   private static final int MAX_VARINT_BYTES = 10;
@@ -64,6 +70,10 @@ final class AvroEncoder {
     if (!hasJsonType(schema, value)) {
       throw JsonTrees.wrongType(describe(schema), value);
     }
+    if (isTextForm(schema, value)) {
+      writeTextForm(schema, value.stringValue());
+      return;
+    }
     if (value.isString()) {
       budget.chargeBytes(value.stringValue().length());
     } else if (value.isBigDecimal() || value.isBigInteger()) {
@@ -73,11 +83,7 @@ final class AvroEncoder {
       case NULL -> {}
       case BOOLEAN -> out.write(value.booleanValue() ? 1 : 0);
       case INT, LONG -> {
-        requireInRange(
-            schema,
-            schema.getType() == Schema.Type.INT
-                ? value.canConvertToInt()
-                : value.canConvertToLong());
+        requireInRange(schema, AvroUnions.fits(schema, value));
         writeLong(value.longValue());
       }
       case FLOAT -> {
@@ -94,21 +100,44 @@ final class AvroEncoder {
       case BYTES -> writeWithLength(toBytes(schema, value));
       case FIXED -> writeFixed(schema, toBytes(schema, value));
       case ENUM -> writeEnum(schema, value.stringValue());
-      case UNION -> writeUnion(schema.getTypes(), value);
+      case UNION -> writeUnion(schema, value);
       case RECORD -> writeRecord(schema, value);
       case ARRAY, MAP -> writeCollection(schema, value);
     }
   }
 
+  private boolean isTextForm(Schema schema, JsonNode value) {
+    return value.isString() && !inDefault && AvroLogicalTypes.hasTextForm(schema);
+  }
+
+  private void writeTextForm(Schema schema, String text) throws SchemaViolationException {
+    budget.charge(VIOLATION_STEPS);
+    String type = schema.getLogicalType().getName();
+    JsonNode number = AvroLogicalTypes.parse(schema, text).orElse(null);
+    if (number == null) {
+      throw new SchemaViolationException(
+          AvroLogicalTypes.decimalType(schema) == null
+              ? "expected a number, or a " + type + " in ISO 8601"
+              : "expected a decimal number");
+    }
+    if (!hasJsonType(schema, number)) {
+      throw new SchemaViolationException("the time is too precise for " + type);
+    }
+    write(schema, number);
+  }
+
   private boolean hasJsonType(Schema schema, JsonNode value) {
+    if (isTextForm(schema, value)) {
+      return true;
+    }
     return switch (schema.getType()) {
       case NULL -> value.isNull();
       case BOOLEAN -> value.isBoolean();
-      case INT, LONG -> value.isIntegralNumber();
+      case INT, LONG -> value.canConvertToExactIntegral();
       case FLOAT, DOUBLE -> value.isNumber() || JsonTrees.isNonFinite(value);
       case STRING, ENUM -> value.isString();
       case BYTES, FIXED ->
-          (inDefault || AvroDecoder.decimalType(schema) == null)
+          (inDefault || AvroLogicalTypes.decimalType(schema) == null)
               ? value.isString()
               : value.isNumber();
       case RECORD, MAP -> value.isObject();
@@ -117,23 +146,75 @@ final class AvroEncoder {
     };
   }
 
-  private void writeUnion(List<Schema> branches, JsonNode value) throws SchemaViolationException {
+  private void writeUnion(Schema union, JsonNode value) throws SchemaViolationException {
+    if (inDefault || !AvroUnions.hasAlternatives(union)) {
+      tryBranches(union.getTypes(), value);
+      return;
+    }
+    OptionalInt selected =
+        value.isNumber() || value.isString()
+            ? AvroUnions.select(union, value, budget)
+            : OptionalInt.empty();
+    Integer named = union.getIndexNamed(value.path(TYPE_FIELD).stringValue(""));
+    if (selected.isPresent()) {
+      writeLong(selected.getAsInt());
+      write(union.getTypes().get(selected.getAsInt()), value);
+    } else if (named != null) {
+      writeLong(named);
+      writeNamedBranch(union.getTypes().get(named), value);
+    } else {
+      tryBranches(union.getTypes(), value);
+    }
+  }
+
+  private void writeNamedBranch(Schema branch, JsonNode object) throws SchemaViolationException {
+    if (branch.getType() == Schema.Type.RECORD) {
+      write(branch, object);
+    } else if (object.size() == 2 && object.has(AvroUnions.VALUE_FIELD)) {
+      writeMember(branch, object.get(AvroUnions.VALUE_FIELD), AvroUnions.VALUE_FIELD);
+    } else {
+      throw new SchemaViolationException("expected only the fields @type and value");
+    }
+  }
+
+  /** A default value belongs to the first branch that accepts it, as in Avro's library. */
+  private void tryBranches(List<Schema> branches, JsonNode value) throws SchemaViolationException {
     SchemaViolationException deepest = null;
-    int start = out.size();
+    Schema accepted = null;
     for (int i = 0; i < branches.size(); i++) {
       budget.charge(1);
-      if (hasJsonType(branches.get(i), value)) {
-        try {
-          writeLong(i);
-          write(branches.get(i), value);
-          return;
-        } catch (SchemaViolationException e) {
-          budget.charge(VIOLATION_STEPS);
-          out.truncateTo(start);
-          deepest = (deepest == null || e.depth() > deepest.depth()) ? e : deepest;
-        }
+      Schema branch = branches.get(i);
+      if (!hasJsonType(branch, value)) {
+        continue;
       }
+      int start = out.size();
+      try {
+        writeLong(i);
+        write(branch, value);
+      } catch (SchemaViolationException e) {
+        budget.charge(VIOLATION_STEPS);
+        out.truncateTo(start);
+        deepest = (deepest == null || e.depth() > deepest.depth()) ? e : deepest;
+        continue;
+      }
+      if (inDefault || !value.isObject()) {
+        return;
+      }
+      if (accepted != null) {
+        throw new SchemaViolationException(
+            "the object matches both %s and %s: name its type in @type"
+                .formatted(accepted.getFullName(), branch.getFullName()));
+      }
+      accepted = branch;
     }
+    if (accepted == null) {
+      writeTaggedOrFail(branches, value, deepest);
+    }
+  }
+
+  private void writeTaggedOrFail(
+      List<Schema> branches, JsonNode value, @Nullable SchemaViolationException deepest)
+      throws SchemaViolationException {
     if (!inDefault && value.size() == 1) {
       for (int i = 0; i < branches.size(); i++) {
         String tag = branches.get(i).getFullName();
@@ -156,7 +237,14 @@ final class AvroEncoder {
   private void writeRecord(Schema schema, JsonNode value) throws SchemaViolationException {
     for (String name : value.propertyNames()) {
       budget.charge(1);
-      if (!inDefault && schema.getField(name) == null) {
+      if (name.equals(TYPE_FIELD)) {
+        if (!schema.getFullName().equals(value.get(name).stringValue(null))) {
+          throw new SchemaViolationException(
+                  "expected the full name of a type that is allowed here, such as "
+                      + schema.getFullName())
+              .within(name);
+        }
+      } else if (!inDefault && schema.getField(name) == null) {
         throw new SchemaViolationException(schema.getFullName() + " has no such field")
             .within(name);
       }
@@ -223,13 +311,13 @@ final class AvroEncoder {
     if (inDefault) {
       return value.stringValue().getBytes(ISO_8859_1);
     }
-    LogicalTypes.Decimal decimal = AvroDecoder.decimalType(schema);
+    LogicalTypes.Decimal decimal = AvroLogicalTypes.decimalType(schema);
     if (decimal == null) {
       return JsonTrees.fromBase64(value.stringValue());
     }
-    BigDecimal unscaled = value.decimalValue().movePointRight(decimal.getScale());
-    requireInRange(schema, unscaled.scale() == 0 && unscaled.precision() <= decimal.getPrecision());
-    byte[] bytes = unscaled.toBigInteger().toByteArray();
+    BigInteger unscaled =
+        AvroLogicalTypes.unscaled(decimal, value).orElseThrow(() -> outOfRange(schema));
+    byte[] bytes = unscaled.toByteArray();
     if (schema.getType() == Schema.Type.BYTES || bytes.length >= schema.getFixedSize()) {
       return bytes;
     }
@@ -251,8 +339,12 @@ final class AvroEncoder {
   private static void requireInRange(Schema schema, boolean isInRange)
       throws SchemaViolationException {
     if (!isInRange) {
-      throw new SchemaViolationException("the number does not fit into " + describe(schema));
+      throw outOfRange(schema);
     }
+  }
+
+  private static SchemaViolationException outOfRange(Schema schema) {
+    return new SchemaViolationException("the number does not fit into " + describe(schema));
   }
 
   /** Returns the name of a type that is not a union. */

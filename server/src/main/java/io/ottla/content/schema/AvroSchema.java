@@ -54,17 +54,17 @@ final class AvroSchema extends AbstractSchema {
 
   @Override
   void check(byte[] payload) throws SchemaViolationException {
-    AvroDecoder.toJson(schema, payload, /* checksLogicalTypes= */ true);
+    AvroDecoder.toJson(schema, payload, /* isValidating= */ true);
   }
 
   @Override
   byte[] decode(byte[] payload) throws SchemaViolationException {
-    return AvroDecoder.toJson(schema, payload, /* checksLogicalTypes= */ false);
+    return AvroDecoder.toJson(schema, payload, /* isValidating= */ false);
   }
 
   @Override
   byte[] encode(byte[] json) throws SchemaViolationException {
     return new AvroEncoder(declarations, Budget.forValue(json.length))
-        .encode(schema, JsonTrees.parseValue(json));
+        .encode(schema, JsonTrees.parseForEncoding(json));
   }
 }

@@ -31,11 +31,15 @@ import tools.jackson.databind.node.ObjectNode;
  * Parses untrusted JSON into trees of bounded size, and prints them in a canonical form.
  *
  * <p>Numbers are exact, and each has one representation: {@code 1.0} becomes {@code 1}. So {@link
- * JsonNode#equals} is the equality that JSON Schema defines.
+ * JsonNode#equals} is the equality that JSON Schema defines. {@link #parseForEncoding} is the
+ * exception.
  */
 final class JsonTrees {
   /** The maximum length of a number, and the maximum magnitude of its decimal exponent. */
   static final int MAX_DIGITS = 400;
+
+  /** The member that names the type of an object, as in the JSON form of Protobuf's {@code Any}. */
+  static final String TYPE_FIELD = "@type";
 
   private static final int MAX_NAME_CHARS = 1024;
   private static final int MAX_VALUE_NODES = 250_000;
@@ -56,12 +60,18 @@ final class JsonTrees {
 
   private final JsonParser parser;
   private final Budget nodes;
-  private final boolean allowsDuplicates;
+  private final Purpose purpose;
 
-  private JsonTrees(JsonParser parser, Budget nodes, boolean allowsDuplicates) {
+  private enum Purpose {
+    SCHEMA,
+    VALIDATION,
+    ENCODING
+  }
+
+  private JsonTrees(JsonParser parser, Budget nodes, Purpose purpose) {
     this.parser = parser;
     this.nodes = nodes;
-    this.allowsDuplicates = allowsDuplicates;
+    this.purpose = purpose;
   }
 
   /** Returns the budget for the nodes of one schema and all its references. */
@@ -73,7 +83,7 @@ final class JsonTrees {
   static JsonNode parseSchema(JsonFactory factory, String text, Budget nodes)
       throws InvalidSchemaException {
     try (JsonParser parser = factory.createParser(ObjectReadContext.empty(), text)) {
-      return new JsonTrees(parser, nodes, true).readDocument();
+      return new JsonTrees(parser, nodes, Purpose.SCHEMA).readDocument();
     } catch (JacksonException e) {
       throw new InvalidSchemaException(
           "the schema is not valid JSON" + position(e) + ": " + e.getOriginalMessage(), e);
@@ -84,12 +94,36 @@ final class JsonTrees {
 
   /** Parses a value. Rejects duplicate names, since a consumer might use the unvalidated one. */
   static JsonNode parseValue(byte[] json) throws SchemaViolationException {
+    return parseValue(json, Purpose.VALIDATION);
+  }
+
+  private static JsonNode parseValue(byte[] json, Purpose purpose) throws SchemaViolationException {
     try (JsonParser parser = open(json)) {
       var nodes = new Budget("the value", MAX_VALUE_NODES, Budget.MAX_VALUE_DEPTH);
-      return new JsonTrees(parser, nodes, false).readDocument();
+      return new JsonTrees(parser, nodes, purpose).readDocument();
     } catch (JacksonException e) {
       throw malformed(e);
     }
+  }
+
+  /**
+   * Like {@link #parseValue}, but keeps what a binary format can store: {@code 1.0} is not {@link
+   * JsonNode#isIntegralNumber}, and {@code -0.0} has its sign.
+   */
+  static JsonNode parseForEncoding(byte[] json) throws SchemaViolationException {
+    return parseValue(json, Purpose.ENCODING);
+  }
+
+  /** Returns the node that {@link #parseForEncoding} yields for a printed float or double. */
+  static JsonNode floatingPointNode(String printed) {
+    JsonNode text = NODES.stringNode(printed);
+    return isNonFinite(text) ? text : fractionNode(printed, new BigDecimal(printed));
+  }
+
+  private static JsonNode fractionNode(String text, BigDecimal number) {
+    return number.signum() == 0 && text.startsWith("-")
+        ? NODES.numberNode(-0.0)
+        : DecimalNode.valueOf(number);
   }
 
   /** Checks that the bytes are exactly one JSON value, without building a tree. */
@@ -242,7 +276,7 @@ final class JsonTrees {
         throw violation("the name exceeds " + MAX_NAME_CHARS + " characters");
       }
       parser.nextToken();
-      if (object.replace(name, read()) != null && !allowsDuplicates) {
+      if (object.replace(name, read()) != null && purpose != Purpose.SCHEMA) {
         throw violation("the field occurs more than once");
       }
     }
@@ -272,6 +306,9 @@ final class JsonTrees {
       return DecimalNode.valueOf(number);
     }
     nodes.chargeBytes(-number.scale());
+    if (purpose == Purpose.ENCODING && parser.hasToken(JsonToken.VALUE_NUMBER_FLOAT)) {
+      return fractionNode(parser.getString(), number);
+    }
     BigInteger integer = number.toBigInteger();
     return integer.bitLength() < Long.SIZE
         ? NODES.numberNode(integer.longValue())

@@ -83,7 +83,7 @@ public interface ParsedSchema {
 
   /**
    * Converts JSON in UTF-8 to a payload that {@link #validate} accepts. JSON Schema returns the
-   * same bytes, and Protobuf encodes the first message of the file.
+   * same bytes. The result of {@link #toJson} yields a payload with the same value and type.
    *
    * @throws SchemaViolationException if it does not match this schema, or exceeds a limit
    */

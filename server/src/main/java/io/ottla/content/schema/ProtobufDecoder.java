@@ -8,11 +8,14 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.OneofDescriptor;
+import com.google.protobuf.Duration;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.NullValue;
+import com.google.protobuf.Timestamp;
 import com.google.protobuf.WireFormat;
 import com.google.protobuf.util.JsonFormat;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Arrays;
@@ -35,6 +38,9 @@ import tools.jackson.core.exc.StreamConstraintsException;
  * heap.
  */
 final class ProtobufDecoder {
+  /** The member that has the encoded fields that a message does not declare, in base64. */
+  static final String UNKNOWN_FIELDS = "@unknown";
+
   private static final JsonFormat.Printer PRINTER =
       JsonFormat.printer().omittingInsignificantWhitespace();
 
@@ -80,30 +86,54 @@ final class ProtobufDecoder {
   /**
    * Converts the message from position {@code start} to the end of the payload.
    *
-   * @throws IOException if the type of an {@code Any} is not in {@code messages}
+   * @param namesType whether the object gets the message's name as {@link JsonTrees#TYPE_FIELD}
+   * @throws IOException if the type of an {@code Any} is not in {@code messages}, or the JSON form
+   *     of a well-known type denotes another value
    * @throws IllegalArgumentException if a well-known type is out of range
    */
-  static byte[] toJson(Map<String, Descriptor> messages, Descriptor type, byte[] payload, int start)
+  static byte[] toJson(
+      Map<String, Descriptor> messages,
+      Descriptor type,
+      byte[] payload,
+      int start,
+      boolean namesType)
       throws IOException {
     Budget budget = Budget.forValue(payload.length);
     var json = new BoundedOutput(budget);
     try (JsonGenerator out = JsonTrees.FACTORY.createGenerator(ObjectWriteContext.empty(), json)) {
+      out.writeStartObject();
+      if (namesType) {
+        out.writeStringProperty(JsonTrees.TYPE_FIELD, type.getFullName());
+      }
       new ProtobufDecoder(messages, payload, out, budget)
-          .writeMessage(type, new WireValue(0, start, payload.length - start, null));
+          .writeFields(type, new WireValue(0, start, payload.length - start, null));
+      out.writeEndObject();
     }
     return json.toByteArray();
   }
 
-  /** Returns the last occurrence of each field by its index, or {@link #ZERO}. */
+  /**
+   * Returns the last occurrence of each field by its index, or {@link #ZERO}. One more element has
+   * the unknown fields, with their tags.
+   */
   private WireValue[] readFields(Descriptor type, WireValue message) throws IOException {
-    var values = new WireValue[type.toProto().getFieldCount()];
+    int unknown = type.getFieldCount();
+    var values = new WireValue[unknown + 1];
     Arrays.fill(values, ZERO);
     var oneofCases = new FieldDescriptor[type.toProto().getOneofDeclCount()];
     CodedInputStream in = open(message);
-    for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+    while (!in.isAtEnd()) {
+      int tagPosition = in.getTotalBytesRead();
+      int tag = in.readTag();
       FieldDescriptor field = type.findFieldByNumber(WireFormat.getTagFieldNumber(tag));
       if (field == null) {
         in.skipField(tag);
+        values[unknown] =
+            new WireValue(
+                0,
+                message.start() + tagPosition,
+                in.getTotalBytesRead() - tagPosition,
+                values[unknown]);
         continue;
       }
       OneofDescriptor oneof = field.getContainingOneof();
@@ -140,7 +170,7 @@ final class ProtobufDecoder {
   private void writeMessage(Descriptor type, WireValue message) throws IOException {
     Message prototype = WellKnownTypes.prototype(type);
     if (prototype != null) {
-      String json = PRINTER.print(prototype.getParserForType().parseFrom(open(message)));
+      String json = printWellKnown(prototype.getParserForType().parseFrom(open(message)));
       // Copying removes the library's escapes of characters such as "=", which a search would miss.
       try (JsonParser parser = JsonTrees.FACTORY.createParser(ObjectReadContext.empty(), json)) {
         parser.nextToken();
@@ -152,14 +182,27 @@ final class ProtobufDecoder {
       writeValue(type.getFields().getFirst(), readFields(type, message)[0]);
     } else {
       out.writeStartObject();
-      WireValue[] values = readFields(type, message);
       if (type.equals(Any.getDescriptor())) {
+        WireValue[] values = readFields(type, message);
         writeAny(text(values[0]), values[1]);
       } else {
-        writeFields(type, values);
+        writeFields(type, message);
       }
       out.writeEndObject();
     }
+  }
+
+  /** The library prints the path {@code line_1} as {@code line1}, and an empty Value as null. */
+  private static String printWellKnown(Message message) throws InvalidProtocolBufferException {
+    String json = PRINTER.print(message);
+    if (!(message instanceof Timestamp || message instanceof Duration)) {
+      Message.Builder parsed = message.newBuilderForType();
+      JsonFormat.parser().merge(json, parsed);
+      if (!parsed.build().equals(message)) {
+        throw new InvalidProtocolBufferException("the JSON form denotes another value");
+      }
+    }
+    return json;
   }
 
   private void writeAny(String typeUrl, WireValue contents) throws IOException {
@@ -170,18 +213,19 @@ final class ProtobufDecoder {
     if (type == null) {
       throw new InvalidProtocolBufferException("the type of an Any is not imported");
     }
-    out.writeStringProperty(WellKnownTypes.TYPE_FIELD, typeUrl);
+    out.writeStringProperty(JsonTrees.TYPE_FIELD, typeUrl);
     if (WellKnownTypes.hasSpecialForm(type)) {
       out.writeName("value");
       writeMessage(type, contents);
     } else {
-      writeFields(type, readFields(type, contents));
+      writeFields(type, contents);
     }
   }
 
-  private void writeFields(Descriptor type, WireValue[] values) throws IOException {
+  private void writeFields(Descriptor type, WireValue message) throws IOException {
     budget.charge(ProtobufValidator.steps(type));
-    for (int i = 0; i < values.length; i++) {
+    WireValue[] values = readFields(type, message);
+    for (int i = 0; i < type.getFieldCount(); i++) {
       FieldDescriptor field = type.getField(i);
       WireValue last = values[i];
       if (last.isPresent() || !field.hasPresence()) {
@@ -194,6 +238,14 @@ final class ProtobufDecoder {
           writeItems(field, last);
         }
       }
+    }
+    WireValue unknown = values[type.getFieldCount()];
+    if (unknown.isPresent()) {
+      var bytes = new ByteArrayOutputStream();
+      unknown
+          .allOccurrences()
+          .forEach(field -> bytes.write(payload, field.start(), field.length()));
+      out.writeBinaryProperty(UNKNOWN_FIELDS, bytes.toByteArray());
     }
   }
 
@@ -244,7 +296,7 @@ final class ProtobufDecoder {
 
   private void writeEnum(FieldDescriptor field, int number) {
     EnumValueDescriptor constant = field.getEnumType().findValueByNumber(number);
-    if (field.getEnumType().equals(NullValue.getDescriptor())) {
+    if (field.getEnumType().equals(NullValue.getDescriptor()) && constant != null) {
       out.writeNull();
     } else if (constant == null) {
       out.writeNumber(number);

@@ -1,6 +1,6 @@
 package io.ottla.content.schema;
 
-import static io.ottla.content.schema.WellKnownTypes.TYPE_FIELD;
+import static io.ottla.content.schema.JsonTrees.TYPE_FIELD;
 
 import com.google.protobuf.Any;
 import com.google.protobuf.ByteString;
@@ -18,6 +18,7 @@ import com.google.protobuf.WireFormat;
 import com.google.protobuf.util.JsonFormat;
 import java.math.BigDecimal;
 import java.math.BigInteger;
+import java.util.Base64;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -25,9 +26,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.BooleanNode;
+import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 import tools.jackson.databind.node.StringNode;
 
@@ -38,6 +41,7 @@ import tools.jackson.databind.node.StringNode;
  */
 final class ProtobufEncoder {
 
+  private static final String CONFLUENT_DECIMAL = "confluent.type.Decimal";
   private static final int WIRE_TYPE_BITS = 3;
   private static final int WELL_KNOWN_STEPS_PER_CHAR = 4;
 
@@ -63,12 +67,16 @@ final class ProtobufEncoder {
       writeField(out, type.getFields().getFirst(), value);
       return out.toByteArray();
     }
+    if (type.getFullName().equals(CONFLUENT_DECIMAL) && value.isString()) {
+      return toMessage(type, toDecimalFields(value.stringValue()));
+    }
     if (!(value instanceof ObjectNode object)) {
       throw JsonTrees.wrongType(type.getFullName(), value);
     }
     if (type.equals(Any.getDescriptor()) && !object.isEmpty()) {
       return toAny(object);
     }
+    JsonNode unknownFields = object.remove(ProtobufDecoder.UNKNOWN_FIELDS);
     for (var entry : presentFields(type, object).entrySet()) {
       try {
         writeField(out, entry.getKey(), object.get(entry.getValue()));
@@ -76,7 +84,26 @@ final class ProtobufEncoder {
         throw e.within(entry.getValue());
       }
     }
+    if (unknownFields != null) {
+      byte[] bytes =
+          JsonTrees.fromBase64(
+              require(unknownFields.isString(), "bytes", unknownFields).stringValue());
+      out.write(bytes, 0, bytes.length);
+    }
     return out.toByteArray();
+  }
+
+  /** Keeps the scale as it is written, like Confluent's libraries. */
+  private static JsonNode toDecimalFields(String text) throws SchemaViolationException {
+    if (JsonTrees.parseNumber(text).isEmpty()) {
+      throw new SchemaViolationException("expected a decimal number");
+    }
+    var number = new BigDecimal(text);
+    return JsonNodeFactory.instance
+        .objectNode()
+        .put("value", Base64.getEncoder().encodeToString(number.unscaledValue().toByteArray()))
+        .put("precision", number.precision())
+        .put("scale", number.scale());
   }
 
   /**
@@ -201,7 +228,7 @@ final class ProtobufEncoder {
     }
     long bits = toBits(field, value);
     if (wireType == WireFormat.WIRETYPE_VARINT) {
-      writeVarint(out, bits);
+      writeVarint(out::write, bits);
     } else {
       int width = wireType == WireFormat.WIRETYPE_FIXED32 ? Integer.SIZE : Long.SIZE;
       for (int shift = 0; shift < width; shift += Byte.SIZE) {
@@ -234,21 +261,21 @@ final class ProtobufEncoder {
   }
 
   private static void writeTag(BoundedOutput out, FieldDescriptor field, int wireType) {
-    writeVarint(out, ((long) field.getNumber() << WIRE_TYPE_BITS) | wireType);
+    writeVarint(out::write, ((long) field.getNumber() << WIRE_TYPE_BITS) | wireType);
   }
 
   private static void writeWithLength(BoundedOutput out, byte[] bytes) {
-    writeVarint(out, bytes.length);
+    writeVarint(out::write, bytes.length);
     out.write(bytes, 0, bytes.length);
   }
 
-  private static void writeVarint(BoundedOutput out, long value) {
+  static void writeVarint(IntConsumer out, long value) {
     long rest = value;
     while ((rest >>> 7) != 0) {
-      out.write((int) rest | 0x80);
+      out.accept((int) rest | 0x80);
       rest >>>= 7;
     }
-    out.write((int) rest);
+    out.accept((int) rest);
   }
 
   private static long toInteger(FieldDescriptor field, JsonNode value)
@@ -274,7 +301,10 @@ final class ProtobufEncoder {
     if (JsonTrees.isNonFinite(value)) {
       return parser.apply(value.stringValue());
     }
-    Number number = parser.apply(toNumber(field, value).toString());
+    BigDecimal exact = toNumber(field, value);
+    // A BigDecimal has no negative zero.
+    boolean isNegativeZero = exact.signum() == 0 && value.asString().startsWith("-");
+    Number number = parser.apply(isNegativeZero ? "-0" : exact.toString());
     if (Double.isInfinite(number.doubleValue())) {
       throw outOfRange(field);
     }
@@ -284,7 +314,7 @@ final class ProtobufEncoder {
   private static BigDecimal toNumber(FieldDescriptor field, JsonNode value)
       throws SchemaViolationException {
     if (value.isNumber()) {
-      return value.decimalValue();
+      return value.decimalValue().stripTrailingZeros();
     }
     return Optional.of(value)
         .filter(JsonNode::isString)
@@ -297,7 +327,7 @@ final class ProtobufEncoder {
     EnumValueDescriptor constant = null;
     if (value.isString()) {
       constant = type.findValueByName(value.stringValue());
-    } else if (value.isIntegralNumber() && value.canConvertToInt()) {
+    } else if (value.isNumber() && value.canConvertToInt()) {
       ProtobufValidator.checkEnum(type, value.intValue());
       return value.intValue();
     } else if (value.isNull() && representsNull(field)) {

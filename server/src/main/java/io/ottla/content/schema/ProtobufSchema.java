@@ -2,17 +2,25 @@ package io.ottla.content.schema;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.FileDescriptor;
 import com.google.protobuf.UnknownFieldSet;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
 import java.util.Base64;
+import java.util.Deque;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * A Protobuf file in proto2 or proto3 syntax. Immutable.
@@ -21,6 +29,9 @@ import org.jspecify.annotations.Nullable;
  * count, and then the position at each level of nesting, all as zigzag varints. A count of zero
  * selects the first message. The registry client of KafkaJS omits the indexes. Its payloads are
  * decoded, but are not valid, because Confluent's deserializers cannot read them.
+ *
+ * <p>In JSON, {@link JsonTrees#TYPE_FIELD} stands for the indexes. Without it, an object is the
+ * first message.
  */
 final class ProtobufSchema extends AbstractSchema {
   /** The tag of field 1 with wire type 0. No message starts with a smaller byte. */
@@ -32,6 +43,9 @@ final class ProtobufSchema extends AbstractSchema {
 
   private final boolean isFromDescriptor;
 
+  /** Whether the file has a later top-level message that is not merely the type of a field. */
+  private final boolean hasSeveralEventTypes;
+
   /** The type of a payload's message, and the position at which the message starts. */
   private record Selection(Descriptor type, int start) {}
 
@@ -41,6 +55,7 @@ final class ProtobufSchema extends AbstractSchema {
     this.file = file;
     this.messages = linker.messages();
     this.isFromDescriptor = ProtobufLinker.isDescriptor(source.text());
+    this.hasSeveralEventTypes = hasSeveralEventTypes(file);
     this.obstacle =
         file.getMessageTypes().isEmpty()
             ? Optional.of("the schema declares no message")
@@ -50,6 +65,22 @@ final class ProtobufSchema extends AbstractSchema {
   static ProtobufSchema of(SchemaSource source) throws InvalidSchemaException {
     var linker = new ProtobufLinker(source.references());
     return new ProtobufSchema(source, linker.linkRoot(source.text()), linker);
+  }
+
+  private static boolean hasSeveralEventTypes(FileDescriptor file) {
+    Set<Descriptor> unused = new HashSet<>(file.getMessageTypes().stream().skip(1).toList());
+    Deque<Descriptor> pending = new ArrayDeque<>(file.getMessageTypes());
+    while (!pending.isEmpty()) {
+      Descriptor type = pending.remove();
+      pending.addAll(type.getNestedTypes());
+      for (FieldDescriptor field : type.getFields()) {
+        if (field.getType() == FieldDescriptor.Type.MESSAGE
+            && !field.getMessageType().equals(type)) {
+          unused.remove(field.getMessageType());
+        }
+      }
+    }
+    return !unused.isEmpty();
   }
 
   @Override
@@ -96,28 +127,59 @@ final class ProtobufSchema extends AbstractSchema {
     requireNoObstacle();
     Selection selection = checkAndSelect(payload, /* requiresIndexes= */ false);
     try {
-      return ProtobufDecoder.toJson(messages, selection.type(), payload, selection.start());
+      boolean namesType =
+          hasSeveralEventTypes || !selection.type().equals(file.getMessageTypes().getFirst());
+      return ProtobufDecoder.toJson(
+          messages, selection.type(), payload, selection.start(), namesType);
     } catch (IOException | IllegalArgumentException | IllegalStateException e) {
       // The library's message can quote the value.
       throw new SchemaViolationException(
           "the message has no JSON form: it has an Any whose type is not imported, or a well-known"
-              + " type that is out of range");
+              + " type that JSON cannot represent");
     }
   }
 
   @Override
   byte[] encode(byte[] json) throws SchemaViolationException {
+    JsonNode value = JsonTrees.parseForEncoding(json);
+    Descriptor type = takeType(value);
     var encoder = new ProtobufEncoder(messages, Budget.forValue(json.length));
-    ByteString message =
-        ByteString.copyFrom(
-            encoder.toMessage(file.getMessageTypes().getFirst(), JsonTrees.parseValue(json)));
-    if (message.isEmpty()) {
-      message = explicitDefault(file.getMessageTypes().getFirst());
+    ByteString message = ByteString.copyFrom(encoder.toMessage(type, value));
+    return indexesOf(type)
+        .concat(message.isEmpty() ? explicitDefault(type) : message)
+        .toByteArray();
+  }
+
+  /** Returns the message that a value names by its full name or type URL, and removes the name. */
+  private Descriptor takeType(JsonNode value) throws SchemaViolationException {
+    JsonNode name = value instanceof ObjectNode object ? object.remove(JsonTrees.TYPE_FIELD) : null;
+    Descriptor first = file.getMessageTypes().getFirst();
+    if (name == null) {
+      return first;
     }
-    // The leading zero selects the first message.
-    byte[] payload = new byte[1 + message.size()];
-    message.copyTo(payload, 1);
-    return payload;
+    Descriptor type = messages.get(ProtobufValidator.typeName(name.stringValue("")));
+    if (type == null || !type.getFile().equals(file) || type.getOptions().getMapEntry()) {
+      throw new SchemaViolationException(
+              "expected the full name of a message that the schema declares, such as "
+                  + first.getFullName())
+          .within(JsonTrees.TYPE_FIELD);
+    }
+    return type;
+  }
+
+  private static ByteString indexesOf(Descriptor type) {
+    Deque<Integer> path = new ArrayDeque<>();
+    for (Descriptor level = type; level != null; level = level.getContainingType()) {
+      path.addFirst(level.getIndex());
+    }
+    if (path.size() > 1 || type.getIndex() > 0) {
+      path.addFirst(path.size());
+    }
+    var out = new ByteArrayOutputStream();
+    path.forEach(
+        number ->
+            ProtobufEncoder.writeVarint(out::write, CodedOutputStream.encodeZigZag32(number)));
+    return ByteString.copyFrom(out.toByteArray());
   }
 
   /**

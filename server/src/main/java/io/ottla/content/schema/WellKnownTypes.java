@@ -17,9 +17,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The Protobuf messages whose JSON form is not an object with their fields. */
 final class WellKnownTypes {
-  /** The JSON field with the type URL of an {@code Any}. */
-  static final String TYPE_FIELD = "@type";
-
   private static final Map<Descriptor, Message> PROTOTYPES =
       Stream.<Message>of(
               Duration.getDefaultInstance(),

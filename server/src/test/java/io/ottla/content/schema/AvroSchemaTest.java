@@ -9,6 +9,7 @@ import static io.ottla.content.schema.TestSchemas.roundTrip;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -36,6 +37,88 @@ class AvroSchemaTest {
       throws Exception {
     assertThat(avro(schema).fromJson(json(value))).asHexString().isEqualToIgnoringCase(bytes);
     assertThat(decode(avro(schema), hex(bytes))).isEqualTo(value);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          [SHIPPED,CANCELLED]                       | {'@type':'Shipped','order':'o'}     | 00026f
+          [SHIPPED,CANCELLED]                       | {'@type':'Cancelled','order':'o'}   | 02026f
+          ['null','string',SHIPPED]                 | {'order':'o'}                       | 04026f
+          [SHIPPED,MAP]                             | {'@type':'map','value':{'a':'o'}}   | 02020261026f00
+          ['null',MAP]                              | {'@type':'map'}                     | 02020a4074797065066d617000
+          ['int',MAP]                               | {'@type':'map','value':{'@type':''}} | 02020a40747970650000
+          ['null','double','long']                  | 9007199254740993                    | 048280808080808020
+          ['long','double']                         | 5.0                                 | 020000000000001440
+          ['float','double']                        | 0.123456789                         | 025f633937dd9abf3f
+          ['float','double']                        | {'@type':'float','value':0.5}       | 000000003f
+          ['int','long']                            | {'@type':'long','value':1}          | 0202
+          ['double',DECIMAL]                        | 0.000000000000000001                | 020201
+          ['string','bytes']                        | {'@type':'bytes','value':'/w=='}    | 0202ff
+          ['string','double']                       | {'@type':'double','value':'NaN'}    | 02000000000000f87f
+          'double'                                  | -0.0                                | 0000000000000080
+          DECIMAL                                   | 0.000000000000000000                | 0200
+          """)
+  void jsonKeepsTheBranchAndTheNumber(String type, String value, String bytes) throws Exception {
+    ParsedSchema schema = withNamedTypes(type);
+
+    assertThat(decode(schema, hex(bytes))).isEqualTo(value);
+    assertThat(schema.fromJson(json(value))).asHexString().isEqualToIgnoringCase(bytes);
+  }
+
+  @Test
+  void objectThatFitsSeveralBranchesMustNameItsType() throws Exception {
+    ParsedSchema schema = withNamedTypes("[SHIPPED,CANCELLED]");
+
+    assertThatThrownBy(() -> schema.fromJson(json("{'order':'o'}")))
+        .hasMessage("the object matches both Shipped and Cancelled: name its type in @type");
+    assertThatThrownBy(() -> schema.fromJson(json("{'@type':'Lost','order':'o'}")))
+        .hasMessageStartingWith("/@type: expected the full name");
+    assertThat(roundTrip(schema, "{'Cancelled':{'order':'o'}}")).contains("'@type':'Cancelled'");
+    assertThat(roundTrip(withNamedTypes("[SHIPPED,MAP]"), "{'a':'o'}")).contains("'@type':'map'");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          bytes | decimal                | 5.0000                         | 5.00       | 5.001
+          int   | date                   | 1970-01-03                     | 2          | 03.01.1970
+          int   | time-millis            | 00:00:01.5                     | 1500       | 00:00:01.0005
+          long  | time-micros            | 00:01                          | 60000000   | 25:00
+          long  | timestamp-millis       | 1970-01-01T01:00:00.001+01:00  | 1          | 1970-01-01T00:00:00
+          long  | timestamp-micros       | 1969-12-31T23:59:59.999999Z    | -1         | 1970-01-01T00:00:00.0000001Z
+          long  | timestamp-nanos        | 1970-01-01T00:00:01Z           | 1000000000 | 9999-01-01T00:00:00Z
+          long  | local-timestamp-millis | 1970-01-01T00:00:02            | 2000       | 1970-01-01T00:00:00Z
+          """)
+  void decimalsAndTimesCanBeWrittenAsStrings(
+      String type, String logicalType, String text, String number, String invalid)
+      throws Exception {
+    String declaration =
+        "{'type':'%s','logicalType':'%s','precision':4,'scale':2}".formatted(type, logicalType);
+
+    for (String form : List.of("%s", "['null',%s]", "['boolean',%s]")) {
+      ParsedSchema schema = avro(form.formatted(declaration));
+      assertThat(roundTrip(schema, "'" + text + "'")).isEqualTo(number);
+      assertThatThrownBy(() -> schema.fromJson(json("'" + invalid + "'")))
+          .isInstanceOf(SchemaViolationException.class)
+          .hasMessageNotContaining(invalid);
+    }
+  }
+
+  private static ParsedSchema withNamedTypes(String type) throws InvalidSchemaException {
+    String event = record("{'name':'order','type':'string'}");
+    return avro(
+        type.replace("SHIPPED", event.replace("'R'", "'Shipped'"))
+            .replace("CANCELLED", event.replace("'R'", "'Cancelled'"))
+            .replace("MAP", "{'type':'map','values':'string'}")
+            .replace(
+                "DECIMAL", "{'type':'bytes','logicalType':'decimal','precision':20,'scale':18}"));
   }
 
   @Test

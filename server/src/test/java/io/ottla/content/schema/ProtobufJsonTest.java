@@ -86,7 +86,7 @@ class ProtobufJsonTest {
     assertThat(
             TestSchemas.decode(
                 schema, TestSchemas.hex("00 0801 1801 22021001 7801 0802 1002 220408001002")))
-        .isEqualTo("{'a':2,'b':2,'m':{'0':2}}");
+        .isEqualTo("{'a':2,'b':2,'m':{'0':2},'@unknown':'eAE='}");
   }
 
   private static String allKindsOfFields(String syntax) {

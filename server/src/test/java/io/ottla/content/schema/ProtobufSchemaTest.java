@@ -84,11 +84,13 @@ class ProtobufSchemaTest {
                 + " 1; } }");
 
     assertThat(schema.fromJson(json("{'a':150}"))).asHexString().isEqualTo("00089601");
-    assertThat(decode(schema, hex("0202"))).isEqualTo("{'m':{}}");
+    assertThat(decode(schema, hex("0202"))).isEqualTo("{'@type':'B','m':{}}");
     assertThat(decode(schema, hex("040202 0801")))
         .as("counting the map entry")
-        .isEqualTo("{'c':1}");
-    assertThat(decode(schema, hex("040200 0801"))).as("not counting it").isEqualTo("{'c':1}");
+        .isEqualTo("{'@type':'B.C','c':1}");
+    assertThat(decode(schema, hex("040200 0801")))
+        .as("not counting it")
+        .isEqualTo("{'@type':'B.C','c':1}");
     assertThatThrownBy(() -> schema.toJson(hex("0204"))).hasMessageContaining("message indexes");
   }
 
@@ -100,6 +102,62 @@ class ProtobufSchemaTest {
 
     assertThat(schema.fromJson(json("{}"))).asHexString().isEqualToIgnoringCase(expected);
     assertThat(decode(schema, hex(expected))).isEqualTo(decode(schema, hex("00")));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          message A { bool a = 1; } message B { bool a = 1; } | {'@type':'A','a':true}   | 000801
+          message A { bool a = 1; } message B { bool a = 1; } | {'@type':'B','a':true}   | 02020801
+          message A { B b = 2; } message B { bool a = 1; }    | {'b':{'a':true}}         | 0012020801
+          message A { B b = 2; } message B { bool a = 1; }    | {'@type':'B','a':true}   | 02020801
+          message A { message B { bool a = 1; } }             | {'@type':'A.B','a':true} | 0400000801
+          message A { double a = 1; }                         | {'a':-0.0}               | 00090000000000000080
+          message A { bool a = 1; }                           | {'a':true,'@unknown':'EAI='} | 0008011002
+          message A { google.protobuf.NullValue a = 1; }      | {'a':1}                  | 000801
+          """)
+  void jsonKeepsTheMessageAndItsContent(String messages, String value, String bytes)
+      throws Exception {
+    ParsedSchema schema = protobuf(IMPORTS + messages);
+
+    assertThat(decode(schema, hex(bytes))).isEqualTo(value);
+    assertThat(schema.fromJson(json(value))).asHexString().isEqualToIgnoringCase(bytes);
+  }
+
+  @Test
+  void typeMayBeAUrlButMustBeInTheFile() throws Exception {
+    ParsedSchema schema = protobuf(IMPORTS + "package p; message A { bool a = 1; }");
+
+    assertThat(roundTrip(schema, "{'@type':'type.googleapis.com/p.A','a':true}"))
+        .isEqualTo("{'a':true}");
+    assertThatThrownBy(() -> schema.fromJson(json("{'@type':'google.type.Date'}")))
+        .hasMessage(
+            "/@type: expected the full name of a message that the schema declares, such as p.A");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"FieldMask, 000a080a066c696e655f31", "Value, 000a00"})
+  void wellKnownTypeThatJsonWouldChangeIsNotDecoded(String type, String bytes) throws Exception {
+    ParsedSchema schema =
+        protobuf(
+            IMPORTS
+                + "import 'google/protobuf/field_mask.proto'; message M { google.protobuf."
+                + type
+                + " a = 1; }");
+
+    schema.validate(hex(bytes));
+    assertThatThrownBy(() -> schema.toJson(hex(bytes))).hasMessageContaining("no JSON form");
+  }
+
+  @Test
+  void confluentDecimalCanBeWrittenAsAString() throws Exception {
+    ParsedSchema schema = protobuf(IMPORTS + "message M { confluent.type.Decimal a = 1; }");
+
+    assertThat(roundTrip(schema, "{'a':'12.50'}"))
+        .isEqualTo("{'a':{'value':'BOI=','precision':4,'scale':2}}");
   }
 
   @Test

@@ -297,6 +297,27 @@ class TopicSchemasTest {
     }
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      textBlock =
+          """
+          AVRO     | [{'type':'record','name':'Shipped','fields':[]},{'type':'record','name':'Cancelled','fields':[]}]
+          PROTOBUF | message Shipped {} message Cancelled {}
+          """)
+  void filtersTellTheTypesOfATopicApart(String type, String schema) {
+    int id = register(type, schema);
+    validate("framed").ok(200);
+    post("/events?topic=$&items=value", "[{'@type':'Shipped'},{'@type':'Cancelled'}]").ok(201);
+
+    JsonNode cancelled = events(READ + "&filter=value%5B%22@type%22%5D==%22Cancelled%22");
+
+    assertThat(cancelled.findValues("offset")).map(JsonNode::asInt).containsExactly(1);
+    assertThat(events(READ + "&filter=schema_id==" + id)).hasSize(2);
+    assertThat(events(READ + "&filter=schema_id==0")).isEmpty();
+  }
+
   @Test
   void resendFiltersOnTheDecodedValue() {
     int id = register("AVRO", AVRO.formatted(""));

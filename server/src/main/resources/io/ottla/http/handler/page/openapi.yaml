@@ -6428,7 +6428,7 @@ components:
 
     FilterExpression:
       description: |
-        A condition on `topic`, `key`, `headers`, `timestamp` and `value` in a subset of CEL, of at most 1,024 characters
+        A condition on `topic`, `key`, `headers`, `timestamp`, `value` and `schema_id` in a subset of CEL, of at most 1,024 characters
       type: string
       examples: ['value.type == "paid" && value.cents > 1000']
 
