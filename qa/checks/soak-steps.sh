@@ -12,7 +12,7 @@ for_each_step() {
   "$step" tests-replication "${tests[@]}" -Dtest='io/ottla/replication/**/*Test'
   "$step" tests-cluster "${tests[@]}" -Dtest='io/ottla/cluster/**/*Test'
   "$step" tests-http "${tests[@]}" -Dtest='io/ottla/http/**/*Test'
-  "$step" tests-other "${tests[@]}" -Dtest='*Test,!io/ottla/replication/**,!io/ottla/cluster/**,!io/ottla/http/**,!MinioStoreTest,!AvailabilityTest'
+  "$step" tests-other "${tests[@]}" -Dtest='*Test,!io/ottla/replication/**,!io/ottla/cluster/**,!io/ottla/http/**,!MinioStoreTest,!ProtocDifferentialTest,!AvailabilityTest'
   "$step" availability "${tests[@]}" -Dtest=AvailabilityTest
   "$step" tests-cli "${tests[@]}" -Dit.test='io/ottla/cli/*IT'
   "$step" tests-system "${tests[@]}" -Dit.test='io/ottla/system/*IT,!ScaleOutIT'
@@ -43,6 +43,7 @@ for_each_step() {
   "$step" ecosystem qa/checks/ecosystem
   "$step" ecosystem-secured qa/checks/ecosystem -Dottla.secured=true
   "$step" registry qa/checks/registry
+  "$step" protoc qa/checks/protoc "$seeded"
   "$step" librdkafka env JOBS=$((5 - scale / 15)) qa/checks/librdkafka
   "$step" libraries qa/checks/libraries
   "$step" shop qa/checks/libraries shop

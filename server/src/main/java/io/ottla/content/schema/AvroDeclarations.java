@@ -9,22 +9,24 @@ import java.util.TreeSet;
 import org.apache.avro.NameValidator;
 import org.apache.avro.Schema;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.core.json.JsonReadFeature;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
-import tools.jackson.databind.node.StringNode;
 
 /**
- * Normalizes the JSON of Avro schemas, and keeps their default values, which Avro exposes only
- * after a lossy conversion. Checks names, and limits the work of Avro's parser. Leaves other
+ * Reads the JSON of Avro schemas before Avro's parser does, to limit its work and to check names.
+ * Keeps the default values, which Avro exposes only after a lossy conversion. Leaves other
  * malformed declarations for Avro's parser to report.
- *
- * <p>The normal form has full names, and the short form of primitive types. Unlike Avro's Parsing
- * Canonical Form it keeps all attributes, because defaults and logical types affect readers.
  *
  * <p>Thread-safe after the last call of {@link #add}.
  */
 final class AvroDeclarations {
+  /** Avro's parser allows comments. */
+  private static final JsonFactory FACTORY =
+      JsonTrees.FACTORY.rebuild().enable(JsonReadFeature.ALLOW_JAVA_COMMENTS).build();
+
   /** Each type has a copy of its namespace, so a long one would multiply the schema's size. */
   private static final int MAX_NAME_CHARS = 255;
 
@@ -68,9 +70,19 @@ final class AvroDeclarations {
   /** The sum of {@link #reachableCounts} over all uses of names so far. */
   private long referencedCount;
 
-  /** Adds a schema's declarations, and returns its normal form. Modifies the argument. */
-  JsonNode add(JsonNode schema) {
-    return normalize(schema, "");
+  /**
+   * The number of names so far that are written as an object, such as {@code {"type":"Colour"}}.
+   */
+  private int objectFormCount;
+
+  /**
+   * Adds a schema's declarations, and returns the text for Avro's parser. Since Avro 1.12, that
+   * parser rejects a name in the form of an object, which existing registries contain.
+   */
+  String add(String text, Budget nodes) throws InvalidSchemaException {
+    int countBefore = objectFormCount;
+    JsonNode schema = visit(JsonTrees.parseSchema(FACTORY, text, nodes), "");
+    return objectFormCount == countBefore ? text : JsonTrees.canonical(schema);
   }
 
   void checkNamesAreDefined() throws InvalidSchemaException {
@@ -103,24 +115,26 @@ final class AvroDeclarations {
         .getOrDefault(field.name(), field.name());
   }
 
-  private JsonNode normalize(JsonNode type, String namespace) {
+  /** Returns the type, in which names in the form of an object are replaced by strings. */
+  private JsonNode visit(JsonNode type, String namespace) {
     declaredCount++;
     if (type.isString() && !PRIMITIVES.contains(type.stringValue())) {
-      String name = fullName(type.stringValue(), namespace);
-      recordUse(name, type.stringValue());
-      return StringNode.valueOf(name);
-    }
-    if (type instanceof ArrayNode union) {
+      recordUse(fullName(type.stringValue(), namespace), type.stringValue());
+    } else if (type instanceof ArrayNode union) {
       for (int i = 0; i < union.size(); i++) {
-        union.set(i, normalize(union.get(i), namespace));
+        union.set(i, visit(union.get(i), namespace));
       }
     } else if (type instanceof ObjectNode object) {
       switch (text(object.path("type"), "")) {
-        case "record", "error", "enum", "fixed" -> normalizeNamed(object, namespace);
-        case "array" -> normalizeCollection(object, "items", namespace);
-        case "map" -> normalizeCollection(object, "values", namespace);
+        case "record", "error", "enum", "fixed" -> visitNamed(object, namespace);
+        case "array" -> visitCollection(object, "items", namespace);
+        case "map" -> visitCollection(object, "values", namespace);
         default -> {
-          return object.size() == 1 ? object.path("type") : object;
+          JsonNode name = object.path("type");
+          if (name.isString() && !PRIMITIVES.contains(name.stringValue())) {
+            objectFormCount++;
+            return visit(name, namespace);
+          }
         }
       }
     }
@@ -140,13 +154,13 @@ final class AvroDeclarations {
     }
   }
 
-  private void normalizeCollection(ObjectNode type, String contents, String namespace) {
+  private void visitCollection(ObjectNode type, String contents, String namespace) {
     for (var attribute : type.properties()) {
       if (!attribute.getKey().equals(contents)) {
         declaredCount += countNodes(attribute.getValue());
       }
     }
-    normalizeAttribute(type, contents, namespace);
+    visitAttribute(type, contents, namespace);
   }
 
   private static long countNodes(JsonNode node) {
@@ -157,33 +171,26 @@ final class AvroDeclarations {
     return count;
   }
 
-  private void normalizeNamed(ObjectNode type, String enclosingNamespace) {
+  private void visitNamed(ObjectNode type, String enclosingNamespace) {
     long countBefore = declaredCount + referencedCount;
     String name =
         fullName(text(type.path("name"), ""), text(type.path("namespace"), enclosingNamespace));
     String namespace = name.substring(0, Math.max(0, name.lastIndexOf('.')));
     checkFullName(name);
     type.path("symbols").forEach(symbol -> checkName(text(symbol, "")));
-    type.put("name", name).remove("namespace");
-    normalizeAliases(type, namespace);
-    for (JsonNode alias : type.path("aliases")) {
-      typesByAlias.computeIfAbsent(alias.stringValue(), _ -> new HashSet<>()).add(name);
+    for (String alias : aliases(type, namespace)) {
+      typesByAlias.computeIfAbsent(alias, _ -> new HashSet<>()).add(name);
     }
     Map<String, JsonNode> fieldDefaults = defaults.computeIfAbsent(name, _ -> new HashMap<>());
     for (JsonNode element : type.path("fields")) {
       if (element instanceof ObjectNode field) {
         String fieldName = fullName(text(field.path("name"), ""), "");
         checkName(text(field.path("name"), ""));
-        normalizeAttribute(field, "type", namespace);
-        normalizeAliases(field, "");
-        for (JsonNode alias : field.path("aliases")) {
-          fieldsByAlias
-              .computeIfAbsent(name, _ -> new HashMap<>())
-              .put(alias.stringValue(), fieldName);
+        visitAttribute(field, "type", namespace);
+        for (String alias : aliases(field, "")) {
+          fieldsByAlias.computeIfAbsent(name, _ -> new HashMap<>()).put(alias, fieldName);
         }
-        if (text(field.path("order"), "").equals("ascending")) {
-          field.remove("order");
-        }
+
         if (field.has("default")) {
           fieldDefaults.put(fieldName, field.get("default"));
         }
@@ -209,22 +216,19 @@ final class AvroDeclarations {
     }
   }
 
-  private void normalizeAttribute(ObjectNode owner, String attribute, String namespace) {
+  private void visitAttribute(ObjectNode owner, String attribute, String namespace) {
     if (owner.has(attribute)) {
-      owner.set(attribute, normalize(owner.get(attribute), namespace));
+      owner.set(attribute, visit(owner.get(attribute), namespace));
     }
   }
 
-  private static void normalizeAliases(ObjectNode owner, String namespace) {
+  private static Set<String> aliases(ObjectNode owner, String namespace) {
     Set<String> aliases = new TreeSet<>();
     owner.path("aliases").forEach(alias -> aliases.add(fullName(text(alias, ""), namespace)));
     if (aliases.size() > MAX_ALIASES) {
       throw new LimitExceededException("a type or field has more than " + MAX_ALIASES + " aliases");
     }
-    owner.remove("aliases");
-    if (!aliases.isEmpty()) {
-      aliases.forEach(owner.putArray("aliases")::add);
-    }
+    return aliases;
   }
 
   private static String fullName(String name, String namespace) {

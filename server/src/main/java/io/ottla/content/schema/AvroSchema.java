@@ -3,15 +3,26 @@ package io.ottla.content.schema;
 import java.util.List;
 import org.apache.avro.NameValidator;
 import org.apache.avro.Schema;
+import tools.jackson.core.StreamReadConstraints;
 import tools.jackson.core.json.JsonFactory;
-import tools.jackson.core.json.JsonReadFeature;
 import tools.jackson.databind.JsonNode;
 
-/** An Avro schema, parsed by Apache Avro. Immutable. */
+/**
+ * An Avro schema, parsed by Apache Avro. Immutable.
+ *
+ * <p>Its normal form is what Avro prints for it, with sorted attributes. That text has the
+ * referenced types written out, and is what a Java serializer registers or looks up.
+ */
 final class AvroSchema extends AbstractSchema {
-  /** Avro's parser allows comments. */
-  private static final JsonFactory FACTORY =
-      JsonTrees.FACTORY.rebuild().enable(JsonReadFeature.ALLOW_JAVA_COMMENTS).build();
+  /** The depth up to which Avro prints a schema. */
+  private static final int MAX_PRINTED_DEPTH = 1000;
+
+  private static final JsonFactory PRINTED =
+      JsonTrees.FACTORY
+          .rebuild()
+          .streamReadConstraints(
+              StreamReadConstraints.builder().maxNestingDepth(MAX_PRINTED_DEPTH).build())
+          .build();
 
   private final Schema schema;
   private final AvroDeclarations declarations;
@@ -36,15 +47,16 @@ final class AvroSchema extends AbstractSchema {
     Schema.Parser parser =
         new Schema.Parser(NameValidator.NO_VALIDATION).setValidateDefaults(false);
     for (String reference : source.references().values()) {
-      declarations.add(JsonTrees.parseSchema(FACTORY, reference, nodes));
       // Unlike parse, this does not copy all types that were parsed before.
-      parser.parseInternal(reference);
+      parser.parseInternal(declarations.add(reference, nodes));
     }
-    JsonNode normalized = declarations.add(JsonTrees.parseSchema(FACTORY, source.text(), nodes));
+    String text = declarations.add(source.text(), nodes);
     declarations.checkNamesAreDefined();
-    Schema schema = parser.parse(source.text());
+    Schema schema = parser.parse(text);
+    var printedNodes = new Budget("the schema", Budget.MAX_STEPS, MAX_PRINTED_DEPTH);
+    JsonNode printed = JsonTrees.parseSchema(PRINTED, schema.toString(), printedNodes);
     return new AvroSchema(
-        source, JsonTrees.canonical(normalized), nodes.steps(), schema, declarations);
+        source, JsonTrees.canonical(printed), nodes.steps(), schema, declarations);
   }
 
   @Override

@@ -29,8 +29,8 @@ public interface ParsedSchema {
   SchemaFormat format();
 
   /**
-   * Returns a text that identifies this schema regardless of its layout. It does not include the
-   * references. Schema ids derive from it, so it must not change between releases.
+   * Returns a text that identifies this schema regardless of its layout. It includes the references
+   * only for Avro. Schema ids derive from it, so it must not change between releases.
    */
   String normalForm();
 

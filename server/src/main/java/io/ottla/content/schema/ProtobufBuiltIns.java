@@ -34,11 +34,20 @@ import org.jspecify.annotations.Nullable;
 
 /** The files that a Protobuf schema can import without a reference, as clients expect. */
 final class ProtobufBuiltIns {
+  static final String CONFLUENT_META = "confluent/meta.proto";
+
   private static final String CONFLUENT_DECIMAL =
       """
       syntax = "proto3";
       package confluent.type;
       message Decimal { bytes value = 1; uint32 precision = 2; int32 scale = 3; }
+      """;
+
+  private static final String CONFLUENT_VARIANT =
+      """
+      syntax = "proto3";
+      package confluent.type;
+      message Variant { bytes metadata = 1; bytes value = 2; }
       """;
 
   private ProtobufBuiltIns() {}
@@ -82,7 +91,8 @@ final class ProtobufBuiltIns {
   static @Nullable String text(String path) {
     return switch (path) {
       case "confluent/type/decimal.proto", "confluent/types/decimal.proto" -> CONFLUENT_DECIMAL;
-      case "confluent/meta.proto" -> confluentMeta();
+      case "confluent/type/variant.proto" -> CONFLUENT_VARIANT;
+      case CONFLUENT_META -> confluentMeta();
       default -> null;
     };
   }

@@ -27,13 +27,15 @@ import java.util.regex.Pattern;
  * thread-safe.
  */
 final class ProtobufLinker {
+  static final int MAX_NAME_CHARS = 255;
+
   /** The file name that Confluent's clients give a schema. */
   private static final String ROOT_NAME = "default";
 
   private static final int MAX_DECLARATIONS = 30_000;
   private static final int ELEMENTS_PER_DECLARATION = 3;
   private static final int DESCRIPTOR_CHARS_PER_ELEMENT = 8;
-  private static final int MAX_NAME_CHARS = 255;
+
   private static final int MAX_NAME_PARTS = 32;
   private static final Pattern BASE64 = Pattern.compile("[A-Za-z0-9+/]++={0,2}");
   private static final Pattern IDENTIFIER = Pattern.compile("[A-Za-z_]\\w*");
@@ -57,11 +59,34 @@ final class ProtobufLinker {
   /** Returns the schema's own file, with its types fully qualified and its options interpreted. */
   FileDescriptor linkRoot(String text) throws InvalidSchemaException {
     FileDescriptor draft = link(ROOT_NAME, text);
+    if (!lacksConfluentMeta(draft, text)) {
+      return complete(draft, text);
+    }
+    List<FileDescriptor> imports = new ArrayList<>(draft.getDependencies());
+    imports.add(load(ProtobufBuiltIns.CONFLUENT_META));
+    return complete(
+        build(
+            draft.toProto().toBuilder().addDependency(ProtobufBuiltIns.CONFLUENT_META).build(),
+            imports),
+        text + "\nimport '" + ProtobufBuiltIns.CONFLUENT_META + "';");
+  }
+
+  /** Confluent's converter for Kafka Connect uses the options of that file without importing it. */
+  private boolean lacksConfluentMeta(FileDescriptor draft, String text)
+      throws InvalidSchemaException {
+    return !messages.containsKey("confluent.Meta")
+        && !draft.getPackage().equals("confluent")
+        && text.contains("confluent.")
+        && ProtobufText.prepare(text).contains("(confluent.");
+  }
+
+  private FileDescriptor complete(FileDescriptor draft, String text) throws InvalidSchemaException {
     // Custom options can be interpreted only after their declarations are linked.
     FileDescriptorProto.Builder proto =
         isDescriptor(text)
             ? draft.toProto().toBuilder()
             : ProtobufParser.parse(text, ProtobufOptions.visibleIn(draft)).setName(ROOT_NAME);
+    proto.getMessageTypeBuilderList().forEach(ProtobufLinker::renameMapEntries);
     draft
         .getMessageTypes()
         .forEach(type -> qualify(type, proto.getMessageTypeBuilder(type.getIndex())));
@@ -99,6 +124,7 @@ final class ProtobufLinker {
         isDescriptor(text)
             ? decode(text)
             : ProtobufParser.parse(text, ProtobufOptions.STANDARD_ONLY);
+    builder.getMessageTypeBuilderList().forEach(ProtobufLinker::renameMapEntries);
     FileDescriptorProto proto = builder.setName(name).clearSourceCodeInfo().build();
     checkNames(proto);
     List<FileDescriptor> imports = new ArrayList<>();
@@ -110,6 +136,28 @@ final class ProtobufLinker {
       imports.add(imported);
     }
     return build(proto, imports);
+  }
+
+  /**
+   * Confluent's Java client calls the entry of the map {@code tags} {@code tagsEntry}, where protoc
+   * has {@code TagsEntry}.
+   */
+  private static void renameMapEntries(DescriptorProto.Builder message) {
+    Map<String, DescriptorProto.Builder> entries = new HashMap<>();
+    for (DescriptorProto.Builder nested : message.getNestedTypeBuilderList()) {
+      renameMapEntries(nested);
+      if (nested.getOptions().getMapEntry()) {
+        entries.put(nested.getName(), nested);
+      }
+    }
+    for (FieldDescriptorProto.Builder field : message.getFieldBuilderList()) {
+      String written = field.getTypeName().substring(field.getTypeName().lastIndexOf('.') + 1);
+      String expected = ProtobufParser.entryName(field.getName());
+      if (entries.containsKey(written) && written.equalsIgnoreCase(expected)) {
+        entries.get(written).setName(expected);
+        field.setTypeName(expected);
+      }
+    }
   }
 
   private FileDescriptor load(String path) throws InvalidSchemaException {

@@ -2,6 +2,7 @@ package io.ottla.content.schema;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.DescriptorProtos;
+import com.google.protobuf.DescriptorProtos.UninterpretedOption;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
@@ -15,36 +16,43 @@ import com.squareup.wire.schema.internal.parser.OptionElement;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.StringJoiner;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Converts the options of one Protobuf file between their source form and their descriptor form.
- * Immutable.
+ * Converts the options of one Protobuf file between their source form and their descriptor form. A
+ * custom option that is not declared stays uninterpreted, because other registries accept it, and
+ * it does not affect the encoding. Immutable.
  */
 final class ProtobufOptions {
   /** Skips custom options, which do not affect the encoding of messages. */
   static final ProtobufOptions STANDARD_ONLY =
-      new ProtobufOptions(ExtensionRegistry.getEmptyRegistry(), null);
+      new ProtobufOptions(ExtensionRegistry.getEmptyRegistry(), /* readsCustomOptions= */ false);
 
   /** Each instance of a message costs time and memory for all its fields, even if it is empty. */
   private static final int MAX_FIELDS = 100;
 
-  private final ExtensionRegistry extensions;
-  private final @Nullable String packageName;
+  /** The name of an extension within a value, in the layout of {@link ProtobufText}. */
+  private static final Pattern EXTENSION_NAME = Pattern.compile("\\[ ?([\\w.]++) ](?= [:{<])");
 
-  private ProtobufOptions(ExtensionRegistry extensions, @Nullable String packageName) {
+  private final ExtensionRegistry extensions;
+  private final boolean readsCustomOptions;
+
+  private ProtobufOptions(ExtensionRegistry extensions, boolean readsCustomOptions) {
     this.extensions = extensions;
-    this.packageName = packageName;
+    this.readsCustomOptions = readsCustomOptions;
   }
 
   /** Returns an instance that knows the custom options of a file and its imports. */
@@ -58,18 +66,16 @@ final class ProtobufOptions {
       declared.addAll(file.getExtensions());
       collectExtensions(file.getMessageTypes(), declared);
     }
-    declared.removeIf(
-        field -> !field.getContainingType().getFile().equals(DescriptorProtos.getDescriptor()));
-    checkSizes(declared);
+
     ExtensionRegistry registry = ExtensionRegistry.newInstance();
-    for (FieldDescriptor field : declared) {
+    for (FieldDescriptor field : usableInOptions(declared)) {
       if (field.getJavaType() == FieldDescriptor.JavaType.MESSAGE) {
         registry.add(field, DynamicMessage.getDefaultInstance(field.getMessageType()));
       } else {
         registry.add(field);
       }
     }
-    return new ProtobufOptions(registry, root.getPackage());
+    return new ProtobufOptions(registry, /* readsCustomOptions= */ true);
   }
 
   private static void collectExtensions(List<Descriptor> types, List<FieldDescriptor> extensions) {
@@ -79,11 +85,25 @@ final class ProtobufOptions {
     }
   }
 
-  private static void checkSizes(List<FieldDescriptor> options) throws InvalidSchemaException {
-    Deque<FieldDescriptor> pending = new ArrayDeque<>(options);
+  /**
+   * Returns the custom options, and the extensions of the messages that their values consist of.
+   */
+  private static List<FieldDescriptor> usableInOptions(List<FieldDescriptor> declared)
+      throws InvalidSchemaException {
+    Map<Descriptor, List<FieldDescriptor>> byTarget =
+        declared.stream().collect(Collectors.groupingBy(FieldDescriptor::getContainingType));
     Set<Descriptor> visited = new HashSet<>();
+    Deque<FieldDescriptor> pending = new ArrayDeque<>();
+    declared.stream()
+        .filter(
+            field -> field.getContainingType().getFile().equals(DescriptorProtos.getDescriptor()))
+        .forEach(pending::add);
+    Set<FieldDescriptor> usable = new LinkedHashSet<>();
     while (!pending.isEmpty()) {
       FieldDescriptor field = pending.remove();
+      if (field.isExtension()) {
+        usable.add(field);
+      }
       if (field.getJavaType() == FieldDescriptor.JavaType.MESSAGE
           && visited.add(field.getMessageType())) {
         if (field.getMessageType().getFields().size() > MAX_FIELDS) {
@@ -91,21 +111,38 @@ final class ProtobufOptions {
               "the option " + field.getFullName() + " has more than " + MAX_FIELDS + " fields");
         }
         pending.addAll(field.getMessageType().getFields());
+        pending.addAll(byTarget.getOrDefault(field.getMessageType(), List.of()));
       }
     }
+    return List.copyOf(usable);
   }
 
-  /** Sets options in the builder, which is requested only if there are any. */
-  void interpret(List<OptionElement> options, Supplier<Message.Builder> target)
+  /**
+   * Sets options in the builder, which is requested only if there are any.
+   *
+   * @param scope the package or message in which names are resolved
+   */
+  void interpret(List<OptionElement> options, String scope, Supplier<Message.Builder> target)
       throws InvalidSchemaException {
     // Concatenation merges options such as (a).b and (a).c. Custom ones become unknown fields, as
     // in a submitted descriptor.
     ByteString encoded = ByteString.EMPTY;
     try {
-      for (OptionElement option : options) {
-        if (packageName != null || !option.isParenthesized()) {
+      // Uninterpreted options keep their order, which must not depend on the file's.
+      for (OptionElement option :
+          options.stream().sorted(Comparator.comparing(OptionElement::getName)).toList()) {
+        if (readsCustomOptions || !option.isParenthesized()) {
           Message.Builder single = DynamicMessage.newBuilder(target.get().getDescriptorForType());
-          TextFormat.merge(toTextFormat(option, 0), extensions, single);
+          List<OptionElement> path = pathOf(option);
+          if (path.stream()
+              .allMatch(
+                  part -> !part.isParenthesized() || resolve(part.getName(), scope).isPresent())) {
+            TextFormat.merge(toTextFormat(path, scope), extensions, single);
+          } else {
+            single.addRepeatedField(
+                single.getDescriptorForType().findFieldByName("uninterpreted_option"),
+                uninterpreted(path));
+          }
           encoded = encoded.concat(single.buildPartial().toByteString());
         }
       }
@@ -183,46 +220,69 @@ final class ProtobufOptions {
     return quoted.append('"').toString();
   }
 
-  private String toTextFormat(OptionElement option, int depth) {
-    if (depth > SchemaSource.MAX_DEPTH) {
-      throw new LimitExceededException(
-          "an option is nested more than " + SchemaSource.MAX_DEPTH + " levels deep");
+  /**
+   * Returns the parts of an option's name, such as {@code (a)} and {@code b}. The last has the
+   * value.
+   */
+  private static List<OptionElement> pathOf(OptionElement option) {
+    List<OptionElement> path = new ArrayList<>(List.of(option));
+    while (path.getLast().getValue() instanceof OptionElement nested) {
+      if (path.size() == SchemaSource.MAX_DEPTH) {
+        throw new LimitExceededException(
+            "an option is nested more than " + SchemaSource.MAX_DEPTH + " levels deep");
+      }
+      path.add(nested);
     }
-    String name =
-        option.isParenthesized() ? "[" + resolve(option.getName()) + "]" : option.getName();
-    return switch (option.getKind()) {
-      case BOOLEAN, NUMBER, ENUM -> name + ": " + option.getValue();
-      default -> name + ": " + valueToTextFormat(option.getValue(), depth + 1);
-    };
+    return path;
   }
 
-  private String valueToTextFormat(Object value, int depth) {
-    return switch (value) {
-      case OptionElement nested -> "{" + toTextFormat(nested, depth) + "}";
-      case OptionElement.OptionPrimitive primitive -> primitive.getValue().toString();
-      case List<?> items ->
-          items.stream()
-              .map(item -> valueToTextFormat(item, depth + 1))
-              .collect(Collectors.joining(", ", "[", "]"));
-      case Map<?, ?> fields ->
-          fields.entrySet().stream()
-              .map(field -> field.getKey() + ": " + valueToTextFormat(field.getValue(), depth + 1))
-              .collect(Collectors.joining(" ", "{", "}"));
-      default -> quote(value.toString());
-    };
+  private static UninterpretedOption uninterpreted(List<OptionElement> path) {
+    var option = UninterpretedOption.newBuilder().setAggregateValue(valueOf(path.getLast()));
+    path.forEach(
+        part ->
+            option
+                .addNameBuilder()
+                .setNamePart(part.getName())
+                .setIsExtension(part.isParenthesized()));
+    return option.build();
   }
 
-  /** Searches the file's package and then each enclosing package. */
-  private String resolve(String name) {
-    String scope = packageName == null || name.startsWith(".") ? "" : packageName;
+  private String toTextFormat(List<OptionElement> path, String scope) {
+    var names = new StringJoiner(": {");
+    for (OptionElement part : path) {
+      names.add(part.isParenthesized() ? qualified(part.getName(), scope) : part.getName());
+    }
+    String value =
+        EXTENSION_NAME
+            .matcher(valueOf(path.getLast()))
+            .replaceAll(name -> qualified(name.group(1), scope));
+    return names + ": " + value + "}".repeat(path.size() - 1);
+  }
+
+  private static String valueOf(OptionElement option) {
+    String value = option.getValue().toString();
+    if (option.getKind() != OptionElement.Kind.STRING) {
+      return value;
+    }
+    return value.startsWith(ProtobufText.AGGREGATE_PREFIX)
+        ? value.substring(1)
+        : ProtobufText.quote(value);
+  }
+
+  private String qualified(String extension, String scope) {
+    return "[" + resolve(extension, scope).orElse(extension) + "]";
+  }
+
+  /** Returns the full name of an extension. Searches the scope, and then each enclosing one. */
+  private Optional<String> resolve(String name, String innermostScope) {
+    String scope = name.startsWith(".") ? "" : innermostScope;
     while (true) {
       String candidate = scope.isEmpty() ? name.replaceFirst("^\\.", "") : scope + "." + name;
       if (extensions.findImmutableExtensionByName(candidate) != null) {
-        return candidate;
+        return Optional.of(candidate);
       }
       if (scope.isEmpty()) {
-        throw new IllegalArgumentException(
-            "the option (" + name + ") is not declared in the schema or its imports");
+        return Optional.empty();
       }
       scope = scope.substring(0, Math.max(0, scope.lastIndexOf('.')));
     }

@@ -9,6 +9,7 @@ import com.google.protobuf.DescriptorProtos.FieldDescriptorProto.Label;
 import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
 import com.google.protobuf.DescriptorProtos.ServiceDescriptorProto;
 import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
 import com.squareup.wire.Syntax;
 import com.squareup.wire.schema.Field;
@@ -20,13 +21,13 @@ import com.squareup.wire.schema.internal.parser.ExtensionsElement;
 import com.squareup.wire.schema.internal.parser.FieldElement;
 import com.squareup.wire.schema.internal.parser.MessageElement;
 import com.squareup.wire.schema.internal.parser.OneOfElement;
+import com.squareup.wire.schema.internal.parser.OptionElement;
 import com.squareup.wire.schema.internal.parser.ProtoFileElement;
 import com.squareup.wire.schema.internal.parser.ProtoParser;
 import com.squareup.wire.schema.internal.parser.ReservedElement;
 import com.squareup.wire.schema.internal.parser.RpcElement;
 import com.squareup.wire.schema.internal.parser.ServiceElement;
 import com.squareup.wire.schema.internal.parser.TypeElement;
-import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumSet;
@@ -34,9 +35,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import kotlin.ranges.IntRange;
 
 /**
@@ -45,12 +46,6 @@ import kotlin.ranges.IntRange;
  * nested types differently from protoc, which would change the message indexes.
  */
 final class ProtobufParser {
-  /** Wire takes quadratic time in the number of top-level types. */
-  private static final int MAX_TOP_LEVEL_BLOCKS = 5_000;
-
-  private static final Pattern OCTAL =
-      Pattern.compile("(?<![\\w.]|[\\d.][eE][+-])0[0-7]{1,22}(?![\\w.])");
-  private static final String BYTE_ORDER_MARK = "\ufeff";
   private static final String MAP_PREFIX = "map<";
   private static final Comparator<Location> SOURCE_ORDER =
       Comparator.comparingInt(Location::getLine).thenComparingInt(Location::getColumn);
@@ -68,6 +63,9 @@ final class ProtobufParser {
   private final ProtobufOptions options;
   private final boolean isProto3;
 
+  /** The package or message whose declarations are being converted. */
+  private String scope = "";
+
   private ProtobufParser(ProtobufOptions options, boolean isProto3) {
     this.options = options;
     this.isProto3 = isProto3;
@@ -75,7 +73,8 @@ final class ProtobufParser {
 
   static FileDescriptorProto.Builder parse(String text, ProtobufOptions options)
       throws InvalidSchemaException {
-    ProtoFileElement file = ProtoParser.Companion.parse(Location.get("schema"), prepare(text));
+    ProtoFileElement file =
+        ProtoParser.Companion.parse(Location.get("schema"), ProtobufText.prepare(text));
     return new ProtobufParser(options, file.getSyntax() == Syntax.PROTO_3).toFile(file);
   }
 
@@ -95,61 +94,6 @@ final class ProtobufParser {
     return camelCase("_" + mapField) + "Entry";
   }
 
-  /**
-   * Checks the depth of brackets, on which Wire recurses. Replaces comments with spaces, because
-   * Wire takes quadratic time to join them. Converts octal numbers, which Wire reads as decimal.
-   */
-  private static String prepare(String text) throws InvalidSchemaException {
-    var brackets = new Budget("the schema", MAX_TOP_LEVEL_BLOCKS, SchemaSource.MAX_DEPTH);
-    var result = new StringBuilder(text.length());
-    Matcher octal = OCTAL.matcher(text).useTransparentBounds(true);
-    int position = text.startsWith(BYTE_ORDER_MARK) ? 1 : 0;
-    while (position < text.length()) {
-      char first = text.charAt(position);
-      int end = tokenEnd(text, position);
-      if (first == '/' && end > position + 1) {
-        text.substring(position, end).chars().forEach(c -> result.append(c == '\n' ? '\n' : ' '));
-      } else if (first == '0' && octal.region(position, text.length()).lookingAt()) {
-        result.append(new BigInteger(octal.group(), 8));
-        end = octal.end();
-      } else {
-        result.append(text, position, end);
-      }
-      if ("{[<".indexOf(first) >= 0) {
-        brackets.charge(brackets.depth() == 0 ? 1 : 0);
-        brackets.enter();
-      } else if ("}]>".indexOf(first) >= 0) {
-        brackets.exit();
-      }
-      position = end;
-    }
-    return result.toString();
-  }
-
-  /** Returns the position after the comment, string or single character at {@code start}. */
-  private static int tokenEnd(String text, int start) throws InvalidSchemaException {
-    if (text.startsWith("//", start)) {
-      int lineEnd = text.indexOf('\n', start);
-      return lineEnd < 0 ? text.length() : lineEnd;
-    }
-    if (text.startsWith("/*", start)) {
-      int close = text.indexOf("*/", start + 2);
-      if (close < 0) {
-        throw new InvalidSchemaException("a comment is not closed");
-      }
-      return close + 2;
-    }
-    char quote = text.charAt(start);
-    if (quote != '"' && quote != '\'') {
-      return start + 1;
-    }
-    int position = start + 1;
-    while (position < text.length() && text.charAt(position) != quote) {
-      position += text.charAt(position) == '\\' ? 2 : 1;
-    }
-    return Math.min(position + 1, text.length());
-  }
-
   private FileDescriptorProto.Builder toFile(ProtoFileElement element)
       throws InvalidSchemaException {
     var file = FileDescriptorProto.newBuilder();
@@ -158,11 +102,14 @@ final class ProtobufParser {
     }
     if (element.getPackageName() != null) {
       file.setPackage(element.getPackageName());
+      scope = element.getPackageName();
     }
-    file.addAllDependency(element.getImports()).addAllDependency(element.getWeakImports());
-    element
-        .getPublicImports()
-        .forEach(path -> file.addPublicDependency(file.getDependencyCount()).addDependency(path));
+    Stream.concat(element.getImports().stream(), element.getWeakImports().stream())
+        .map(ProtobufText::toText)
+        .forEach(file::addDependency);
+    for (String path : element.getPublicImports()) {
+      file.addPublicDependency(file.getDependencyCount()).addDependency(ProtobufText.toText(path));
+    }
     for (TypeElement type : element.getTypes()) {
       if (type instanceof MessageElement message) {
         file.addMessageType(toMessage(message));
@@ -173,12 +120,20 @@ final class ProtobufParser {
     for (ServiceElement service : element.getServices()) {
       file.addService(toService(service));
     }
-    options.interpret(element.getOptions(), file::getOptionsBuilder);
+    setOptions(element.getOptions(), file::getOptionsBuilder);
     return file.addAllExtension(toExtensions(element.getExtendDeclarations()));
   }
 
   private DescriptorProto toMessage(MessageElement element) throws InvalidSchemaException {
+    // Each level of nesting copies the scope, before the linker can check the length of a name.
+    if (scope.length() > ProtobufLinker.MAX_NAME_CHARS) {
+      throw new InvalidSchemaException(
+          "a name exceeds " + ProtobufLinker.MAX_NAME_CHARS + " characters: " + scope);
+    }
     var message = DescriptorProto.newBuilder().setName(element.getName());
+    setOptions(element.getOptions(), message::getOptionsBuilder);
+    String outerScope = scope;
+    scope = outerScope.isEmpty() ? element.getName() : outerScope + "." + element.getName();
     Map<Location, DescriptorProto> nested = new TreeMap<>(SOURCE_ORDER);
     for (TypeElement type : element.getNestedTypes()) {
       if (type instanceof MessageElement inner) {
@@ -209,11 +164,16 @@ final class ProtobufParser {
             .setEnd(range(value).getLast() + 1);
       }
     }
-    options.interpret(element.getOptions(), message::getOptionsBuilder);
-    return message
+    message
         .addAllNestedType(nested.values())
-        .addAllExtension(toExtensions(element.getExtendDeclarations()))
-        .build();
+        .addAllExtension(toExtensions(element.getExtendDeclarations()));
+    scope = outerScope;
+    return message.build();
+  }
+
+  private void setOptions(List<OptionElement> elements, Supplier<Message.Builder> target)
+      throws InvalidSchemaException {
+    options.interpret(elements, scope, target);
   }
 
   private void addFields(MessageElement element, DescriptorProto.Builder message)
@@ -228,7 +188,7 @@ final class ProtobufParser {
         fields.put(
             field.getLocation(), toField(field).setOneofIndex(message.getOneofDeclCount()).build());
       }
-      options.interpret(
+      setOptions(
           oneof.getOptions(),
           message.addOneofDeclBuilder().setName(oneof.getName())::getOptionsBuilder);
     }
@@ -263,12 +223,12 @@ final class ProtobufParser {
       field.setDefaultValue(
           field.getType() == FieldDescriptorProto.Type.TYPE_BYTES
               ? TextFormat.escapeBytes(defaultValue.getBytes(ISO_8859_1))
-              : defaultValue);
+              : ProtobufText.toText(defaultValue));
     }
     if (element.getJsonName() != null) {
-      field.setJsonName(element.getJsonName());
+      field.setJsonName(ProtobufText.toText(element.getJsonName()));
     }
-    options.interpret(element.getOptions(), field::getOptionsBuilder);
+    setOptions(element.getOptions(), field::getOptionsBuilder);
     return field;
   }
 
@@ -278,7 +238,9 @@ final class ProtobufParser {
             .setName(name)
             .setNumber(number)
             .setLabel(Label.LABEL_OPTIONAL);
-    return SCALARS.containsKey(type) ? field.setType(SCALARS.get(type)) : field.setTypeName(type);
+    return SCALARS.containsKey(type)
+        ? field.setType(SCALARS.get(type))
+        : field.setTypeName(ProtobufText.typeName(type));
   }
 
   private static DescriptorProto toMapEntry(FieldElement field) {
@@ -307,7 +269,7 @@ final class ProtobufParser {
     var type = EnumDescriptorProto.newBuilder().setName(element.getName());
     for (EnumConstantElement constant : element.getConstants()) {
       var value = type.addValueBuilder().setName(constant.getName()).setNumber(constant.getTag());
-      options.interpret(constant.getOptions(), value::getOptionsBuilder);
+      setOptions(constant.getOptions(), value::getOptionsBuilder);
     }
     for (Object value : reservedValues(element.getReserveds())) {
       if (value instanceof String name) {
@@ -320,7 +282,7 @@ final class ProtobufParser {
             .setEnd(last == ProtobufRules.MAX_FIELD_NUMBER ? Integer.MAX_VALUE : last);
       }
     }
-    options.interpret(element.getOptions(), type::getOptionsBuilder);
+    setOptions(element.getOptions(), type::getOptionsBuilder);
     return type.build();
   }
 
@@ -331,13 +293,13 @@ final class ProtobufParser {
           service
               .addMethodBuilder()
               .setName(rpc.getName())
-              .setInputType(rpc.getRequestType())
-              .setOutputType(rpc.getResponseType())
+              .setInputType(ProtobufText.typeName(rpc.getRequestType()))
+              .setOutputType(ProtobufText.typeName(rpc.getResponseType()))
               .setClientStreaming(rpc.getRequestStreaming())
               .setServerStreaming(rpc.getResponseStreaming());
-      options.interpret(rpc.getOptions(), method::getOptionsBuilder);
+      setOptions(rpc.getOptions(), method::getOptionsBuilder);
     }
-    options.interpret(element.getOptions(), service::getOptionsBuilder);
+    setOptions(element.getOptions(), service::getOptionsBuilder);
     return service.build();
   }
 

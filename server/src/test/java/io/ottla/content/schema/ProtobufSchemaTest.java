@@ -69,10 +69,8 @@ class ProtobufSchemaTest {
   }
 
   @Test
-  void readsOctalNumbersAndAByteOrderMark() throws Exception {
-    assertThat(
-            parse("\ufeffmessage M { optional double a010 = 010 [default = 1e-010]; }")
-                .normalForm())
+  void readsOctalNumbers() throws Exception {
+    assertThat(parse("message M { optional double a010 = 010 [default = 1e-010]; }").normalForm())
         .contains("a010 = 8 [default = 1.0E-10]");
   }
 
@@ -240,7 +238,7 @@ class ProtobufSchemaTest {
           message M { reserved 1; int32 a = 1; }   | reserved
           message M { X a = 1; }                   | not defined
           message M { map<float, M> a = 1; }       | key must be
-          message M { int32 a = 1 [(x) = 1]; }     | not declared
+          message M { int32 a = 1 [x = 1]; }       | option is invalid
           message M { int32 a = 19000; }           | reserved
           message M { M a_b = 1; M aB = 2; }       | JSON name
           message M { oneof o {} }                 | must have a field

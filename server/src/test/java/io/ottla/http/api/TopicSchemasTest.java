@@ -318,6 +318,33 @@ class TopicSchemasTest {
     assertThat(events(READ + "&filter=schema_id==0")).isEmpty();
   }
 
+  @ParameterizedTest
+  @MethodSource("formats")
+  void byteOrderMarkIsRemoved(String type, String schema) {
+    int id = register(type, "\ufeff" + schema);
+
+    assertThat(register(type, schema)).isEqualTo(id);
+    assertThat(get("/registry/c1/schemas/ids/" + id).text()).doesNotContain("\ufeff");
+  }
+
+  @Test
+  void avroVersionWithReferencesIsFoundByItsInlinedForm() {
+    String address = "{'type':'fixed','name':'Address','size':1}".replace("'", "\\'");
+    post("/registry/c1/subjects/$/versions", "{'schema':'%s'}".formatted(address)).ok(200);
+    String references = "'references':[{'name':'Address','subject':'$','version':1}]";
+    JsonNode id =
+        post(
+                "/registry/c1/subjects/$-value/versions",
+                "{'schema':'[\\'Address\\']',%s}".formatted(references))
+            .ok(200)
+            .get("id");
+
+    JsonNode found =
+        post("/registry/c1/subjects/$-value", "{'schema':'[%s]'}".formatted(address)).ok(200);
+
+    assertThat(found.get("id").asInt()).isEqualTo(id.asInt());
+  }
+
   @Test
   void resendFiltersOnTheDecodedValue() {
     int id = register("AVRO", AVRO.formatted(""));

@@ -117,7 +117,10 @@ public final class SchemaFields {
           "may have only properties (strings by name), tags (arrays of strings by path) and"
               + " sensitive (an array of strings)");
     }
-    return new SchemaDefinition(type.name(), text, List.copyOf(references.values()), metadata);
+    // Some editors begin a file with a byte order mark, which clients cannot parse in a string.
+    String withoutMark = text.startsWith("\ufeff") ? text.substring(1) : text;
+    return new SchemaDefinition(
+        type.name(), withoutMark, List.copyOf(references.values()), metadata);
   }
 
   /** A typed client cannot parse a listing in which any version has metadata of another shape. */

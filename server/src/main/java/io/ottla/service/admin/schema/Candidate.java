@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.ottla.cluster.api.CompiledSchemas;
 import io.ottla.content.filter.FilterThrottle;
 import io.ottla.content.schema.ParsedSchema;
+import io.ottla.content.schema.SchemaFormat;
 import io.ottla.platform.memory.FairPermits;
 import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
@@ -54,15 +55,19 @@ final class Candidate {
     this.definition = definition;
     this.parsed = parsed;
     List<String> content = new ArrayList<>(List.of(definition.type(), parsed.normalForm()));
-    // Version numbers differ between clusters, so a reference counts by its content.
-    definition.references().stream()
-        .map(
-            reference ->
-                reference.name()
-                    + "="
-                    + registry.resolve(reference).orElseThrow().schema().fingerprint())
-        .sorted()
-        .forEach(content::add);
+    // Avro's normal form contains the referenced types, so that its inlined form is the same
+    // schema.
+    if (parsed.format() != SchemaFormat.AVRO) {
+      // Version numbers differ between clusters, so a reference counts by its content.
+      definition.references().stream()
+          .map(
+              reference ->
+                  reference.name()
+                      + "="
+                      + registry.resolve(reference).orElseThrow().schema().fingerprint())
+          .sorted()
+          .forEach(content::add);
+    }
     this.fingerprint =
         hash(content) + definition.metadata().map(json -> hash(List.of(json))).orElse("");
   }

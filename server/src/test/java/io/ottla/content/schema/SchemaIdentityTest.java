@@ -1,0 +1,101 @@
+package io.ottla.content.schema;
+
+import static io.ottla.content.schema.TestSchemas.avro;
+import static io.ottla.content.schema.TestSchemas.protobuf;
+import static io.ottla.content.schema.TestSchemas.roundTrip;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Texts that the formats' own tools or Confluent's libraries treat as the same schema. */
+class SchemaIdentityTest {
+  private static final String RULES =
+      """
+      package check; import 'google/protobuf/descriptor.proto';
+      message Rules { optional string text = 1; extensions 100 to max; }
+      extend google.protobuf.FieldOptions { optional Rules rules = 50001; }
+      extend Rules { optional bool even = 100; }
+      """;
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          message M { map<string, M> tags = 1; } | message M { repeated tagsEntry tags = 1; \
+            message tagsEntry { option map_entry = true; string key = 1; M value = 2; } }
+          import 'confluent/meta.proto'; message M { int32 a = 1 [(confluent.field_meta).params = {key: 'connect.type' value: 'int16'}]; } \
+            | message M { int32 a = 1 [(confluent.field_meta) = { params: [ { value: 'int16', key: 'connect.type' } ] }]; }
+          message M { string s = 1 [json_name = 'café']; }     | message M { string s = 1 [json_name = 'caf\\303\\251']; }
+          option java_package = 'é';                           | option java_package = '\\xc3' '\\xa9';
+          enum E { ZERO = 0; NONE = -1; }                      | enum E { ZERO = 0; NONE = - 0x1; }
+          message M { .map map = 1; } message map {}           | message M { map map = 1; } message map {}
+          message M { M.N n = 1; message N {} }                | message M { M . /* c */ N n = 1; message N {} }
+          message M { int32 a = 1 [(pii) = true, (x) = {a: 1}]; } | message M { int32 a = 1 [(x)={ a:1 },(pii)=true]; }
+          """)
+  void protobufTextsAreTheSameSchema(String plain, String other) throws Exception {
+    ParsedSchema schema = protobuf(other);
+
+    assertThat(schema.normalForm()).isEqualTo(protobuf(plain).normalForm());
+    for (String form : new String[] {schema.serialized(), schema.normalForm()}) {
+      assertThat(TestSchemas.parse(SchemaFormat.PROTOBUF, form).normalForm())
+          .isEqualTo(schema.normalForm());
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "(rules).(even) = true",
+        "(check.rules) = {[check.even]: true}",
+        "(rules) = {[even]: true}"
+      })
+  void optionCanBeExtended(String option) throws Exception {
+    String text = RULES + "message M { optional int32 n = 1 [" + option + "]; }";
+
+    assertThat(TestSchemas.parse(SchemaFormat.PROTOBUF, text).normalForm())
+        .contains("[(check.rules) = {[check.even]: true}]");
+  }
+
+  @Test
+  void undeclaredOptionIsPartOfTheSchema() throws Exception {
+    String text = "message M { string name = 1 [(pii) = true]; }";
+
+    assertThat(protobuf(text).normalForm())
+        .isNotEqualTo(protobuf(text.replace("true", "false")).normalForm());
+  }
+
+  @Test
+  void variantNeedsNoReference() throws Exception {
+    ParsedSchema schema =
+        protobuf(
+            "import 'confluent/type/variant.proto'; message M { confluent.type.Variant v = 1; }");
+
+    assertThat(roundTrip(schema, "{'v':{'value':'AA=='}}"))
+        .isEqualTo("{'v':{'metadata':'','value':'AA=='}}");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      value = {"'Colour'", "{'type':'Colour'}"})
+  void avroReferenceIsTheSameAsItsInlinedForm(String use) throws Exception {
+    String colour = "{'type':'enum','name':'Colour','symbols':['RED']}";
+    String car = "{'type':'record','name':'Car','fields':[{'name':'paint','type':%s}]}";
+
+    assertThat(
+            TestSchemas.parse(SchemaFormat.AVRO, car.formatted(use), "Colour", colour).normalForm())
+        .isEqualTo(avro(car.formatted(colour)).normalForm());
+  }
+
+  @Test
+  void attributeThatAvroDropsDoesNotMatter() throws Exception {
+    assertThat(avro("{'type':'array','items':'string','doc':'Articles'}").normalForm())
+        .isEqualTo(avro("{'type':'array','items':'string'}").normalForm());
+  }
+}
