@@ -27,6 +27,8 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -267,6 +269,39 @@ class SchemaRegistryTest {
       assertThat(call("GET", "/registry/copy" + path, ""))
           .isEqualTo(call("GET", "/registry/source" + path, ""));
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          AVRO     | "int"              | "long"
+          JSON     | {"type":"integer"} | {}
+          PROTOBUF | message A {}       | message B {}
+          """)
+  void manifestCanGoBackToAnEarlierSchema(String type, String first, String second)
+      throws Exception {
+    String subject = "reverted-" + type;
+    String entry = "schemas: [{subject: " + subject + ", type: " + type + ", schema: '%s', %s}]";
+    apply("main", entry.formatted(first, "compatibility: NONE"));
+    apply("main", entry.formatted(second, "compatibility: NONE"));
+
+    assertThat(apply("main", entry.formatted(first, "version: 1")).toString())
+        .contains("schema_change_not_allowed", "later versions [2]");
+    assertThat(apply("main", entry.formatted(first, "compatibility: BACKWARD")).toString())
+        .contains("incompatible_schema");
+    assertThat(apply("main", entry.formatted(first, "compatibility: NONE")).required("changes"))
+        .hasSize(1);
+    assertThat(apply("main", entry.formatted(first, "compatibility: NONE")).required("changes"))
+        .isEmpty();
+
+    JsonNode latest = call("GET", "/registry/main/subjects/" + subject + "/versions/latest", "");
+    assertThat(latest.required("version").asInt()).isEqualTo(3);
+    assertThat(latest.required("id"))
+        .isEqualTo(
+            call("GET", "/registry/main/subjects/" + subject + "/versions/1", "").required("id"));
   }
 
   @Test

@@ -72,10 +72,33 @@ public final class SchemaPlanner {
 
   /** Plans a registration, where the caller decides whether it is an import. */
   public ServiceResult<Plan<Registered>> register(Registration request, boolean isImport) {
-    List<SubjectVersion> acceptable =
-        registry.subject(request.subject()).liveVersions().stream()
-            .filter(request::accepts)
+    return registerUnlessAmong(
+        registry.subject(request.subject()).liveVersions(), request, isImport);
+  }
+
+  /**
+   * Like {@link #register}, but the schema must be the subject's latest version afterwards. If only
+   * an earlier version has it, it is added again.
+   */
+  public ServiceResult<Plan<Registered>> registerAsLatest(Registration request, boolean isImport) {
+    List<SubjectVersion> live = registry.subject(request.subject()).liveVersions();
+    List<Integer> later =
+        live.stream()
+            .map(SubjectVersion::number)
+            .filter(number -> number > request.version().orElse(Integer.MAX_VALUE))
             .toList();
+    if (!later.isEmpty()) {
+      return notAllowed(
+          "version %s of subject %s would not be in force, because the later versions %s exist: delete them, or remove the id and version to add this schema again"
+              .formatted(request.version().getAsInt(), request.subject(), later));
+    }
+    return registerUnlessAmong(
+        registry.subject(request.subject()).latest().stream().toList(), request, isImport);
+  }
+
+  private ServiceResult<Plan<Registered>> registerUnlessAmong(
+      List<SubjectVersion> versions, Registration request, boolean isImport) {
+    List<SubjectVersion> acceptable = versions.stream().filter(request::accepts).toList();
     Optional<SubjectVersion> identical =
         SchemaQueries.findIdentical(acceptable, request.definition());
     if (identical.isPresent()) {
