@@ -50,6 +50,19 @@ class SchemaCommandsIT {
   }
 
   @Test
+  void addingAPropertyToAnOpenSchemaHasAWayOut() throws IOException {
+    String register = "schema register people - --type json --cluster c2";
+    String wider = "{'properties':{'name':{},'phone':{'type':'string'}}}";
+
+    assertThat(attempt("{'properties':{'name':{}}}", register).err()).contains("--set FORWARD");
+    assertThat(attempt(wider, register).err())
+        .contains("level FORWARD", "ottla schema compatibility people --set");
+
+    run("", "schema compatibility people --set FORWARD --cluster c2");
+    run(wider, register);
+  }
+
+  @Test
   void validatedTopicIsWrittenAndReadAsJson() throws IOException {
     run(MONEY, "schema register prices-value - --type avro --cluster c2");
     run("", "topic create prices --schema-validation framed --cluster c2");

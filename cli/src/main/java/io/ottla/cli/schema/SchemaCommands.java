@@ -175,8 +175,21 @@ public final class SchemaCommands {
 
     @Override
     void runOn(Schemas schemas) {
-      SchemaVersion version = schemas.register(file.subject, file.read(console()));
+      Schema schema = file.read(console());
+      SchemaVersion version = schemas.register(file.subject, schema);
       print(version.json(), table(List.of(version)));
+      if (version.version() == 1 && isOpenObject(schema)) {
+        console()
+            .printMessage(
+                "note: without \"additionalProperties\": false, later versions can add properties only at the level FORWARD: ottla schema compatibility %s --set FORWARD"
+                    .formatted(file.subject));
+      }
+    }
+
+    private static boolean isOpenObject(Schema schema) {
+      return schema.type().equals("JSON")
+          && schema.text().contains("\"properties\"")
+          && !schema.text().contains("\"additionalProperties\"");
     }
   }
 

@@ -4,12 +4,14 @@ import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.function.BiPredicate;
+import java.util.function.LongConsumer;
 import java.util.regex.Matcher;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A regular expression of JSON Schema (ECMA-262), matched by RE2/J without backtracking.
- * Thread-safe.
+ * A regular expression of JSON Schema (ECMA-262), matched by RE2/J without backtracking, or else by
+ * a {@link BacktrackingPattern}. Thread-safe.
  *
  * <p>RE2/J expands counted repetitions, so the size of the result is computed beforehand. Flags are
  * not supported: RE2/J loops forever when it folds the case of certain letters.
@@ -26,6 +28,11 @@ final class EcmaPattern {
   /** The table of a Unicode property needs as much memory as this many instructions. */
   private static final int PROPERTY_ELEMENTS = 100;
 
+  /** The letters whose escapes mean the same in ECMA-262 and in Java. */
+  private static final String JAVA_ESCAPES = "dDwWbBfnrtx";
+
+  private static final String REGIONAL_INDICATORS = "\\x{1f1e6}-\\x{1f1ff}]";
+
   private static final String ANY = "\\x00-\\x{10ffff}";
   private static final String SPACE = "\\t-\\r\\p{Z}\\x{feff}";
   private static final String NOT_SPACE =
@@ -37,20 +44,20 @@ final class EcmaPattern {
       java.util.regex.Pattern.compile("\\{(?:\\d+,)?(\\d+),?}");
   private static final java.util.regex.Pattern GROUP =
       java.util.regex.Pattern.compile("\\((?:\\?:|\\?<\\w+>|(?!\\?))");
+  private static final java.util.regex.Pattern LOOKAROUND =
+      java.util.regex.Pattern.compile("\\(\\?<?[=!]");
   private static final java.util.regex.Pattern ESCAPE =
       java.util.regex.Pattern.compile(
-          "\\\\(?:[pP]\\{[\\w=]+}|[ux]\\{\\w+}|u\\p{XDigit}{4}|c[a-zA-Z]|[^1-9QEpPuc])");
+          "\\\\(?:[pP]\\{[\\w=]+}|[ux]\\{\\w+}|u\\p{XDigit}{4}|x\\p{XDigit}{2}|c[a-zA-Z]|[^1-9QEpPuc])");
 
   private static final java.util.regex.Pattern SURROGATE_PAIR =
       java.util.regex.Pattern.compile(
           "\\\\u([dD][89abAB]\\p{XDigit}{2})\\\\u([dD][c-fC-F]\\p{XDigit}{2})");
 
-  private final Pattern pattern;
-  private final long size;
+  private final BiPredicate<String, LongConsumer> matcher;
 
-  private EcmaPattern(Pattern pattern, long size) {
-    this.pattern = pattern;
-    this.size = size;
+  private EcmaPattern(BiPredicate<String, LongConsumer> matcher) {
+    this.matcher = matcher;
   }
 
   /**
@@ -62,81 +69,138 @@ final class EcmaPattern {
     if (source.length() > MAX_CHARS) {
       throw new PatternSyntaxException("it exceeds " + MAX_CHARS + " characters");
     }
-    var translation = new Translation(source, budget);
-    while (translation.position < source.length()) {
-      translation.translateToken();
-    }
+    Translation translation = new Translation(source, budget, /* isForJava= */ false).run();
     if (translation.size > MAX_SIZE) {
       throw new PatternSyntaxException("it is too large when its repetitions are expanded");
     }
-    budget.charge((long) translation.size / 2);
-    return new EcmaPattern(Pattern.compile(translation.out.toString()), (long) translation.size);
+    long size = (long) translation.size;
+    budget.charge(size / 2);
+    if (translation.needsJava) {
+      return compileForJava(source, budget);
+    }
+    Pattern pattern = Pattern.compile(translation.out.toString());
+    return new EcmaPattern(
+        (text, meter) -> {
+          meter.accept(size * (text.length() + 1L));
+          return pattern.matcher(text).find();
+        });
   }
 
-  long worstCaseSteps(String text) {
-    return size * (text.length() + 1L);
+  private static EcmaPattern compileForJava(String source, Budget budget) {
+    budget.charge(source.length());
+    Translation java = new Translation(source, budget, /* isForJava= */ true).run();
+    try {
+      return new EcmaPattern(
+          new BacktrackingPattern(java.out.toString(), java.repeatsGroup, java.longestClassChars)
+              ::find);
+    } catch (java.util.regex.PatternSyntaxException e) {
+      throw new PatternSyntaxException(e.getDescription());
+    }
   }
 
-  boolean find(String text) {
-    return pattern.matcher(text).find();
+  /**
+   * Returns whether a part of the text matches.
+   *
+   * @param meter receives the steps before or while they are taken, and throws to end the search
+   */
+  boolean find(String text, LongConsumer meter) {
+    return matcher.test(text, meter);
   }
 
-  /** Rewrites a pattern in RE2 syntax, and computes an upper bound on its instructions. */
+  /**
+   * Rewrites a pattern in the syntax of RE2 or Java, and computes an upper bound on its
+   * instructions.
+   */
   private static final class Translation {
     private final String source;
     private final Budget budget;
+    private final boolean isForJava;
     private final StringBuilder out = new StringBuilder();
     private final Deque<Double> sizesBeforeGroups = new ArrayDeque<>();
     private int position;
     private double size = 4;
+    private boolean needsJava;
+    private boolean repeatsGroup;
+    private int longestClassChars;
 
     /** The size before the expression to which a repetition would apply. */
     private double sizeBeforeOperand;
 
-    Translation(String source, Budget budget) {
+    /** Whether the previous token can be repeated. */
+    private boolean hasOperand;
+
+    Translation(String source, Budget budget, boolean isForJava) {
       this.source = source;
       this.budget = budget;
+      this.isForJava = isForJava;
     }
 
-    void translateToken() {
-      char next = source.charAt(position);
-      Matcher repetition = next == '{' ? consume(REPETITION) : null;
-      if (repetition != null) {
-        double operand = size - sizeBeforeOperand;
-        size =
-            sizeBeforeOperand
-                + (operand + 1) * Math.max(1, Double.parseDouble(repetition.group(1)));
-        out.append(repetition.group());
-      } else if (next == '(') {
-        if (consume(GROUP) == null) {
-          throw new PatternSyntaxException("lookahead, lookbehind and flags are not supported");
+    Translation run() {
+      while (position < source.length()) {
+        char next = source.charAt(position);
+        Matcher repetition = next == '{' ? consume(REPETITION) : null;
+        if (repetition != null) {
+          translateRepetition(repetition);
+        } else if ("*+?".indexOf(next) >= 0) {
+          copy();
+        } else {
+          out.append(isForJava ? BacktrackingPattern.PROBE : "");
+          translateToken(next);
         }
+        hasOperand = repetition == null && "*+?(|^$".indexOf(next) < 0;
+        if (++size > MAX_REGISTERED_SIZE) {
+          throw new LimitExceededException(
+              "a pattern is too large when its repetitions are expanded: " + source);
+        }
+      }
+      return this;
+    }
+
+    private void translateRepetition(Matcher repetition) {
+      // Java would repeat an empty expression, which has no probe.
+      if (isForJava && !hasOperand) {
+        throw new PatternSyntaxException("a repetition has nothing to repeat");
+      }
+      double operand = size - sizeBeforeOperand;
+      size =
+          sizeBeforeOperand + (operand + 1) * Math.max(1, Double.parseDouble(repetition.group(1)));
+      out.append(repetition.group());
+    }
+
+    private void translateToken(char next) {
+      if (next == '(') {
+        Matcher lookaround = consume(LOOKAROUND);
+        if (lookaround == null && consume(GROUP) == null) {
+          throw new PatternSyntaxException("flags are not supported");
+        }
+        needsJava |= lookaround != null;
         sizesBeforeGroups.push(size);
-        out.append("(?:");
+        out.append(lookaround == null ? "(?:" : lookaround.group());
       } else if (next == ')' && !sizesBeforeGroups.isEmpty()) {
         sizeBeforeOperand = sizesBeforeGroups.pop();
         copy();
-      } else if ("*+?".indexOf(next) >= 0) {
-        copy();
+        repeatsGroup |= position < source.length() && "*+{".indexOf(source.charAt(position)) >= 0;
       } else {
         sizeBeforeOperand = size;
         translateAtom();
-      }
-      if (++size > MAX_REGISTERED_SIZE) {
-        throw new LimitExceededException(
-            "a pattern is too large when its repetitions are expanded: " + source);
       }
     }
 
     private void translateAtom() {
       if (skip(".")) {
         out.append("[^\\n\\r\\x{2028}\\x{2029}]");
+      } else if (skip("$")) {
+        out.append("\\z");
+      } else if (skip("{")) {
+        out.append("\\{");
       } else if (skip("[]")) {
         out.append("[^" + ANY + "]");
       } else if (skip("[^]")) {
         out.append("[" + ANY + "]");
       } else if (skip("[")) {
+        int start = out.length();
         translateClass();
+        longestClassChars = Math.max(longestClassChars, out.length() - start);
       } else if (source.charAt(position) == '\\') {
         out.append(translateEscape(false));
       } else {
@@ -151,6 +215,8 @@ final class EcmaPattern {
           throw new PatternSyntaxException("missing closing ]");
         } else if (skip("[")) {
           out.append("\\[");
+        } else if (skip("&")) {
+          out.append("\\&");
         } else if (source.charAt(position) == '\\') {
           String escape = translateEscape(true);
           out.append(escape);
@@ -184,19 +250,37 @@ final class EcmaPattern {
         case 'c' -> "\\x{" + Integer.toHexString(escape.charAt(2) % 32) + "}";
         case 'u' ->
             escape.endsWith("}") ? "\\x" + escape.substring(2) : "\\x{" + escape.substring(2) + "}";
-        case 'p', 'P' -> {
-          budget.charge(PROPERTY_ELEMENTS);
-          yield escape
-              .replaceFirst("(Script|sc|General_Category|gc)=", "")
-              .replace("{Letter}", "{L}")
-              .replace("{digit}", "{Nd}");
+        case 'p', 'P' -> translateProperty(escape);
+        case 'v' -> "\\x0b";
+        case '0' -> isForJava ? "\\x00" : escape;
+        default -> {
+          char letter = escape.charAt(1);
+          if (isForJava && Character.isLetter(letter) && JAVA_ESCAPES.indexOf(letter) < 0) {
+            throw new PatternSyntaxException("it has a backreference or an unsupported escape");
+          }
+          yield escape;
         }
-        default -> escape;
       };
     }
 
+    private String translateProperty(String escape) {
+      budget.charge(PROPERTY_ELEMENTS);
+      if (escape.endsWith("{Regional_Indicator}")) {
+        needsJava = true;
+        return (escape.charAt(1) == 'p' ? "[" : "[^") + REGIONAL_INDICATORS;
+      }
+      needsJava |= escape.contains("{Emoji") || escape.endsWith("{Extended_Pictographic}");
+      return escape
+          .replaceFirst("(Script|sc|General_Category|gc)=", "")
+          .replace("{Letter}", "{L}")
+          .replace("{digit}", "{Nd}")
+          .replace("{", isForJava ? "{Is" : "{");
+    }
+
     private void copy() {
-      out.append(source.charAt(position++));
+      int codePoint = source.codePointAt(position);
+      out.appendCodePoint(codePoint);
+      position += Character.charCount(codePoint);
     }
 
     private boolean skip(String token) {

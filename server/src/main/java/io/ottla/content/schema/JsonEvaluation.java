@@ -45,9 +45,12 @@ final class JsonEvaluation extends ExecutionContext {
   /** Matches a pattern on behalf of the current thread's validation. */
   static boolean find(EcmaPattern pattern, String text) {
     Budget budget = PATTERN_BUDGET.get();
-    budget.charge(pattern.worstCaseSteps(text));
-    QuickValidation.checkPatternSteps(budget.steps());
-    return pattern.find(text);
+    return pattern.find(
+        text,
+        steps -> {
+          budget.charge(steps);
+          QuickValidation.checkPatternSteps(budget.steps());
+        });
   }
 
   Budget budget() {

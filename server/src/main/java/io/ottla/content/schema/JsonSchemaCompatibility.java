@@ -259,8 +259,9 @@ final class JsonSchemaCompatibility {
               () ->
                   "the reader restricts the property \""
                       + name
-                      + "\", for which the writer allows any value. Properties can be added only to"
-                      + " a schema with \"additionalProperties\": false");
+                      + "\", for which the writer allows any value. Unless the writer has"
+                      + " \"additionalProperties\": false, an optional property can be added only"
+                      + " at the level FORWARD or NONE");
     }
     return false;
   }

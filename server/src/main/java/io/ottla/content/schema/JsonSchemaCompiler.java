@@ -107,7 +107,7 @@ final class JsonSchemaCompiler {
     JsonNode declared = document.path("$schema");
     var evaluation = new JsonEvaluation("the schema", SchemaSource.MAX_TOTAL_BYTES);
     SpecificationVersion draft =
-        declared.isString() ? draft(declared.stringValue()) : DEFAULT_DRAFT;
+        declared.isString() ? draft(declared.stringValue()) : undeclaredDraft(document);
     checkSyntax(document, draft, "#", evaluation);
     Schema root = newRegistry(draft).getSchema(SchemaLocation.of(ROOT), document);
     // A reference can point to any part of a document, even one that the meta-schema ignores.
@@ -119,6 +119,13 @@ final class JsonSchemaCompiler {
       countInPlace(subschema, counts);
     }
     return root;
+  }
+
+  /** Pydantic writes draft 2020-12 without declaring it, and draft 7 would ignore its tuples. */
+  private static SpecificationVersion undeclaredDraft(JsonNode document) {
+    return document.findValues("prefixItems").stream().anyMatch(JsonNode::isArray)
+        ? SpecificationVersion.DRAFT_2020_12
+        : DEFAULT_DRAFT;
   }
 
   /** Returns an estimate of the number of objects that the compiled schema retains. */

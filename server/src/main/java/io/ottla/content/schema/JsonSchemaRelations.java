@@ -117,8 +117,7 @@ final class JsonSchemaRelations {
             .orElseThrow(
                 () -> new LimitExceededException("this pattern is not supported: " + source));
     budget.charge(1);
-    budget.chargeBytes(pattern.worstCaseSteps(name));
-    return pattern.find(name);
+    return pattern.find(name, budget::chargeBytes);
   }
 
   /** Returns whether no value matches both schemas. */

@@ -13,6 +13,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.Any;
 import com.google.protobuf.ByteString;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Random;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
@@ -33,6 +34,30 @@ class HostileSchemasTest {
     assertViolation(
         () -> jsonSchema("{'pattern':'^(.*a){20}$'}").validate(json("'" + "a".repeat(40) + "!'")),
         "does not match");
+  }
+
+  @Test
+  void backtrackingIsCountedEvenIfItReadsNoText() {
+    ByteBuffer text = json("'" + "a".repeat(40) + "!'");
+
+    for (String pattern :
+        List.of(
+            "^(?!b)(.*a){20}$",
+            "(?:|)".repeat(60) + "(?!)",
+            "$" + "(?:a?|b?)".repeat(60) + "(?!)",
+            "^?".repeat(60) + "(?!)")) {
+      assertViolation(
+          () -> jsonSchema("{'pattern':'" + pattern + "'}").validate(text), "too complex");
+    }
+  }
+
+  @Test
+  void backtrackingDoesNotRecurseAlongALongText() {
+    assertViolation(
+        () ->
+            jsonSchema("{'pattern':'^(?!b)(a|b)*$'}")
+                .validate(json("'" + "a".repeat(100_000) + "'")),
+        "500 characters");
   }
 
   @Test

@@ -9,9 +9,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class JsonSchemaTest {
@@ -81,7 +84,16 @@ class JsonSchemaTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"^(?!x)", "(?i)a", "(a)\\\\1", "a{1001}", "(a{100}){100}"})
+  @ValueSource(
+      strings = {
+        "(?!x){2}{2}",
+        "(?!x)\\\\R",
+        "(?!x",
+        "(?i)a",
+        "(a)\\\\1",
+        "a{1001}",
+        "(a{100}){100}"
+      })
   void unsupportedPatternPreventsOnlyValidation(String pattern) throws Exception {
     ParsedSchema schema = jsonSchema("{'pattern':'" + pattern + "'}");
 
@@ -143,9 +155,59 @@ class JsonSchemaTest {
     assertThat(isValid(schema, json("[1]"))).isFalse();
   }
 
+  static Stream<Arguments> patternsWithLookaroundOrEmoji() {
+    return Stream.of(
+        // Pydantic's Decimal, without and with max_digits
+        Arguments.of("^(?!^[-+.]*$)[+-]?0*\\d*\\.?\\d*$", "-12.50", "+."),
+        Arguments.of(
+            "^(?!^[-+.]*$)[+-]?0*(?:\\d{0,3}|(?=[\\d.]{1,6}0*$)\\d{0,3}\\.\\d{0,2}0*$)",
+            "123.45",
+            "-"),
+        // Zod's hostname, duration and emoji
+        Arguments.of(
+            "^(?=.{1,253}\\.?$)[a-zA-Z0-9](?:[a-zA-Z0-9-]{0,61}[a-zA-Z0-9])?(?:\\.[a-zA-Z0-9](?:[-0-9a-zA-Z]{0,61}[0-9a-zA-Z])?)*\\.?$",
+            "a.".repeat(126) + "a",
+            "a.".repeat(127) + "a"),
+        Arguments.of(
+            "^P(?:(\\d+W)|(?!.*W)(?=\\d|T\\d)(\\d+Y)?(\\d+M)?(\\d+D)?(T(?=\\d)(\\d+H)?(\\d+M)?(\\d+([.,]\\d+)?S)?)?)$",
+            "P1DT2.5S",
+            "P1DT"),
+        Arguments.of(
+            "^(?=[\\s\\S]*[\\p{Extended_Pictographic}\\p{Regional_Indicator}\\u20E3])[\\p{Extended_Pictographic}\\p{Emoji_Component}]+$",
+            "🇩🇪",
+            "12"),
+        Arguments.of(
+            "^(\\p{Extended_Pictographic}|\\p{Emoji_Component})+$", "😀".repeat(250), "😀a"),
+        // What Java's syntax reads differently
+        Arguments.of("(?<!a)b$", "cb", "cb\\n"),
+        Arguments.of("^(?=.)[a&&b]\\x41{😀+\\p{Script=Greek}$", "&A{😀😀α", "cA{😀α"));
+  }
+
+  @ParameterizedTest
+  @MethodSource("patternsWithLookaroundOrEmoji")
+  void matchesPatternsOfCommonGenerators(String pattern, String valid, String invalid)
+      throws Exception {
+    ParsedSchema schema = jsonSchema("{'pattern':'" + pattern.replace("\\", "\\\\") + "'}");
+
+    assertThat(schema.validationObstacle()).isEmpty();
+    schema.validate(json("'" + valid + "'"));
+    assertThatThrownBy(() -> schema.validate(json("'" + invalid + "'")))
+        .hasMessageContaining("does not match");
+  }
+
+  @Test
+  void tupleImpliesTheDraftThatHasIt() throws Exception {
+    ParsedSchema schema =
+        jsonSchema(
+            "{'properties':{'pair':{'prefixItems':[{'type':'string'},{'type':'integer'}]}}}");
+
+    assertThat(isValid(schema, json("{'pair':['a',1]}"))).isTrue();
+    assertThat(isValid(schema, json("{'pair':[1,'a']}"))).isFalse();
+  }
+
   @Test
   void titleCanChangeDespiteAnUnsupportedPattern() throws Exception {
-    String text = "{'title':'old','properties':{'a':{}},'patternProperties':{'(?!x)':{}}}";
+    String text = "{'title':'old','properties':{'a':{}},'patternProperties':{'(?i)x':{}}}";
 
     assertThat(jsonSchema(text.replace("old", "new")).incompatibilities(jsonSchema(text)))
         .isEmpty();

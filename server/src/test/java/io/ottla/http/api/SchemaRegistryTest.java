@@ -291,7 +291,7 @@ class SchemaRegistryTest {
     assertThat(apply("main", entry.formatted(first, "version: 1")).toString())
         .contains("schema_change_not_allowed", "later versions [2]");
     assertThat(apply("main", entry.formatted(first, "compatibility: BACKWARD")).toString())
-        .contains("incompatible_schema");
+        .contains("incompatible_schema", "ottla schema compatibility " + subject + " --set");
     assertThat(apply("main", entry.formatted(first, "compatibility: NONE")).required("changes"))
         .hasSize(1);
     assertThat(apply("main", entry.formatted(first, "compatibility: NONE")).required("changes"))

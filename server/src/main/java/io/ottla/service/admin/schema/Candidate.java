@@ -23,6 +23,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /** A submitted schema that is valid, for comparison with those of a registry. Immutable. */
 final class Candidate {
@@ -137,7 +138,7 @@ final class Candidate {
 
   /**
    * Returns why this schema cannot follow the given versions, or an empty list if it can. Stops at
-   * the latest version that conflicts.
+   * the latest version that conflicts. The last element names a way out.
    */
   ServiceResult<List<String>> incompatibilities(
       List<SubjectVersion> versions, Compatibility level) {
@@ -156,7 +157,7 @@ final class Candidate {
       FilterThrottle.yieldIfVirtual();
       ServiceResult<List<String>> reasons =
           CompiledSchemas.get(registry, version.schema())
-              .map(earlier -> compare(earlier, version.number(), level));
+              .map(earlier -> compare(earlier, version, level));
       if (reasons.toOptional().filter(List::isEmpty).isEmpty()) {
         return reasons;
       }
@@ -164,7 +165,8 @@ final class Candidate {
     return ServiceResult.ok(List.of());
   }
 
-  private List<String> compare(ParsedSchema earlier, int number, Compatibility level) {
+  private List<String> compare(ParsedSchema earlier, SubjectVersion version, Compatibility level) {
+    int number = version.number();
     List<String> reasons = new ArrayList<>();
     if (level.isBackward()) {
       for (String reason : parsed.incompatibilities(earlier)) {
@@ -176,7 +178,13 @@ final class Candidate {
         reasons.add("version " + number + " cannot read data of the new schema: " + reason);
       }
     }
-    return reasons.stream().limit(MAX_REPORTED_REASONS).toList();
+    if (reasons.isEmpty()) {
+      return reasons;
+    }
+    String wayOut =
+        "if your consumers can handle this change, allow it with another level, such as: ottla schema compatibility %s --set NONE. Otherwise, use a new topic"
+            .formatted(version.subject());
+    return Stream.concat(reasons.stream().limit(MAX_REPORTED_REASONS), Stream.of(wayOut)).toList();
   }
 
   private static String hash(List<String> parts) {
