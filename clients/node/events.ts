@@ -2,9 +2,11 @@
 export interface NewEvent {
   /** The deduplication id, 1 to 256 bytes. A partition drops duplicates within its deduplication window. Default: a random UUID. */
   id?: string;
-  /** Events with the same key go to the same partition, which preserves their order. */
-  key?: string | null;
+  /** Events with the same key go to the same partition, which preserves their order. Only a key with a schema may be other JSON. */
+  key?: string | number | boolean | object | null;
   key_base64?: string;
+  /** The registered schema with which the server encodes `key`, or has decoded it. */
+  key_schema_id?: number;
   /** Any value that `JSON.stringify` accepts. An event without a value is a tombstone. */
   value?: unknown;
   /** Text to store verbatim, such as a `rawValue`. An alternative to `value`. */

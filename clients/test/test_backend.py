@@ -76,6 +76,18 @@ class BackendTest(unittest.IsolatedAsyncioTestCase):
         for name in public_names(server.client) & vars(server.client).keys():
             self.assertEqual(public_names(getattr(self.ottla, name)), public_names(getattr(server.client, name)))
 
+    async def test_keys_are_encoded_and_decoded_with_a_schema(self):
+        schemas = [{"subject": f"{self.name}-{part}", "schema": '{"type":"array","items":"int"}'} for part in ("key", "value")]
+        await self.ottla.apply(json.dumps({"schemas": schemas}))
+        await self.ottla.topics.alter(self.name, schema_validation="framed")
+
+        await self.ottla.publish(self.name, [], key=[21])
+        [decoded] = (await self.ottla.read(self.name)).events
+        await self.ottla.publish(self.results, 1, key=decoded.key, key_schema_id=decoded.key_schema_id)
+
+        [copy] = (await self.ottla.read(self.results)).events
+        self.assertEqual((copy.key, copy.key_schema_id), ([21], decoded.key_schema_id))
+
     async def test_values_are_encoded_and_decoded_with_a_schema(self):
         await self.ottla.apply(json.dumps({"schemas": [{"subject": f"{self.name}-value", "schema": '"int"'}]}))
         await self.ottla.topics.alter(self.name, schema_validation="framed")

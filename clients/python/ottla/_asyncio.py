@@ -55,16 +55,27 @@ class AsyncProducer:
         value: object,
         *,
         id: str | None = None,
-        key: str | bytes | None = None,
+        key: object = None,
         headers: Headers | None = None,
         partition: int | None = None,
         delay: float = 0,
         due_at: datetime | None = None,
         schema_id: int | None = None,
+        key_schema_id: int | None = None,
     ) -> asyncio.Future[Receipt]:
         """Buffers an event, waiting while the buffer is full. Returns a future for its receipt. See `Ottla.publish` for the arguments."""
         send = self._pool.wrap(self._producer.send)
-        future = await send(value, id=id, key=key, headers=headers, partition=partition, delay=delay, due_at=due_at, schema_id=schema_id)
+        future = await send(
+            value,
+            id=id,
+            key=key,
+            headers=headers,
+            partition=partition,
+            delay=delay,
+            due_at=due_at,
+            schema_id=schema_id,
+            key_schema_id=key_schema_id,
+        )
         return asyncio.wrap_future(future)
 
     async def flush(self) -> None:

@@ -69,27 +69,39 @@ class Ottla:
         value: object,
         *,
         id: str | None = None,
-        key: str | bytes | None = None,
+        key: object = None,
         headers: Headers | None = None,
         partition: int | None = None,
         delay: float = 0,
         due_at: datetime | None = None,
         schema_id: int | None = None,
+        key_schema_id: int | None = None,
     ) -> Receipt:
         """Publishes one event, and blocks until it is committed.
 
         Args:
             value: Bytes, None for a tombstone, or any value that `json.dumps` accepts.
             id: The deduplication id, 1 to 256 bytes. Default: a random UUID.
-            key: Events with the same key go to the same partition, unless `partition` is set.
+            key: Events with the same key go to the same partition, unless `partition` is set. Text, bytes, or JSON if it has a schema.
             delay: Seconds before queues deliver the event, up to 30 days. Consumers and streams receive it immediately.
             due_at: The time before which queues do not deliver the event. An alternative to `delay`.
             schema_id: The registered schema with which the server encodes the value. Default on a `framed` topic: the latest version.
+            key_schema_id: Likewise for the key.
 
         Raises:
             OttlaError: On a non-retriable error, or when `retry_for` has elapsed.
         """
-        content = NewEvent(topic, value, key=key, headers=headers, partition=partition, delay=delay, due_at=due_at, schema_id=schema_id)
+        content = NewEvent(
+            topic,
+            value,
+            key=key,
+            headers=headers,
+            partition=partition,
+            delay=delay,
+            due_at=due_at,
+            schema_id=schema_id,
+            key_schema_id=key_schema_id,
+        )
         event = PendingEvent(content, id, self._transport.trace_context())
         Sender(self._transport, topic).deliver([event])
         return event.future.result()

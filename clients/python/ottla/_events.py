@@ -21,7 +21,8 @@ class Event:
     offset: int
     timestamp_ms: int
     id: str | None
-    key: str | bytes | None
+    #: Text, bytes if it is not UTF-8, or parsed JSON if `key_schema_id` is set.
+    key: Any
     value: Any
     headers: Headers
     #: An opaque identifier that every event has. It is the same on every read and after a restore, so it can be an idempotency key.
@@ -30,6 +31,8 @@ class Event:
     raw_value: str | None = field(default=None, kw_only=True, repr=False)
     #: The schema with which the server decoded `value`, if it did. See docs/schemas.md.
     schema_id: int | None = field(default=None, kw_only=True, repr=False)
+    #: The schema with which the server decoded `key`, if it did.
+    key_schema_id: int | None = field(default=None, kw_only=True, repr=False)
     #: Why a value that starts with a schema id is bytes.
     decode_error: str | None = field(default=None, kw_only=True, repr=False)
 
@@ -52,12 +55,13 @@ class NewEvent:
     topic: str
     value: object
     _: KW_ONLY
-    key: str | bytes | None = None
+    key: object = None
     headers: Headers | None = None
     partition: int | None = None
     delay: float = 0
     due_at: datetime | None = None
     schema_id: int | None = None
+    key_schema_id: int | None = None
 
 
 @dataclass(frozen=True)
@@ -87,7 +91,7 @@ def event_fields(event: NewEvent, trace: Mapping[str, str]) -> dict[str, object]
     """Returns the fields of an event, except its topic. It gets the trace context, unless it has its own."""
     fields = encode("key", event.key) | encode("value", event.value) | encode("partition", event.partition)
     fields |= encode("delay_ms", round(event.delay * 1000) or None) | encode("due_at_ms", epoch_ms(event.due_at))
-    fields |= encode("schema_id", event.schema_id)
+    fields |= encode("schema_id", event.schema_id) | encode("key_schema_id", event.key_schema_id)
     headers = dict(event.headers or {})
     if "traceparent" not in headers:
         headers.update(trace)
@@ -125,5 +129,6 @@ def parse_event(fields: Any) -> Event:
         uid=fields["uid"],
         raw_value=fields.get("raw_value"),
         schema_id=fields.get("schema_id"),
+        key_schema_id=fields.get("key_schema_id"),
         decode_error=fields.get("decode_error"),
     )

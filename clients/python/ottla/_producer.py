@@ -101,16 +101,25 @@ class Producer:
         value: object,
         *,
         id: str | None = None,
-        key: str | bytes | None = None,
+        key: object = None,
         headers: Headers | None = None,
         partition: int | None = None,
         delay: float = 0,
         due_at: datetime | None = None,
         schema_id: int | None = None,
+        key_schema_id: int | None = None,
     ) -> Future[Receipt]:
         """Buffers an event, blocking while the buffer is full. See `Ottla.publish` for the arguments and the future's errors."""
         content = NewEvent(
-            self._topic, value, key=key, headers=headers, partition=partition, delay=delay, due_at=due_at, schema_id=schema_id
+            self._topic,
+            value,
+            key=key,
+            headers=headers,
+            partition=partition,
+            delay=delay,
+            due_at=due_at,
+            schema_id=schema_id,
+            key_schema_id=key_schema_id,
         )
         event = PendingEvent(content, id, self._transport.trace_context())
         with self._changed:

@@ -3,11 +3,14 @@ package io.ottla.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cli.CliProcess.Result;
+import io.ottla.testkit.Api;
 import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -60,6 +63,33 @@ class SchemaCommandsIT {
 
     run("", "schema compatibility people --set FORWARD --cluster c2");
     run(wider, register);
+  }
+
+  @Test
+  void copyKeepsTheBytesAndPartitionsOfKeysWithASchema() throws IOException {
+    run(MONEY, "schema register rows-key - --type avro --cluster c2");
+    run("['string','long']", "schema register rows-value - --type avro --cluster c2");
+    run("", "topic create rows --partitions 7 --schema-validation framed --cluster c2");
+    run("", "topic create rows-copy --partitions 7 --cluster c2");
+    for (int cents = 0; cents < 5; cents++) {
+      try (Api api = new Api(server.url())) {
+        api.post("/events?topic=rows", "{\"key\":{\"cents\":%s},\"value\":1}".formatted(cents))
+            .ok(201);
+      }
+    }
+    run("1\n", "produce rows --key {\"cents\":4}");
+
+    run(run("", "consume rows --json") + "\n", "produce rows-copy --from-json");
+
+    assertThat(run("", "consume rows --json")).contains("\"key\":{\"cents\":4},\"key_schema_id\":");
+    assertThat(storedKeys("rows")).hasSize(5).isEqualTo(storedKeys("rows-copy"));
+  }
+
+  private static Set<String> storedKeys(String topic) throws IOException {
+    return run("", "consume " + topic + " --raw --json")
+        .lines()
+        .map(line -> line.replaceAll(".*(\"partition\":\\d+).*(\"key.*\",)\"value.*", "$1 $2"))
+        .collect(Collectors.toSet());
   }
 
   @Test

@@ -93,6 +93,7 @@ function Details({ event, cluster, topic }) {
           `Header ${header.name}`,
           header.value === null ? h('i', null, 'none') : h('code', { dir: 'auto' }, header.value ?? `bytes ${header.value_base64}`),
         ]),
+        event.key_schema_id && ['Key decoded with schema', h('code', null, event.key_schema_id)],
         event.schema_id && ['Decoded with schema', h('code', null, event.schema_id)],
         event.decode_error && ['Not decoded', event.decode_error],
         isTombstone(event) && ['Value', h(Tombstone)],
@@ -190,9 +191,9 @@ function Tree({ name, node, isOpen = false }) {
 /** Returns a curl command that republishes the event. */
 function curlFor(event, cluster, topic) {
   const fields = [`"topic":${JSON.stringify(topic)}`, `"cluster":${JSON.stringify(cluster)}`];
-  for (const name of ['key', 'key_base64', 'value_text', 'value_base64', 'schema_id', 'header_list', 'headers']) {
+  for (const name of ['key', 'key_base64', 'key_schema_id', 'value_text', 'value_base64', 'schema_id', 'header_list', 'headers']) {
     if (event[name] !== undefined && event[name] !== null) {
-      fields.push(`"${name}":${JSON.stringify(event[name])}`);
+      fields.push(`"${name}":${name === 'key' && event.is_key_json ? event.key : JSON.stringify(event[name])}`);
     }
   }
   if (event.value !== undefined) {

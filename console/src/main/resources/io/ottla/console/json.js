@@ -25,7 +25,7 @@ function* tokens(text) {
   }
 }
 
-/** Parses a response with `events`, keeping the `value` of each event as raw JSON text. */
+/** Parses a response with `events`, keeping each `value` as raw JSON text. So is a `key` that is not a string, with `is_key_json`. */
 export function parseEvents(text) {
   let result = '';
   let copied = 0;
@@ -33,16 +33,19 @@ export function parseEvents(text) {
   let name = '';
   let valueStart = -1;
   let previous = '';
+  let suffix = '';
   for (const token of tokens(text)) {
     const opens = token.text === '{' || token.text === '[';
     const closes = token.text === '}' || token.text === ']';
-    if (valueStart < 0 && level === EVENT_DEPTH && previous === ':' && name === '"value"') {
+    const isJsonKey = name === '"key"' && token.text !== 'null' && !token.text.startsWith('"');
+    if (valueStart < 0 && level === EVENT_DEPTH && previous === ':' && (name === '"value"' || isJsonKey)) {
       valueStart = token.start;
       result += text.slice(copied, valueStart);
+      suffix = isJsonKey ? ',"is_key_json":true' : '';
     }
     level += opens ? 1 : closes ? -1 : 0;
     if (valueStart >= 0 && level === EVENT_DEPTH && !(closes && token.start === valueStart)) {
-      result += JSON.stringify(text.slice(valueStart, token.end));
+      result += JSON.stringify(text.slice(valueStart, token.end)) + suffix;
       copied = token.end;
       valueStart = -1;
       name = '';

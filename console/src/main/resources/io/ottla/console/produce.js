@@ -51,6 +51,8 @@ function fieldsOf(event) {
     key: event?.key ?? '',
     hasKey: event?.key !== undefined && event?.key !== null,
     keyBase64: event?.key_base64 ?? '',
+    isKeyJson: event?.is_key_json === true,
+    keySchemaId: String(event?.key_schema_id ?? ''),
     kind,
     value: event ? (text ?? event.value_base64 ?? (kind === 'none' ? '' : prettyPrint(event.value))) : '{"hello":"world"}',
     headers: headers.map(formatHeader).join('\n'),
@@ -77,7 +79,10 @@ function eventOf(fields) {
   if (fields.keyBase64) {
     add('key_base64', JSON.stringify(fields.keyBase64));
   } else if (fields.key || fields.hasKey) {
-    add('key', JSON.stringify(fields.key));
+    add('key', fields.isKeyJson && jsonErrorOf(fields.key) === null ? fields.key : JSON.stringify(fields.key));
+    if (fields.keySchemaId !== '') {
+      add('key_schema_id', fields.keySchemaId);
+    }
   }
   if (fields.kind === 'json') {
     add('value', fields.value);
@@ -117,7 +122,7 @@ export function Produce({ cluster, topic }) {
       ? h(Field, { label: 'Key, as Base64', ...bind('keyBase64') })
       : h(Field, {
           label: 'Key',
-          hint: 'Events with the same key stay in order.',
+          hint: fields.keySchemaId ? `The server encodes it with schema ${fields.keySchemaId}.` : 'Events with the same key stay in order.',
           value: fields.key,
           onInput: (key) => setFields({ ...fields, key, hasKey: key !== '' }),
         }),

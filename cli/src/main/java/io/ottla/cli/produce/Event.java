@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param partition null if unspecified; may exceed the topic's partition count
  * @param timestamp epoch milliseconds; null if unspecified
  * @param schemaId the schema with which the server encodes the value; null if unspecified
+ * @param keySchemaId likewise for the key, which is then JSON
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared
 record Event(
@@ -22,9 +23,10 @@ record Event(
     @Nullable Integer partition,
     @Nullable Long timestamp,
     List<Header> headers,
-    @Nullable Integer schemaId) {
+    @Nullable Integer schemaId,
+    @Nullable Integer keySchemaId) {
   /** Returns an event that has only a key and a value. */
   static Event of(byte @Nullable [] key, byte @Nullable [] value) {
-    return new Event(null, key, value, null, null, List.of(), null);
+    return new Event(null, key, value, null, null, List.of(), null, null);
   }
 }

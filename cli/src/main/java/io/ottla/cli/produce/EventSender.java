@@ -46,6 +46,7 @@ record EventSender(
                   headers(event, lineEnd.header()),
                   id(lineNumber))
               .withSchemaId(event.schemaId())
+              .withKeySchemaId(event.keySchemaId())
               .withDelay(Duration.ofMillis(template.delayMs())),
           (metadata, failure) -> tracker.onCompletion(lineNumber, metadata, failure));
     } catch (OttlaException e) {

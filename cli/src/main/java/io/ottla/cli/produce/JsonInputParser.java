@@ -52,11 +52,13 @@ final class JsonInputParser implements InputParser {
     private final JsonParser parser;
     private @Nullable String topic;
     private byte @Nullable [] key;
+    private byte @Nullable [] keyJson;
     private byte @Nullable [] value;
     private @Nullable Integer partition;
     private @Nullable Long timestamp;
     private @Nullable Long dueAtMs;
     private @Nullable Integer schemaId;
+    private @Nullable Integer keySchemaId;
     private List<Header> headers = List.of();
 
     EventBuilder(byte[] line, JsonParser parser) {
@@ -64,8 +66,19 @@ final class JsonInputParser implements InputParser {
       this.parser = parser;
     }
 
-    Event build() {
-      return new Event(topic, key, value, partition, timestamp, headersWithDueTime(), schemaId);
+    Event build() throws InvalidLineException {
+      if (keySchemaId == null && keyJson != null && key == null) {
+        throw new InvalidLineException("has a key that is not a string, but no key_schema_id");
+      }
+      return new Event(
+          topic,
+          keySchemaId == null ? key : keyJson,
+          value,
+          partition,
+          timestamp,
+          headersWithDueTime(),
+          schemaId,
+          keySchemaId);
     }
 
     /** Returns the headers, in which {@code due_at_ms} replaces any other due time. */
@@ -87,7 +100,11 @@ final class JsonInputParser implements InputParser {
         case "partition" -> partition = parser.getIntValue();
         case "timestamp" -> timestamp = parser.getLongValue();
         case "due_at_ms" -> dueAtMs = parser.getLongValue();
-        case "key" -> key = readString(token);
+        case "key_schema_id" -> keySchemaId = parser.getIntValue();
+        case "key" -> {
+          key = token == JsonToken.VALUE_STRING ? readString(token) : null;
+          keyJson = Json.readRawValue(parser, line);
+        }
         case "key_base64" -> key = Base64.getDecoder().decode(parser.getString());
         case "value" -> value = Json.readRawValue(parser, line);
         case "value_base64" -> value = Base64.getDecoder().decode(parser.getString());

@@ -98,7 +98,8 @@ public final class TransactionPublish extends ServerCommand {
             event.value(),
             event.headers(),
             null)
-        .withSchemaId(event.schemaId());
+        .withSchemaId(event.schemaId())
+        .withKeySchemaId(event.keySchemaId());
   }
 
   private boolean commit(List<ProducerRecord> records) {

@@ -14,7 +14,8 @@ class EventVariablesTest {
   private final Map<String, String> environment = new HashMap<>();
 
   private boolean add(byte[] key, Header... headers) {
-    var event = new ConsumerRecord("t", 0, 0, 0, key, null, List.of(headers), "uid", null, null);
+    var event =
+        new ConsumerRecord("t", 0, 0, 0, key, null, List.of(headers), "uid", null, null, null);
     return EventVariables.addTo(environment, event, 1);
   }
 

@@ -15,7 +15,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decodes values in Confluent's wire format to JSON, for one response or scan. Not thread-safe.
+ * Decodes keys and values in Confluent's wire format to JSON, for one response or scan. Not
+ * thread-safe.
  *
  * <p>Invariant: a value is decoded if its schema was registered before it was committed, however
  * stale this node's metadata is. An unknown id therefore waits for a read barrier. An instance
@@ -49,9 +50,14 @@ public final class ValueDecoder {
     this.lookup = new SchemaLookup(throttle);
   }
 
-  /** Returns whether a value starts with what may be a schema id. */
+  /** Returns whether a key or value starts with what may be a schema id. */
   public static boolean isFramed(@Nullable ByteBuffer value) {
     return value != null && WireFormat.schemaId(value).orElse(0) > 0;
+  }
+
+  /** Returns whether the key or the value {@link #isFramed}. */
+  public static boolean hasFramedPart(StoredRecord record) {
+    return isFramed(record.key()) || isFramed(record.value());
   }
 
   /** Makes the next unknown id wait for a new read barrier. Does not reset the parse limit. */
@@ -73,45 +79,63 @@ public final class ValueDecoder {
   }
 
   /**
-   * Returns the record with its {@link StoredRecord#decoded} value. Returns it unchanged if it is
-   * not framed or already decoded, or if the registry has never been used. May block.
+   * Returns the record with its {@link StoredRecord#decodedKey} and {@link StoredRecord#decoded}
+   * value. Leaves each of them unchanged if it is not framed or already decoded, or if the registry
+   * has never been used. May block.
    *
-   * @throws LeaderCallException if the id is unknown and the metadata cannot be confirmed
+   * @throws LeaderCallException if an id is unknown and the metadata cannot be confirmed
    */
   public StoredRecord decode(StoredRecord record) throws LeaderCallException {
-    ByteBuffer value = record.value();
-    if (value == null || record.decoded() != null || !isFramed(value)) {
-      return record;
+    return decode(record, /* needsKey= */ true, /* needsValue= */ true);
+  }
+
+  /** Like {@link #decode(StoredRecord)}, but only for the parts that a filter needs. */
+  public StoredRecord decode(StoredRecord record, boolean needsKey, boolean needsValue)
+      throws LeaderCallException {
+    DecodedValue key =
+        needsKey && record.decodedKey() == null ? decodePart("key", record.key()) : null;
+    DecodedValue value =
+        needsValue && record.decoded() == null ? decodePart("value", record.value()) : null;
+    return key == null && value == null
+        ? record
+        : record.withDecoded(
+            key == null ? record.decodedKey() : key, value == null ? record.decoded() : value);
+  }
+
+  private @Nullable DecodedValue decodePart(String part, @Nullable ByteBuffer bytes)
+      throws LeaderCallException {
+    if (bytes == null || !isFramed(bytes)) {
+      return null;
     }
-    int id = WireFormat.schemaId(value).orElseThrow();
+    int id = WireFormat.schemaId(bytes).orElseThrow();
     if (!isRegistryCurrent && provider.schemas().schema(id).isEmpty()) {
       throttle.release();
       provider.awaitCurrentSchemas();
       isRegistryCurrent = true;
     }
     SchemaRegistry registry = provider.schemas();
-    return registry.revision() == 0 ? record : record.withDecoded(decode(registry, id, value));
-  }
-
-  private DecodedValue decode(SchemaRegistry registry, int id, ByteBuffer value) {
+    if (registry.revision() == 0) {
+      return null;
+    }
     Optional<RegisteredSchema> schema = registry.schema(id);
     if (schema.isEmpty()) {
       return new DecodedValue.Failed("schema " + id + " is not registered");
     }
-    return switch (lookup.acquire(registry, schema.get(), value.remaining())) {
-      case ServiceResult.Ok<ParsedSchema>(ParsedSchema parsed) -> toJson(parsed, id, value);
+    return switch (lookup.acquire(registry, schema.get(), bytes.remaining())) {
+      case ServiceResult.Ok<ParsedSchema>(ParsedSchema parsed) -> toJson(parsed, id, part, bytes);
       case ServiceResult.Rejected<ParsedSchema>(ServiceError error) ->
           new DecodedValue.Failed(ServiceError.abbreviate(error.detail()));
     };
   }
 
-  private static DecodedValue toJson(ParsedSchema schema, int id, ByteBuffer value) {
+  private static DecodedValue toJson(ParsedSchema schema, int id, String part, ByteBuffer bytes) {
     try {
-      byte[] json = schema.toJson(WireFormat.payload(value));
+      byte[] json = schema.toJson(WireFormat.payload(bytes));
       return new DecodedValue.AsJson(id, ByteBuffer.wrap(json).asReadOnlyBuffer());
     } catch (SchemaViolationException e) {
       return new DecodedValue.Failed(
-          ServiceError.abbreviate("the value does not match schema " + id + ": " + e.getMessage()));
+          ServiceError.abbreviate(
+              "the " + part + " does not match schema " + id + ": " + e.getMessage()));
     }
   }
 }

@@ -22,8 +22,7 @@ import org.jspecify.annotations.Nullable;
  *     positive, it overrides a {@link DueTime} in the headers; see {@link #resolveDelay}
  * @param traceHeaderCount how many of the last headers describe the request instead of the event,
  *     and so may differ in a retry
- * @param schemaId the schema that the producer has chosen for the value, or {@link #NO_SCHEMA}
- * @param unencodedValue the JSON from which the server encoded the value, or null if it did not
+ * @param encoding how the key and the value are to be encoded with schemas, or were
  */
 public record Event(
     @Nullable Integer partition,
@@ -34,8 +33,7 @@ public record Event(
     @Nullable String id,
     long delayMs,
     int traceHeaderCount,
-    int schemaId,
-    @Nullable ByteBuffer unencodedValue) {
+    Encoding encoding) {
   /** Indicates that the producer did not choose a schema. */
   public static final int NO_SCHEMA = 0;
 
@@ -58,7 +56,44 @@ public record Event(
   public static final String ID_HEADER = "ottla-id";
 
   /** The approximate heap size of a copy of the event and of another buffer. */
-  private static final int ENCODING_OVERHEAD_BYTES = 128;
+  private static final int ENCODING_OVERHEAD_BYTES = 160;
+
+  /**
+   * What the producer has said about schemas, and what the server has replaced by its encoding.
+   * Immutable.
+   *
+   * @param keySchemaId the schema that the producer has chosen for the key, or {@link #NO_SCHEMA}
+   * @param schemaId likewise for the value
+   * @param isKeyJson whether the submitted key is JSON other than a string, which needs a schema
+   * @param unencodedKey the submitted key, or null if the server has not encoded it
+   * @param unencodedValue likewise for the value
+   */
+  public record Encoding(
+      int keySchemaId,
+      int schemaId,
+      boolean isKeyJson,
+      @Nullable ByteBuffer unencodedKey,
+      @Nullable ByteBuffer unencodedValue) {
+    /** The encoding of an event that says nothing about schemas. */
+    public static final Encoding NONE = new Encoding(NO_SCHEMA, NO_SCHEMA, false, null, null);
+
+    /** Returns what a producer has asked for. */
+    public static Encoding of(int keySchemaId, int schemaId, boolean isKeyJson) {
+      return keySchemaId == NO_SCHEMA && schemaId == NO_SCHEMA && !isKeyJson
+          ? NONE
+          : new Encoding(keySchemaId, schemaId, isKeyJson, null, null);
+    }
+
+    /** Returns whether the key needs a schema, whatever the topic's settings are. */
+    public boolean requiresKeySchema() {
+      return keySchemaId != NO_SCHEMA || isKeyJson;
+    }
+
+    /** Returns whether the key or the value needs a schema, whatever the topic's settings are. */
+    public boolean requiresSchema() {
+      return schemaId != NO_SCHEMA || requiresKeySchema();
+    }
+  }
 
   /** Creates an event without headers from its request. */
   public Event(
@@ -69,7 +104,7 @@ public record Event(
       long timestampMs,
       @Nullable String id,
       long delayMs) {
-    this(partition, key, value, headers, timestampMs, id, delayMs, 0, NO_SCHEMA, null);
+    this(partition, key, value, headers, timestampMs, id, delayMs, 0, Encoding.NONE);
   }
 
   /** Creates an event with no id and no delay. */
@@ -91,16 +126,7 @@ public record Event(
     newHeaders.removeIf(header -> header.name().equals(ID_HEADER));
     newHeaders.add(new Header(ID_HEADER, newId.getBytes(StandardCharsets.UTF_8)));
     return new Event(
-        partition,
-        key,
-        value,
-        List.copyOf(newHeaders),
-        timestampMs,
-        newId,
-        delayMs,
-        0,
-        schemaId,
-        unencodedValue);
+        partition, key, value, List.copyOf(newHeaders), timestampMs, newId, delayMs, 0, encoding);
   }
 
   /**
@@ -119,52 +145,76 @@ public record Event(
         id,
         delayMs,
         traceHeaders.size(),
-        schemaId,
-        unencodedValue);
+        encoding);
   }
 
-  /** Returns this event with the given schema id, which may be {@link #NO_SCHEMA}. */
-  public Event withSchemaId(int newSchemaId) {
-    return newSchemaId == schemaId
-        ? this
-        : new Event(
-            partition,
+  /** Returns this event with the given encoding. */
+  public Event withEncoding(Encoding newEncoding) {
+    return newEncoding.equals(encoding) ? this : with(key, value, newEncoding);
+  }
+
+  /** Returns a copy that stores the given encoding of its key. */
+  public Event withEncodedKey(ByteBuffer encoded) {
+    return with(
+        encoded,
+        value,
+        new Encoding(
+            encoding.keySchemaId(),
+            encoding.schemaId(),
+            encoding.isKeyJson(),
             key,
-            value,
-            headers,
-            timestampMs,
-            id,
-            delayMs,
-            traceHeaderCount,
-            newSchemaId,
-            unencodedValue);
+            encoding.unencodedValue()));
   }
 
   /** Returns a copy that stores the given encoding of its value. */
   public Event withEncodedValue(ByteBuffer encoded) {
-    return new Event(
-        partition,
+    return with(
         key,
         encoded,
+        new Encoding(
+            encoding.keySchemaId(),
+            encoding.schemaId(),
+            encoding.isKeyJson(),
+            encoding.unencodedKey(),
+            value));
+  }
+
+  private Event with(
+      @Nullable ByteBuffer newKey, @Nullable ByteBuffer newValue, Encoding newEncoding) {
+    return new Event(
+        partition,
+        newKey,
+        newValue,
         headers,
         timestampMs,
         id,
         delayMs,
         traceHeaderCount,
-        schemaId,
-        value);
+        newEncoding);
   }
 
-  /** Returns the value that a retry must repeat. A newer schema may encode it differently. */
+  /** Returns the key that a retry must repeat. A newer schema may encode it differently. */
+  public @Nullable ByteBuffer submittedKey() {
+    return encoding.unencodedKey() == null ? key : encoding.unencodedKey();
+  }
+
+  /** Like {@link #submittedKey}, for the value. */
   public @Nullable ByteBuffer submittedValue() {
-    return unencodedValue == null ? value : unencodedValue;
+    return encoding.unencodedValue() == null ? value : encoding.unencodedValue();
   }
 
-  /** Returns the heap memory that {@link #withEncodedValue} has added, in bytes. */
+  /**
+   * Returns the heap memory that {@link #withEncodedKey} and {@link #withEncodedValue} have added,
+   * in bytes.
+   */
   public int encodedHeapBytes() {
-    return unencodedValue == null || value == null
-        ? 0
-        : ENCODING_OVERHEAD_BYTES + value.remaining();
+    return encodedHeapBytes(encoding.unencodedKey(), key)
+        + encodedHeapBytes(encoding.unencodedValue(), value);
+  }
+
+  private static int encodedHeapBytes(
+      @Nullable ByteBuffer unencoded, @Nullable ByteBuffer encoded) {
+    return unencoded == null || encoded == null ? 0 : ENCODING_OVERHEAD_BYTES + encoded.remaining();
   }
 
   /**

@@ -27,9 +27,18 @@ final class QueueFilters {
   private final FilterIndex<CompiledRules> index = new FilterIndex<>();
   private final Set<CompiledRules> unfiltered = new HashSet<>();
   private final Map<Long, Integer> queueCountByOwner = new HashMap<>();
+  private int keyFilterCount;
   private int valueFilterCount;
 
   record CompiledRules(long sourceId, long owner, ScanRules rules, @Nullable Filter filter) {
+    boolean usesKey() {
+      return filter != null && filter.usesKey();
+    }
+
+    boolean usesUndecodablePart(@Nullable EventContent event) {
+      return filter != null && event != null && filter.usesUndecodablePart(event);
+    }
+
     boolean usesValue() {
       return filter != null && filter.usesValue();
     }
@@ -48,6 +57,7 @@ final class QueueFilters {
     CompiledRules queue = new CompiledRules(sourceId, scanned.owner(), rules, filter);
     queueCountByOwner.merge(queue.owner(), 1, Integer::sum);
     bySourceId.put(sourceId, queue);
+    keyFilterCount += queue.usesKey() ? 1 : 0;
     valueFilterCount += queue.usesValue() ? 1 : 0;
     if (filter == null) {
       unfiltered.add(queue);
@@ -61,6 +71,7 @@ final class QueueFilters {
     if (queue != null) {
       index.remove(queue);
       unfiltered.remove(queue);
+      keyFilterCount -= queue.usesKey() ? 1 : 0;
       valueFilterCount -= queue.usesValue() ? 1 : 0;
       queueCountByOwner.computeIfPresent(
           queue.owner(), (_, count) -> count == 1 ? null : count - 1);
@@ -73,6 +84,11 @@ final class QueueFilters {
         remove(sourceId);
       }
     }
+  }
+
+  /** Returns whether any filter refers to the event's key. */
+  boolean usesKey() {
+    return keyFilterCount > 0;
   }
 
   /** Returns whether any filter refers to the event's value. */

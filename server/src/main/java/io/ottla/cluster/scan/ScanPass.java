@@ -179,7 +179,8 @@ final class ScanPass {
     for (StoredRecord record : part.records()) {
       if (record.offset() >= nextOffset && record.offset() < endOffset) {
         throttle.beforeEvaluating(new EventContent(topic, record));
-        examine(record.offset(), filters.usesValue() ? valueDecoder.decode(record) : record);
+        examine(
+            record.offset(), valueDecoder.decode(record, filters.usesKey(), filters.usesValue()));
         if (isDone()) {
           return;
         }
@@ -207,7 +208,7 @@ final class ScanPass {
       Filter.Verdict verdict = evaluate(queue, event);
       if (verdict == Filter.Verdict.MATCH) {
         add(queue.sourceId(), toMatch(offset, record, queue.rules().orderedByKey()));
-      } else if (verdict == Filter.Verdict.ERROR && isUndecodable && queue.usesValue()) {
+      } else if (verdict == Filter.Verdict.ERROR && queue.usesUndecodablePart(event)) {
         add(queue.sourceId(), new Match(offset, Scan.NO_KEY, Scan.UNDECODABLE));
       }
     }
@@ -250,7 +251,7 @@ final class ScanPass {
     long startNanos = quota.nowNanos();
     Filter.Verdict verdict = filter.evaluate(event);
     if (verdict == Filter.Verdict.NO_MATCH && event.isUndecodable()) {
-      verdict = filter.evaluateWithoutValue(event);
+      verdict = filter.evaluateWithoutUndecodable(event);
     }
     quota.charge(queue.owner(), startNanos);
     return verdict;

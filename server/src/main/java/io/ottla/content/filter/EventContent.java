@@ -19,7 +19,8 @@ public final class EventContent {
   private final String topic;
   private final StoredRecord record;
   private final long keyAndHeaderBytes;
-  private @Nullable Object key;
+  private boolean isKeyParsed;
+  private Optional<SizedValue> key = Optional.empty();
   private @Nullable Map<String, Object> headers;
   private boolean isValueShared;
   private boolean isValueParsed;
@@ -38,12 +39,21 @@ public final class EventContent {
 
   /** Returns the total size of the key, value and headers. */
   public long sizeBytes() {
-    return keyAndHeaderBytes + valueBytes();
+    int decodedKeyBytes =
+        record.decodedKey() instanceof DecodedValue.AsJson(int _, ByteBuffer json)
+            ? json.remaining()
+            : 0;
+    return keyAndHeaderBytes + decodedKeyBytes + valueBytes();
   }
 
-  /** Returns whether the value has a schema id, but could not be decoded. */
+  /** Returns whether the key or the value has a schema id, but could not be decoded. */
   public boolean isUndecodable() {
-    return record.decoded() instanceof DecodedValue.Failed;
+    return isUndecodable(FieldPath.KEY) || isUndecodable(FieldPath.VALUE);
+  }
+
+  boolean isUndecodable(String variable) {
+    return (variable.equals(FieldPath.KEY) && record.decodedKey() instanceof DecodedValue.Failed)
+        || (variable.equals(FieldPath.VALUE) && record.decoded() instanceof DecodedValue.Failed);
   }
 
   private int valueBytes() {
@@ -59,11 +69,13 @@ public final class EventContent {
     return record.headers().size();
   }
 
-  /** Returns a variable other than the value, or empty if there is none with this name. */
+  /**
+   * Returns a variable other than the value, or empty if it is unknown or has too many elements.
+   */
   Optional<Object> attribute(String name) {
     return switch (name) {
       case FieldPath.TOPIC -> Optional.of(topic);
-      case FieldPath.KEY -> Optional.of(key());
+      case FieldPath.KEY -> key().map(SizedValue::value);
       case FieldPath.HEADERS -> Optional.of(headers());
       case FieldPath.TIMESTAMP -> Optional.of(record.timestampMs());
       case FieldPath.SCHEMA_ID -> Optional.of(schemaId());
@@ -76,9 +88,18 @@ public final class EventContent {
     return value == null ? 0 : Math.max(0, WireFormat.schemaId(value).orElse(0));
   }
 
-  private Object key() {
-    if (key == null) {
-      key = CelValues.ofBytes(record.key());
+  /**
+   * Returns the key, or empty if it has too many elements. Its size excludes {@link
+   * #keyAndHeaderBytes}.
+   */
+  Optional<SizedValue> key() {
+    if (!isKeyParsed) {
+      Object content = CelValues.ofBytes(record.readableKey());
+      key =
+          record.decodedKey() instanceof DecodedValue.AsJson && content instanceof String json
+              ? ValueParser.parse(json, Projection.ENTIRE)
+              : Optional.of(new SizedValue(content, 0, 0));
+      isKeyParsed = true;
     }
     return key;
   }

@@ -56,8 +56,9 @@ record FieldPath(String variable, List<String> fields) {
     return variable.equals(VALUE);
   }
 
+  /** A field of a decoded key does not count, because it can have any type. */
   boolean isKeyOrHeader() {
-    return variable.equals(KEY) || variable.equals(HEADERS);
+    return (variable.equals(KEY) && fields.isEmpty()) || variable.equals(HEADERS);
   }
 
   private FieldPath child(String field) {

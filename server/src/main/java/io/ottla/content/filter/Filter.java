@@ -111,6 +111,17 @@ public final class Filter implements EventPredicate {
     return text;
   }
 
+  /** Returns whether the filter refers to the event's key. */
+  public boolean usesKey() {
+    return analysis.usesKey();
+  }
+
+  /** Returns whether the filter refers to a part of the event that could not be decoded. */
+  public boolean usesUndecodablePart(EventContent event) {
+    return (usesKey() && event.isUndecodable(FieldPath.KEY))
+        || (usesValue() && event.isUndecodable(FieldPath.VALUE));
+  }
+
   /** Returns whether the filter refers to the event's value. */
   public boolean usesValue() {
     return analysis.usesValue();
@@ -125,11 +136,15 @@ public final class Filter implements EventPredicate {
     return run(name -> resolve(name, event, value));
   }
 
-  /** Like {@link #evaluate}, but returns {@code ERROR} if the verdict depends on the value. */
-  public Verdict evaluateWithoutValue(EventContent event) {
-    return affordableValue(event).isEmpty()
+  /**
+   * Like {@link #evaluate}, but returns {@code ERROR} if the verdict depends on a part that could
+   * not be decoded.
+   */
+  public Verdict evaluateWithoutUndecodable(EventContent event) {
+    Optional<SizedValue> value = affordableValue(event);
+    return value.isEmpty()
         ? Verdict.ERROR
-        : run(name -> resolve(name, event, Optional.empty()));
+        : run(name -> event.isUndecodable(name) ? Optional.empty() : resolve(name, event, value));
   }
 
   private Verdict run(CelVariableResolver variables) {
@@ -149,7 +164,17 @@ public final class Filter implements EventPredicate {
 
   /** Returns the value to evaluate, or empty if that would cost too much. */
   private Optional<SizedValue> affordableValue(EventContent event) {
-    long budget = MAX_COST - analysis.cost(event.headerCount(), event.keyAndHeaderBytes());
+    long elements = event.headerCount();
+    long chars = event.keyAndHeaderBytes();
+    if (analysis.usesKey()) {
+      Optional<SizedValue> key = event.key();
+      if (key.isEmpty()) {
+        return Optional.empty();
+      }
+      elements += key.get().elements();
+      chars += key.get().chars();
+    }
+    long budget = MAX_COST - analysis.cost(elements, chars);
     Predicate<SizedValue> isAffordable =
         value -> analysis.cost(value.elements(), value.chars()) <= budget;
     if (!analysis.usesValue()) {

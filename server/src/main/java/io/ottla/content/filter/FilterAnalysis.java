@@ -60,6 +60,7 @@ final class FilterAnalysis {
   private final MissingFieldCheck missingFieldCheck;
   private final boolean allowsAuth;
   private Projection projection = Projection.SHALLOW;
+  private boolean usesKey;
   private boolean usesValue;
   private int operations;
   private int conversions;
@@ -101,6 +102,10 @@ final class FilterAnalysis {
 
   MissingFieldCheck missingFieldCheck() {
     return missingFieldCheck;
+  }
+
+  boolean usesKey() {
+    return usesKey;
   }
 
   boolean usesValue() {
@@ -162,6 +167,8 @@ final class FilterAnalysis {
     if (name.equals(FieldPath.VALUE)) {
       usesValue = true;
       projection = projection.union(used);
+    } else if (name.equals(FieldPath.KEY)) {
+      usesKey = true;
     } else if (name.equals(FieldPath.AUTH)) {
       if (!allowsAuth) {
         throw new UnsupportedExpressionException(

@@ -30,6 +30,12 @@ public record ReadFilter(Optional<List<Filter>> granted, Optional<Filter> reques
     return requested.map(Filter::memoryBytes).orElse(0);
   }
 
+  /** Returns whether any of the filters refers to the event's key. */
+  public boolean usesKey() {
+    return requested.filter(Filter::usesKey).isPresent()
+        || granted.orElse(List.of()).stream().anyMatch(Filter::usesKey);
+  }
+
   /** Returns whether any of the filters refers to the event's value. */
   public boolean usesValue() {
     return requested.filter(Filter::usesValue).isPresent()
@@ -43,7 +49,7 @@ public record ReadFilter(Optional<List<Filter>> granted, Optional<Filter> reques
 
   /**
    * Returns {@code MATCH} if the principal may see the event, and otherwise {@code ERROR} if the
-   * filter of any grant failed. The bytes of an undecodable value never grant access.
+   * filter of any grant failed. The bytes of an undecodable key or value never grant access.
    */
   public Verdict evaluateGranted(EventContent event) {
     if (granted.isEmpty()) {
@@ -52,7 +58,7 @@ public record ReadFilter(Optional<List<Filter>> granted, Optional<Filter> reques
     boolean hasError = false;
     for (Filter filter : granted.get()) {
       Verdict verdict =
-          event.isUndecodable() ? filter.evaluateWithoutValue(event) : filter.evaluate(event);
+          event.isUndecodable() ? filter.evaluateWithoutUndecodable(event) : filter.evaluate(event);
       if (verdict == Verdict.MATCH) {
         return verdict;
       }

@@ -1,10 +1,14 @@
 package io.ottla.content.schema;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.google.common.base.Throwables;
+import com.google.common.base.Utf8;
 import io.ottla.platform.memory.FairPermits;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
+import tools.jackson.databind.node.StringNode;
 
 /** What the formats share: permits for expensive operations, and the translation of errors. */
 abstract sealed class AbstractSchema implements ParsedSchema
@@ -130,14 +134,37 @@ abstract sealed class AbstractSchema implements ParsedSchema
 
   @Override
   public final byte[] fromJson(ByteBuffer json) throws SchemaViolationException {
+    return checked(() -> encode(copy(json)));
+  }
+
+  /** Runs an encoder, and validates its result. */
+  final byte[] checked(ScopedValue.CallableOp<byte[], SchemaViolationException> encoder)
+      throws SchemaViolationException {
     requireNoObstacle();
     try {
-      byte[] payload = encode(copy(json));
+      byte[] payload = encoder.call();
       // The payload is usually smaller than the JSON, so its readers have a smaller budget.
       check(payload);
       return payload;
     } catch (LimitExceededException e) {
       throw new SchemaViolationException(e.getMessage());
+    }
+  }
+
+  @Override
+  public final byte[] keyFromText(ByteBuffer text) throws SchemaViolationException {
+    byte[] bytes = copy(text);
+    if (!Utf8.isWellFormed(bytes)) {
+      throw new SchemaViolationException(
+          "expected text in UTF-8, or bytes that start with a schema id");
+    }
+    try {
+      return keyFromJson(UTF_8.encode(StringNode.valueOf(new String(bytes, UTF_8)).toString()));
+    } catch (SchemaViolationException asString) {
+      if (!JsonTrees.isJson(bytes)) {
+        throw asString;
+      }
+      return keyFromJson(text);
     }
   }
 

@@ -137,6 +137,15 @@ final class JsonTrees {
     }
   }
 
+  static boolean isJson(byte[] text) {
+    try {
+      checkSyntax(text);
+      return true;
+    } catch (SchemaViolationException e) {
+      return false;
+    }
+  }
+
   /** Encodes a JSON string, whose escapes can denote text that UTF-8 cannot represent. */
   static byte[] toUtf8(String text) throws SchemaViolationException {
     for (int i = 0; i < text.length(); ) {

@@ -88,4 +88,18 @@ public interface ParsedSchema {
    * @throws SchemaViolationException if it does not match this schema, or exceeds a limit
    */
   byte[] fromJson(ByteBuffer json) throws SchemaViolationException;
+
+  /**
+   * Like {@link #fromJson}, but always with the bytes of the format's own library, because they
+   * determine a key's partition.
+   */
+  default byte[] keyFromJson(ByteBuffer json) throws SchemaViolationException {
+    return fromJson(json);
+  }
+
+  /**
+   * Like {@link #keyFromJson}, for a text in UTF-8. It stands for a string if the schema accepts
+   * that, and otherwise for the JSON that it contains.
+   */
+  byte[] keyFromText(ByteBuffer text) throws SchemaViolationException;
 }

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
@@ -141,13 +142,23 @@ final class ProtobufSchema extends AbstractSchema {
 
   @Override
   byte[] encode(byte[] json) throws SchemaViolationException {
+    return encode(json, ProtobufSchema::explicitDefault);
+  }
+
+  private byte[] encode(byte[] json, Function<Descriptor, ByteString> emptyMessage)
+      throws SchemaViolationException {
     JsonNode value = JsonTrees.parseForEncoding(json);
     Descriptor type = takeType(value);
     var encoder = new ProtobufEncoder(messages, Budget.forValue(json.length));
     ByteString message = ByteString.copyFrom(encoder.toMessage(type, value));
     return indexesOf(type)
-        .concat(message.isEmpty() ? explicitDefault(type) : message)
+        .concat(message.isEmpty() ? emptyMessage.apply(type) : message)
         .toByteArray();
+  }
+
+  @Override
+  public byte[] keyFromJson(ByteBuffer json) throws SchemaViolationException {
+    return checked(() -> encode(copy(json), _ -> ByteString.EMPTY));
   }
 
   /** Returns the message that a value names by its full name or type URL, and removes the name. */

@@ -61,7 +61,7 @@ public final class DumpLine implements LineParser {
                       event.timestampMs(),
                       event.id(),
                       event.delayMs())
-                  .withSchemaId(event.schemaId());
+                  .withEncoding(event.encoding());
         };
   }
 

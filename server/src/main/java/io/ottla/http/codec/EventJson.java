@@ -23,7 +23,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Writes records and produce results in the JSON format of the HTTP API.
@@ -35,6 +34,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class EventJson {
   private static final byte[] TIMESTAMP = ",\"timestamp\":".getBytes(StandardCharsets.US_ASCII);
+
+  private static final String KEY = ",\"key\":";
+  private static final String VALUE = ",\"value\":";
 
   private EventJson() {}
 
@@ -80,7 +82,7 @@ public final class EventJson {
     if (dueMs >= 0) {
       out.raw(",\"due_at_ms\":").number(dueMs);
     }
-    writeKey(out, event.key());
+    writeKey(out, event);
     writeValue(out, event, oneLine, allowText);
     writeHeaders(out, event.headers());
     out.raw(",\"uid\":\"").raw(source.uids.of(event)).raw('"');
@@ -141,13 +143,22 @@ public final class EventJson {
     out.raw(isNotAppended ? ",\"appended\":false}}" : ",\"appended\":\"unknown\"}}");
   }
 
-  private static void writeKey(JsonBuffer out, @Nullable ByteBuffer key) {
+  /**
+   * A key that cannot be decoded has no error, because binary keys often start with a zero byte.
+   */
+  private static void writeKey(JsonBuffer out, StoredRecord event) {
+    if (event.decodedKey() instanceof DecodedValue.AsJson(int schemaId, ByteBuffer json)
+        && writeIfJson(out, KEY, json, /* oneLine= */ true)) {
+      out.raw(",\"key_schema_id\":").number(schemaId);
+      return;
+    }
+    ByteBuffer key = event.key();
     if (key == null) {
       out.raw(",\"key\":null");
       return;
     }
     int mark = out.lengthBytes();
-    out.raw(",\"key\":");
+    out.raw(KEY);
     if (!writeIfUtf8(out, key)) {
       out.truncateTo(mark);
       out.raw(",\"key_base64\":").base64(key);
@@ -160,21 +171,22 @@ public final class EventJson {
     if (value == null) {
       out.raw(",\"value\":null");
     } else if (event.decoded() instanceof DecodedValue.AsJson(int schemaId, ByteBuffer json)) {
-      if (writeIfJson(out, json, oneLine)) {
+      if (writeIfJson(out, VALUE, json, oneLine)) {
         out.raw(",\"schema_id\":").number(schemaId);
       } else {
         writeUndecoded(out, value, "the value decodes to null, or has an unpaired surrogate");
       }
     } else if (event.decoded() instanceof DecodedValue.Failed(String reason)) {
       writeUndecoded(out, value, reason);
-    } else if (!writeIfJson(out, value, oneLine)) {
+    } else if (!writeIfJson(out, VALUE, value, oneLine)) {
       writeNonJsonValue(out, value, allowText);
     }
   }
 
-  private static boolean writeIfJson(JsonBuffer out, ByteBuffer value, boolean oneLine) {
+  private static boolean writeIfJson(
+      JsonBuffer out, String prefix, ByteBuffer value, boolean oneLine) {
     int mark = out.lengthBytes();
-    out.raw(",\"value\":");
+    out.raw(prefix);
     int from = out.lengthBytes();
     out.raw(value);
     switch (Json.scanEmbeddable(out.array(), from, out.lengthBytes())) {

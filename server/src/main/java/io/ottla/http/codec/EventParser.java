@@ -41,6 +41,7 @@ final class EventParser {
   private static final int DELAY = 1 << 10;
   private static final int DUE_AT = 1 << 11;
   private static final int SCHEMA_ID = 1 << 12;
+  private static final int KEY_SCHEMA_ID = 1 << 13;
 
   /** The fields of an event. */
   static final KnownFields FIELDS =
@@ -49,6 +50,7 @@ final class EventParser {
                   "id",
                   "key",
                   "key_base64",
+                  "key_schema_id",
                   "value",
                   "value_base64",
                   "value_text",
@@ -79,6 +81,8 @@ final class EventParser {
   private long delayMs;
   private long dueMs = DueTime.NONE;
   private int schemaId = Event.NO_SCHEMA;
+  private int keySchemaId = Event.NO_SCHEMA;
+  private boolean isKeyJson;
   private int totalHeaders;
 
   /**
@@ -101,6 +105,8 @@ final class EventParser {
     id = null;
     delayMs = 0;
     schemaId = Event.NO_SCHEMA;
+    keySchemaId = Event.NO_SCHEMA;
+    isKeyJson = false;
     dueMs = DueTime.NONE;
     partition = null;
     key = null;
@@ -114,7 +120,7 @@ final class EventParser {
     List<Header> allHeaders = dueMs == DueTime.NONE ? headers : DueTime.set(headers, dueMs);
     Event event =
         new Event(partition, key, value, allHeaders, timestampMs, null, delayMs)
-            .withSchemaId(schemaId);
+            .withEncoding(Event.Encoding.of(keySchemaId, schemaId, isKeyJson));
     return id == null ? event : event.withId(id);
   }
 
@@ -130,7 +136,8 @@ final class EventParser {
   void readField(String name) throws InvalidJsonException {
     switch (name) {
       case "id" -> readId(name);
-      case "schema_id" -> readSchemaId(name);
+      case "schema_id" -> schemaId = readSchemaId(SCHEMA_ID, name);
+      case "key_schema_id" -> keySchemaId = readSchemaId(KEY_SCHEMA_ID, name);
       case "delay_ms" -> readDelay(name);
       case "due_at_ms" -> readDueTime(name);
       case "key" -> {
@@ -184,11 +191,11 @@ final class EventParser {
     }
   }
 
-  private void readSchemaId(String name) throws InvalidJsonException {
-    markSeen(SCHEMA_ID, 0, name);
-    if (parser.nextToken() != JsonToken.VALUE_NULL) {
-      schemaId = (int) readInteger(parser, name, 1, Integer.MAX_VALUE);
-    }
+  private int readSchemaId(int fieldBit, String name) throws InvalidJsonException {
+    markSeen(fieldBit, 0, name);
+    return parser.nextToken() == JsonToken.VALUE_NULL
+        ? Event.NO_SCHEMA
+        : (int) readInteger(parser, name, 1, Integer.MAX_VALUE);
   }
 
   private void readDelay(String name) throws InvalidJsonException {
@@ -251,8 +258,8 @@ final class EventParser {
       return null;
     }
     if (token != JsonToken.VALUE_STRING) {
-      throw InvalidJsonException.field(
-          name, "\"key\" must be a string. Use \"key_base64\" for other keys.");
+      isKeyJson = true;
+      return currentValue();
     }
     int from = tokenStartBytes() + 1;
     int to = from;
@@ -291,12 +298,12 @@ final class EventParser {
    * null}.
    */
   private @Nullable ByteBuffer readValue() {
-    JsonToken token = parser.nextToken();
+    return parser.nextToken() == JsonToken.VALUE_NULL ? null : currentValue();
+  }
+
+  private ByteBuffer currentValue() {
     int from = tokenStartBytes();
-    switch (token) {
-      case VALUE_NULL -> {
-        return null;
-      }
+    switch (parser.currentToken()) {
       case START_OBJECT, START_ARRAY -> parser.skipChildren();
       case VALUE_STRING -> parser.finishToken();
       default -> {

@@ -58,7 +58,7 @@ public final class SearchRoutes {
       EventJson.writeEvent(
           out,
           new EventJson.Source(result.topic(), match.partition()),
-          raw ? match.event().withDecoded(null) : match.event(),
+          raw ? match.event().withDecoded(null, null) : match.event(),
           false);
       needsComma = true;
     }

@@ -42,7 +42,12 @@ public final class EncodingBudget {
 
   /** Reserves memory for the event's encoded value, if any, and returns the event. Never blocks. */
   public ServiceResult<Event> reserve(Event event) {
-    int bytes = event.encodedHeapBytes();
+    return reserveBeyond(0, event);
+  }
+
+  /** Like {@link #reserve}, for an event of which some bytes are already reserved. */
+  ServiceResult<Event> reserveBeyond(int reservedBytes, Event event) {
+    int bytes = event.encodedHeapBytes() - reservedBytes;
     totalBytes += bytes;
     if (totalBytes <= maxBytes && (bytes == 0 || memory.tryReserve(bytes))) {
       return ServiceResult.ok(event);

@@ -43,7 +43,7 @@ final class EventChecksum {
     crc32.reset();
     crc32c.reset();
     addLong(line);
-    add(event.key());
+    add(event.submittedKey());
     add(event.submittedValue());
     addLong(event.timestampMs());
     List<Header> headers = event.ownHeaders();
@@ -70,7 +70,7 @@ final class EventChecksum {
     crc32.reset();
     crc32c.reset();
     add(ByteBuffer.wrap(id));
-    add(event.key());
+    add(event.submittedKey());
     add(event.submittedValue());
     long delayOrDueMs = event.delayMs() > 0 ? event.delayMs() : DueTime.of(event.headers());
     if (delayOrDueMs != DueTime.NONE) {

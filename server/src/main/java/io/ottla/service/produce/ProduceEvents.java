@@ -101,7 +101,7 @@ public final class ProduceEvents {
     if (error.isPresent()) {
       return ServiceResult.rejected(error.get());
     }
-    return topic.config().schemaValidation() == SchemaValidation.OFF && !request.hasSchemaIds()
+    return topic.config().schemaValidation() == SchemaValidation.OFF && !request.requiresSchemas()
         ? produceValid(topicRef, request, deadlineNanos)
         : applySchema(topicRef, request)
             .then(encoded -> produceValid(topicRef, encoded, deadlineNanos));
@@ -348,9 +348,9 @@ public final class ProduceEvents {
           cluster, topic, events, timeout, producer, Optional.of(reservation));
     }
 
-    private boolean hasSchemaIds() {
+    private boolean requiresSchemas() {
       for (Event event : events) {
-        if (event.schemaId() != Event.NO_SCHEMA) {
+        if (event.encoding().requiresSchema()) {
           return true;
         }
       }

@@ -17,6 +17,7 @@ import io.ottla.security.authorization.Owner;
 import io.ottla.service.produce.SchemaOrder.Failure;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.SchemaValidation;
+import io.ottla.state.metadata.Topic;
 import io.ottla.state.schema.RegisteredSchema;
 import io.ottla.state.schema.SchemaRegistry;
 import io.ottla.storage.record.BatchPatch;
@@ -32,14 +33,15 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies a topic's {@link SchemaValidation} to the values of one request, or of one chunk of an
- * upload. Methods may block. Not thread-safe.
+ * Applies a topic's {@link SchemaValidation} to the keys and values of one request, or of one chunk
+ * of an upload. Methods may block. Not thread-safe.
  *
  * <p>Invariant: clients do not retry a rejected value, so it is rejected only by metadata that a
  * read barrier has confirmed. If the barrier fails, the error is retriable.
@@ -57,7 +59,7 @@ final class ValueValidator {
               1,
               Runtime.getRuntime().availableProcessors()));
 
-  /** The most records that are sorted by schema at once. Each needs 20 bytes. */
+  /** The most records that are sorted by schema at once. Each needs 28 bytes. */
   private static final int MAX_SORTED_RECORDS = 256 * 1024;
 
   private static final int MAX_RECORDS_WITHOUT_PERMIT = 4096;
@@ -68,8 +70,9 @@ final class ValueValidator {
   private final SchemaBudget budget;
   private SchemaRegistry registry;
   private SchemaValidation mode;
+  private boolean validatesKeys;
 
-  /** The view from which the two fields above were taken. Waiting requests must not retain it. */
+  /** The view from which the three fields above were taken. Waiting requests must not retain it. */
   private WeakReference<ClusterView> view = new WeakReference<>(null);
 
   /** The schema of the previous value, and the id or {@link Event#NO_SCHEMA} that selected it. */
@@ -81,7 +84,16 @@ final class ValueValidator {
     WITH_MESSAGE_INDEX
   }
 
-  private record Selected(int requestedId, RegisteredSchema schema) {
+  private enum Part {
+    KEY,
+    VALUE;
+
+    String text() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+  }
+
+  private record Selected(Part part, int requestedId, RegisteredSchema schema) {
     int id() {
       return schema.id();
     }
@@ -109,6 +121,9 @@ final class ValueValidator {
     view = new WeakReference<>(latest);
     registry = latest.schemas();
     mode = latest.topic(ref.topic().id()).orElse(ref.topic()).config().schemaValidation();
+    validatesKeys =
+        mode == SchemaValidation.FRAMED
+            && registry.subject(Topic.keySubject(ref.topic().name())).latest().isPresent();
     selected = null;
     return true;
   }
@@ -116,7 +131,12 @@ final class ValueValidator {
   /** Returns whether the event needs {@link #prepare}. */
   boolean appliesTo(Event event) {
     refresh();
-    return mode != SchemaValidation.OFF || event.schemaId() != Event.NO_SCHEMA;
+    return mode != SchemaValidation.OFF || event.encoding().requiresSchema();
+  }
+
+  private boolean appliesTo(Part part, Event event) {
+    return appliesTo(event)
+        && (part == Part.VALUE || validatesKeys || event.encoding().requiresKeySchema());
   }
 
   /**
@@ -129,16 +149,20 @@ final class ValueValidator {
     Supplier<Boolean> barrier =
         Suppliers.memoize(() -> validatorAt.apply(0).ref.cluster().awaitCurrentView());
     List<Event> prepared = new ArrayList<>(events);
-    Optional<Failure> failure =
-        SchemaOrder.firstFailure(
-            events.size(),
-            i -> validatorAt.apply(i).schemaIdOf(events.get(i)),
-            i ->
-                validatorAt
-                    .apply(i)
-                    .prepareEvent(events.get(i), barrier)
-                    .then(encoding::reserve)
-                    .map(event -> prepared.set(i, event)));
+    Optional<Failure> failure = Optional.empty();
+    for (Part part : Part.values()) {
+      Optional<Failure> earlier = failure;
+      failure =
+          SchemaOrder.firstFailure(
+                  earlier.map(Failure::index).orElse(events.size()),
+                  i -> validatorAt.apply(i).schemaIdOf(part, events.get(i)),
+                  i ->
+                      validatorAt
+                          .apply(i)
+                          .preparePart(part, prepared.get(i), barrier, encoding)
+                          .map(event -> prepared.set(i, event)))
+              .or(() -> earlier);
+    }
     failure.ifPresent(
         first -> validatorAt.apply(first.index()).recordViolation("http", first.error()));
     return new ValidPrefix<>(
@@ -146,24 +170,30 @@ final class ValueValidator {
         failure.map(Failure::error));
   }
 
-  private ServiceResult<Event> prepareEvent(Event event, Supplier<Boolean> barrier) {
-    return appliesTo(event)
-        ? confirmRejection(barrier, () -> check(event))
-        : ServiceResult.ok(event);
+  private ServiceResult<Event> preparePart(
+      Part part, Event event, Supplier<Boolean> barrier, EncodingBudget encoding) {
+    if (!appliesTo(part, event)) {
+      return ServiceResult.ok(event);
+    }
+    return confirmRejection(barrier, () -> part == Part.KEY ? checkKey(event) : checkValue(event))
+        .then(encoded -> encoding.reserveBeyond(event.encodedHeapBytes(), encoded));
   }
 
-  /** Returns the id of the schema that the event needs if it is valid. */
-  private int schemaIdOf(Event event) {
-    ByteBuffer value = event.value();
-    if (value == null || !appliesTo(event)) {
+  /** Returns the id of the schema that a part of the event needs if it is valid. */
+  private int schemaIdOf(Part part, Event event) {
+    ByteBuffer bytes = part == Part.KEY ? event.key() : event.value();
+    if (bytes == null || !appliesTo(part, event)) {
       return Event.NO_SCHEMA;
     }
-    int id = WireFormat.schemaId(value).orElse(event.schemaId());
-    return id != Event.NO_SCHEMA ? id : select(id).toOptional().map(Selected::id).orElse(id);
+    int id =
+        WireFormat.schemaId(bytes)
+            .orElse(
+                part == Part.KEY ? event.encoding().keySchemaId() : event.encoding().schemaId());
+    return id != Event.NO_SCHEMA ? id : select(part, id).toOptional().map(Selected::id).orElse(id);
   }
 
   /**
-   * Validates the values of a well-formed batch. A violation has the index of the first invalid
+   * Validates the records of a well-formed batch. A violation has the index of the first invalid
    * one.
    *
    * @return the batch to store instead, if values lack Protobuf's message indexes
@@ -196,31 +226,71 @@ final class ValueValidator {
     }
   }
 
-  private ServiceResult<Event> check(Event event) {
+  private ServiceResult<Event> checkKey(Event event) {
+    ByteBuffer key = event.key();
+    Event.Encoding encoding = event.encoding();
+    boolean hasSchemaId = encoding.keySchemaId() != Event.NO_SCHEMA;
+    if (key == null) {
+      return hasSchemaId
+          ? invalid("key_schema_id", "key_schema_id requires a key")
+          : ServiceResult.ok(event);
+    }
+    if (!hasSchemaId && !validatesKeys && encoding.isKeyJson()) {
+      return invalid(
+          "key",
+          "\"key\" must be a string, unless the event has a key_schema_id, or the topic is framed and has the subject %s. Use \"key_base64\" for bytes."
+              .formatted(Topic.keySubject(ref.topic().name())));
+    }
+    if (!hasSchemaId && (!validatesKeys || ValueDecoder.isFramed(key))) {
+      return checkStoredKey(key).map(_ -> event);
+    }
+    Conversion<byte[]> encode =
+        schema -> encoding.isKeyJson() ? schema.keyFromJson(key) : schema.keyFromText(key);
+    return select(Part.KEY, encoding.keySchemaId())
+        .then(
+            version ->
+                convert(
+                    version, key, schema -> WireFormat.frame(version.id(), encode.apply(schema))))
+        .then(framed -> checkSize(event.withEncodedKey(ByteBuffer.wrap(framed))));
+  }
+
+  /**
+   * A key that lacks Protobuf's message indexes stays as it is, because its producer has chosen the
+   * partition by its bytes.
+   */
+  private ServiceResult<Storage> checkStoredKey(ByteBuffer key) {
+    return validatesKeys ? checkFramed(Part.KEY, key) : ServiceResult.ok(Storage.UNCHANGED);
+  }
+
+  private static <T> ServiceResult<T> invalid(String field, String detail) {
+    return ServiceResult.rejected(ServiceError.invalid(field, detail).notAppended());
+  }
+
+  private ServiceResult<Event> checkValue(Event event) {
     ByteBuffer value = event.value();
-    boolean hasSchemaId = event.schemaId() != Event.NO_SCHEMA;
+    int schemaId = event.encoding().schemaId();
+    boolean hasSchemaId = schemaId != Event.NO_SCHEMA;
     boolean mayEncode =
         mode == SchemaValidation.FRAMED || (mode == SchemaValidation.OFF && hasSchemaId);
     // JSON never starts with the magic byte.
     boolean needsEncoding = mayEncode && value != null && WireFormat.schemaId(value).isEmpty();
     if (hasSchemaId && !needsEncoding) {
-      return ServiceResult.rejected(
-          ServiceError.invalid(
-                  "schema_id",
-                  "schema_id requires a JSON value, and a topic without schema_validation=plain")
-              .notAppended());
+      return invalid(
+          "schema_id",
+          "schema_id requires a JSON value, and a topic without schema_validation=plain");
     }
     if (value == null) {
       return ServiceResult.ok(event);
     }
     return needsEncoding
-        ? select(event.schemaId()).then(schema -> encode(schema, event, value))
+        ? select(Part.VALUE, schemaId).then(schema -> encode(schema, event, value))
         : checkStored(value)
             .then(
                 storage ->
                     storage == Storage.UNCHANGED
                         ? ServiceResult.ok(event)
-                        : withValue(event, WireFormat.withFirstMessageIndex(value)));
+                        : checkSize(
+                            event.withEncodedValue(WireFormat.withFirstMessageIndex(value))));
   }
 
   private ServiceResult<Optional<ByteBuffer>> check(RecordBatch batch) {
@@ -243,9 +313,11 @@ final class ValueValidator {
       return uncompressedBytes(batch) <= RecordBatch.MAX_BYTES
           ? addMessageIndexes(batch, incomplete)
           : violation(
-              "a batch without Protobuf's message indexes is limited to 4 MiB uncompressed", "");
+              Part.VALUE,
+              "a batch without Protobuf's message indexes is limited to 4 MiB uncompressed",
+              "");
     } catch (CorruptBatchException e) {
-      return violation("the batch cannot be read: " + e.getMessage(), "");
+      return violation(Part.VALUE, "the batch cannot be read: " + e.getMessage(), "");
     }
   }
 
@@ -269,26 +341,51 @@ final class ValueValidator {
     int[] starts = new int[count];
     int[] lengths = new int[count];
     var tombstones = new BitSet();
+    // A length of -1 stands for no key.
+    int[] keyStarts = new int[validatesKeys ? count : 0];
+    int[] keyLengths = new int[keyStarts.length];
     for (int i = 0; i < count && records.next(); i++) {
       arrays[i] = records.array();
       starts[i] = records.valueStart();
       lengths[i] = records.valueEnd() - records.valueStart();
       tombstones.set(i, !records.hasValue());
+      if (validatesKeys) {
+        keyStarts[i] = records.keyStart();
+        keyLengths[i] = records.hasKey() ? records.keyEnd() - records.keyStart() : -1;
+      }
     }
+    Optional<Failure> keyFailure =
+        checkKeys(
+            keyStarts.length,
+            i ->
+                keyLengths[i] < 0
+                    ? Optional.empty()
+                    : Optional.of(ByteBuffer.wrap(arrays[i], keyStarts[i], keyLengths[i]).slice()));
     IntFunction<ByteBuffer> values = i -> ByteBuffer.wrap(arrays[i], starts[i], lengths[i]).slice();
     return SchemaOrder.firstFailure(
+            keyFailure.map(Failure::index).orElse(count),
+            i -> WireFormat.schemaId(values.apply(i)).orElse(Event.NO_SCHEMA),
+            i -> {
+              ServiceResult<Storage> result =
+                  tombstones.get(i)
+                      ? ServiceResult.ok(Storage.UNCHANGED)
+                      : checkStored(values.apply(i));
+              if (result instanceof ServiceResult.Ok<Storage>(Storage storage)) {
+                incomplete.set(first + i, storage == Storage.WITH_MESSAGE_INDEX);
+              }
+              return result;
+            })
+        .or(() -> keyFailure);
+  }
+
+  private Optional<Failure> checkKeys(int count, IntFunction<Optional<ByteBuffer>> keys) {
+    return SchemaOrder.firstFailure(
         count,
-        i -> WireFormat.schemaId(values.apply(i)).orElse(Event.NO_SCHEMA),
-        i -> {
-          ServiceResult<Storage> result =
-              tombstones.get(i)
-                  ? ServiceResult.ok(Storage.UNCHANGED)
-                  : checkStored(values.apply(i));
-          if (result instanceof ServiceResult.Ok<Storage>(Storage storage)) {
-            incomplete.set(first + i, storage == Storage.WITH_MESSAGE_INDEX);
-          }
-          return result;
-        });
+        i ->
+            keys.apply(i)
+                .map(key -> WireFormat.schemaId(key).orElse(Event.NO_SCHEMA))
+                .orElse(Event.NO_SCHEMA),
+        i -> keys.apply(i).map(this::checkStoredKey).orElse(ServiceResult.ok(Storage.UNCHANGED)));
   }
 
   private ServiceResult<Optional<ByteBuffer>> addMessageIndexes(
@@ -305,7 +402,8 @@ final class ValueValidator {
                 ? WireFormat.withFirstMessageIndex(records.value())
                 : record.value();
         if (!builder.hasSpaceFor(record.key(), value, record.headers())) {
-          return violation("the batch is too large to add Protobuf's message indexes", "");
+          return violation(
+              Part.VALUE, "the batch is too large to add Protobuf's message indexes", "");
         }
         builder.append(record.timestampMs(), record.key(), value, record.headers());
       }
@@ -319,55 +417,64 @@ final class ValueValidator {
 
   /** Validates a value that the client has encoded. */
   private ServiceResult<Storage> checkStored(ByteBuffer value) {
-    boolean isFramed = ValueDecoder.isFramed(value);
+
     return switch (mode) {
       case OFF -> ServiceResult.ok(Storage.UNCHANGED);
       case PLAIN ->
-          isFramed
+          ValueDecoder.isFramed(value)
               ? violation(
-                  "the value starts with a schema id, but the topic requires plain JSON", "")
-              : select(Event.NO_SCHEMA)
+                  Part.VALUE,
+                  "the value starts with a schema id, but the topic requires plain JSON",
+                  "")
+              : select(Part.VALUE, Event.NO_SCHEMA)
                   .then(version -> convert(version, value, schema -> checkPlain(schema, value)));
-      case FRAMED ->
-          isFramed
-              ? select(WireFormat.schemaId(value).orElseThrow())
-                  .then(version -> convert(version, value, schema -> checkFramed(schema, value)))
-              : violation(
-                  "the value does not start with a schema id: use a schema registry serializer",
-                  "");
+      case FRAMED -> checkFramed(Part.VALUE, value);
     };
   }
 
+  private ServiceResult<Storage> checkFramed(Part part, ByteBuffer bytes) {
+    return ValueDecoder.isFramed(bytes)
+        ? select(part, WireFormat.schemaId(bytes).orElseThrow())
+            .then(version -> convert(version, bytes, schema -> checkPayload(schema, bytes)))
+        : violation(
+            part,
+            "the "
+                + part.text()
+                + " does not start with a schema id: use a schema registry serializer",
+            "");
+  }
+
   /** Returns the schema with the given id, or the subject's latest for {@link Event#NO_SCHEMA}. */
-  private ServiceResult<Selected> select(int requestedId) {
-    if (selected != null && selected.requestedId() == requestedId) {
+  private ServiceResult<Selected> select(Part part, int requestedId) {
+    if (selected != null && selected.part() == part && selected.requestedId() == requestedId) {
       return ServiceResult.ok(selected);
     }
-    return resolveId(requestedId)
+    return resolveId(part, requestedId)
         .map(
             id -> {
-              selected = new Selected(requestedId, registry.schema(id).orElseThrow());
+              selected = new Selected(part, requestedId, registry.schema(id).orElseThrow());
               return selected;
             });
   }
 
-  private ServiceResult<Integer> resolveId(int requestedId) {
-    if (mode == SchemaValidation.OFF) {
+  private ServiceResult<Integer> resolveId(Part part, int requestedId) {
+    if (part == Part.KEY ? !validatesKeys : mode == SchemaValidation.OFF) {
       return registry.schema(requestedId).isPresent()
           ? ServiceResult.ok(requestedId)
-          : violation("schema " + requestedId + " is not registered", "");
+          : violation(part, "schema " + requestedId + " is not registered", "");
     }
-    String name = ref.topic().valueSubject();
+    String name =
+        part == Part.KEY ? Topic.keySubject(ref.topic().name()) : ref.topic().valueSubject();
     if (requestedId == Event.NO_SCHEMA) {
       return registry
           .subject(name)
           .latest()
           .map(version -> ServiceResult.ok(version.schemaId()))
-          .orElseGet(() -> violation("subject " + name + " has no versions", ""));
+          .orElseGet(() -> violation(part, "subject " + name + " has no versions", ""));
     }
     return registry.subject(name).liveVersionOf(requestedId).isPresent()
         ? ServiceResult.ok(requestedId)
-        : violation("subject " + name + " has no version with schema " + requestedId, "");
+        : violation(part, "subject " + name + " has no version with schema " + requestedId, "");
   }
 
   private static Storage checkPlain(ParsedSchema schema, ByteBuffer value)
@@ -376,7 +483,7 @@ final class ValueValidator {
     return Storage.UNCHANGED;
   }
 
-  private static Storage checkFramed(ParsedSchema schema, ByteBuffer value)
+  private static Storage checkPayload(ParsedSchema schema, ByteBuffer value)
       throws SchemaViolationException {
     ByteBuffer payload = WireFormat.payload(value);
     if (schema.lacksMessageIndexes(payload)) {
@@ -389,7 +496,7 @@ final class ValueValidator {
 
   private ServiceResult<Event> encode(Selected version, Event event, ByteBuffer json) {
     return convert(version, json, schema -> WireFormat.frame(version.id(), schema.fromJson(json)))
-        .then(framed -> withValue(event, ByteBuffer.wrap(framed)));
+        .then(framed -> checkSize(event.withEncodedValue(ByteBuffer.wrap(framed))));
   }
 
   /** A value with expensive patterns is throttled like a large one. */
@@ -413,7 +520,7 @@ final class ValueValidator {
             ServiceResult.ok(conversion.apply(schema));
         case ServiceResult.Rejected<ParsedSchema>(ServiceError error) ->
             error.code() == ErrorCode.INVALID_SCHEMA
-                ? violation(error.detail(), "")
+                ? violation(version.part(), error.detail(), "")
                 : ServiceResult.rejected(error.notAppended());
       };
     } catch (SchemaViolationException e) {
@@ -423,8 +530,7 @@ final class ValueValidator {
     }
   }
 
-  private ServiceResult<Event> withValue(Event event, ByteBuffer value) {
-    Event encoded = event.withEncodedValue(value);
+  private ServiceResult<Event> checkSize(Event encoded) {
     Optional<ServiceError> tooLarge = EventRules.validateSize(ref.topic(), encoded);
     return tooLarge.isEmpty()
         ? ServiceResult.ok(encoded)
@@ -433,14 +539,20 @@ final class ValueValidator {
 
   private static <T> ServiceResult<T> violation(Selected version, SchemaViolationException cause) {
     return violation(
-        "the value does not match schema " + version.id() + ": " + cause.getMessage(),
+        version.part(),
+        "the "
+            + version.part().text()
+            + " does not match schema "
+            + version.id()
+            + ": "
+            + cause.getMessage(),
         cause.pointer());
   }
 
-  private static <T> ServiceResult<T> violation(String detail, String pointer) {
+  private static <T> ServiceResult<T> violation(Part part, String detail, String pointer) {
     return ServiceResult.rejected(
         ServiceError.of(ErrorCode.SCHEMA_VIOLATION, detail)
-            .inField("value")
+            .inField(part.text())
             .with(new ErrorDetail.Pointer(pointer))
             .notAppended());
   }

@@ -35,7 +35,7 @@ final class JobMatcher {
   boolean matches(Filter filter, String topic, StoredRecord record) throws LeaderCallException {
     throttle.beforeEvaluating(RecordCollector.sizeBytes(record));
     try {
-      StoredRecord event = filter.usesValue() ? decoder.decode(record) : record;
+      StoredRecord event = decoder.decode(record, filter.usesKey(), filter.usesValue());
       return filter.evaluate(new EventContent(topic, event)) == Filter.Verdict.MATCH;
     } finally {
       throttle.release();

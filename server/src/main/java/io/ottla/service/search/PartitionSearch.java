@@ -397,7 +397,7 @@ final class PartitionSearch {
       }
       StoredRecord event = decoder.decode(candidate);
       boolean isFramed = ValueDecoder.isFramed(event.value());
-      if (isFramed) {
+      if (ValueDecoder.hasFramedPart(event)) {
         decodedValuesInChunk++;
         decodedBytesInChunk += RecordCollector.heapBytes(event);
       }

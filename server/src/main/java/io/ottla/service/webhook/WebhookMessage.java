@@ -47,9 +47,12 @@ record WebhookMessage(String id, Map<String, String> headers, byte[] body) {
     headers.put("ottla-partition", Integer.toString(event.partition().key().partition()));
     headers.put("ottla-offset", Long.toString(event.offset()));
     headers.put("ottla-delivery", Integer.toString(event.range().deliveries()));
-    ByteBuffer key = record.key();
+    ByteBuffer key = record.readableKey();
     if (key != null && key.remaining() <= MAX_KEY_BYTES) {
       headers.put("ottla-key", percentEncode(toArray(key)));
+      if (record.decodedKey() instanceof DecodedValue.AsJson(int schemaId, _)) {
+        headers.put("ottla-key-schema-id", Integer.toString(schemaId));
+      }
     }
     eventIdOf(record).ifPresent(eventId -> headers.put("ottla-id", percentEncode(eventId)));
     ByteBuffer value = record.readableValue();

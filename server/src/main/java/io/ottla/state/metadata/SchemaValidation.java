@@ -9,7 +9,10 @@ public enum SchemaValidation {
   /** Any value is accepted. */
   @JsonProperty("off")
   OFF,
-  /** A value is stored with a schema id in Confluent's wire format, and must match that schema. */
+  /**
+   * A value is stored with a schema id in Confluent's wire format, and must match that schema. So
+   * must a key, if {@link Topic#keySubject} has a version.
+   */
   @JsonProperty("framed")
   FRAMED,
   /** A value is stored as plain JSON, and must match the latest version, a JSON Schema. */

@@ -126,6 +126,11 @@ public record Topic(
     return partition >= 0 && partition < partitions();
   }
 
+  /** Returns the subject for a topic's keys, as Confluent's {@code TopicNameStrategy} does. */
+  public static String keySubject(String topicName) {
+    return topicName + "-key";
+  }
+
   /** Returns the subject that holds the schemas of this topic's values. */
   public String valueSubject() {
     return valueSubject(name);

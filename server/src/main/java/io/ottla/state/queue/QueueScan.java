@@ -196,7 +196,7 @@ final class QueueScan {
       if (match.dueMs() == Scan.CORRUPT) {
         state.deadLetter(event, QueueState.CORRUPTION_REASON);
       } else if (match.dueMs() == Scan.UNDECODABLE) {
-        state.deadLetter(event, "the filter needs the value, which cannot be decoded");
+        state.deadLetter(event, "the filter needs a key or value that cannot be decoded");
       } else if (keys == null || keys.add(match.offset(), match.keyHash())) {
         event.appendTo(deliverable);
       } else {

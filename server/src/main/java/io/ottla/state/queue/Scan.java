@@ -28,7 +28,7 @@ public record Scan(
   /** The due time of an event that is corrupt on all reachable replicas. */
   public static final long CORRUPT = Long.MIN_VALUE;
 
-  /** The due time of an event whose value the filter needs, but which cannot be decoded. */
+  /** The due time of an event whose key or value the filter needs, but which cannot be decoded. */
   public static final long UNDECODABLE = Long.MIN_VALUE + 1;
 
   /** The positions that a scan advances. Ordinals are persisted in the journal. */

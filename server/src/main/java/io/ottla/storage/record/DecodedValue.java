@@ -3,7 +3,8 @@ package io.ottla.storage.record;
 import java.nio.ByteBuffer;
 
 /**
- * The result of decoding a record's value with the schema that it names. Never stored. Immutable.
+ * The result of decoding a record's key or value with the schema that it names. Never stored.
+ * Immutable.
  */
 public sealed interface DecodedValue {
   /** The value as UTF-8 JSON, in a read-only buffer whose position must not be changed. */

@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  * @param timestampMs the record timestamp, in milliseconds since the epoch
  * @param key the key, or null if there is none; an empty key is distinct from null
  * @param value the value, or null for a tombstone
- * @param decoded null unless a reader has tried to decode the value with a schema
+ * @param decodedKey null unless a reader has tried to decode the key with a schema
+ * @param decoded likewise for the value
  */
 public record StoredRecord(
     long offset,
@@ -20,6 +21,7 @@ public record StoredRecord(
     @Nullable ByteBuffer key,
     @Nullable ByteBuffer value,
     List<Header> headers,
+    @Nullable DecodedValue decodedKey,
     @Nullable DecodedValue decoded) {
   /** Creates a record as it is stored. */
   public StoredRecord(
@@ -28,23 +30,29 @@ public record StoredRecord(
       @Nullable ByteBuffer key,
       @Nullable ByteBuffer value,
       List<Header> headers) {
-    this(offset, timestampMs, key, value, headers, null);
+    this(offset, timestampMs, key, value, headers, null, null);
   }
 
-  /** Returns a copy with the given decoded value, or without one. */
-  public StoredRecord withDecoded(@Nullable DecodedValue newDecoded) {
-    return new StoredRecord(offset, timestampMs, key, value, headers, newDecoded);
+  /** Returns a copy with the given decoded key and value, or without them. */
+  public StoredRecord withDecoded(@Nullable DecodedValue newKey, @Nullable DecodedValue newValue) {
+    return new StoredRecord(offset, timestampMs, key, value, headers, newKey, newValue);
   }
 
   /** Returns a copy whose key and value do not keep the record's batch in memory. */
   public StoredRecord detach() {
-    return new StoredRecord(offset, timestampMs, copy(key), copy(value), headers, decoded);
+    return new StoredRecord(
+        offset, timestampMs, copy(key), copy(value), headers, decodedKey, decoded);
   }
 
   private static @Nullable ByteBuffer copy(@Nullable ByteBuffer bytes) {
     return bytes == null
         ? null
         : ByteBuffer.allocate(bytes.remaining()).put(bytes.duplicate()).flip().asReadOnlyBuffer();
+  }
+
+  /** Returns the key as JSON if it has been decoded, and otherwise as it is stored. */
+  public @Nullable ByteBuffer readableKey() {
+    return decodedKey instanceof DecodedValue.AsJson asJson ? asJson.json() : key;
   }
 
   /** Returns the value as JSON if it has been decoded, and otherwise as it is stored. */

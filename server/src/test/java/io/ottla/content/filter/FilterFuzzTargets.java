@@ -66,7 +66,7 @@ public final class FilterFuzzTargets {
             nullIfEmpty(parts.get(3)),
             List.of(new Header("type", parts.get(2)), new Header("null", null)));
     Filter.Verdict verdict = filter.evaluate(new EventContent("orders", record));
-    var _ = filter.evaluateWithoutValue(new EventContent("orders", record));
+    var _ = filter.evaluateWithoutUndecodable(new EventContent("orders", record));
 
     var index = new FilterIndex<String>();
     index.put("subscriber", filter);

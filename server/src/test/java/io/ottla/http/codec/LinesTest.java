@@ -201,7 +201,7 @@ class LinesTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "{\"key\":1}                     | \"key\" must be a string",
+        "{\"key_base64\":1}              | \"key_base64\" must be a base64 string",
         "{\"value\":1,\"value\":2}       | \"value\" is given twice",
         "{\"topic\":\"t\"}               | \"topic\" must be set on the request",
         "{\"sequence\":1}                | one sequence per request",

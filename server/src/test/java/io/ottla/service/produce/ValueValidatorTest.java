@@ -24,8 +24,11 @@ import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.SchemaValidation;
 import io.ottla.state.metadata.TopicConfig;
+import io.ottla.state.schema.SchemaChange;
+import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.RecordBatch;
+import io.ottla.storage.record.RecordBatchBuilder;
 import java.lang.ref.WeakReference;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
@@ -116,6 +119,27 @@ class ValueValidatorTest {
   }
 
   @Test
+  void batchIsRejectedAtItsFirstInvalidKey() throws Exception {
+    var version = (SchemaChange.AddVersion) TestSchemas.addVersion(2, "'boolean'");
+    var keyVersion = new SchemaChange.AddVersion("t-key", 1, version.schema(), version.owner());
+    leader.applyCommand(MetadataCommand.ChangeSchemas.basedOn(leader.view(), keyVersion));
+    localView = leader.view();
+
+    for (String invalid : List.of("text", "\0\0\0\0\2\7", "\0\0\0\0\1\2")) {
+      var batch = new RecordBatchBuilder(Compression.NONE);
+      batch.append(0, null, null, List.of());
+      batch.append(0, UTF_8.encode("\0\0\0\0\2\1"), UTF_8.encode("\0\0\0\0\1\2"), List.of());
+      batch.append(0, UTF_8.encode(invalid), null, List.of());
+      batch.append(0, null, UTF_8.encode("text"), List.of());
+
+      ServiceError error = errorOf(validator.validate(RecordBatch.wrap(batch.build())));
+
+      assertThat(error.detail()).contains("key");
+      assertThat(error.attributes()).contains(new ErrorDetail.Index(2));
+    }
+  }
+
+  @Test
   void requestFollowsAChangedSetting() {
     assertThat(prepare(event("1")).toOptional().orElseThrow().encodedHeapBytes()).isPositive();
 
@@ -197,7 +221,10 @@ class ValueValidatorTest {
       // Schemas 10 and 11 do not exist.
       int[] ids = random.ints(random.nextInt(20), 2, 12).toArray();
       List<Event> events =
-          IntStream.of(ids).mapToObj(id -> event("\"A\"").withSchemaId(id)).toList();
+          IntStream.of(ids)
+              .mapToObj(
+                  id -> event("\"A\"").withEncoding(Event.Encoding.of(Event.NO_SCHEMA, id, false)))
+              .toList();
       List<ByteBuffer> expected =
           IntStream.of(ids)
               .takeWhile(id -> id < 10)

@@ -16,13 +16,14 @@ import org.jspecify.annotations.Nullable;
  * @param partition the partition number
  * @param offset the record's offset in the partition
  * @param timestamp the timestamp, in epoch milliseconds
- * @param key the key; null if there is none
+ * @param key the key as stored, or as JSON if {@code keySchemaId} is set; null if there is none
  * @param value the value as stored, or as JSON if {@code schemaId} is set; null for a tombstone
  * @param headers the headers, in order
  * @param uid an opaque identifier of at most 64 ASCII characters, assigned by the server. It is the
  *     same on every read and after a restore, so it can serve as an event id or idempotency key
  * @param schemaId the schema with which the server decoded the value; null if it did not
  * @param decodeError why a value that starts with a schema id was not decoded; otherwise null
+ * @param keySchemaId the schema with which the server decoded the key; null if it did not
  */
 @SuppressWarnings("ArrayRecordComponent")
 public record ConsumerRecord(
@@ -35,7 +36,8 @@ public record ConsumerRecord(
     List<Header> headers,
     String uid,
     @Nullable Integer schemaId,
-    @Nullable String decodeError) {
+    @Nullable String decodeError,
+    @Nullable Integer keySchemaId) {
   /** Copies the list of headers. */
   public ConsumerRecord {
     headers = List.copyOf(headers);

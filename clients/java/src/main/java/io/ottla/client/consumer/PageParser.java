@@ -121,12 +121,18 @@ final class PageParser {
   private JsonEvent readEvent() {
     int from = (int) parser.currentTokenLocation().getByteOffset();
     Map<String, Object> fields = new HashMap<>();
+    byte[] rawKey = null;
     byte[] rawValue = null;
     while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
       String name = parser.currentName();
       parser.nextToken();
       if (name.equals("value")) {
         rawValue = Json.readRawValue(parser, body);
+      } else if (name.equals("key")) {
+        if (parser.currentToken() == JsonToken.VALUE_STRING) {
+          fields.put(name, parser.getString());
+        }
+        rawKey = Json.readRawValue(parser, body);
       } else {
         fields.put(name, Json.readValue(parser));
       }
@@ -141,12 +147,13 @@ final class PageParser {
             event.integer("partition"),
             event.number("offset"),
             event.number("timestamp"),
-            bytes(event, "key"),
+            fields.containsKey("key_schema_id") ? rawKey : bytes(event, "key"),
             rawValue == null ? bytes(event, "value") : rawValue,
             headers(event),
             event.text("uid"),
             event.optionalInteger("schema_id"),
-            event.optionalText("decode_error")),
+            event.optionalText("decode_error"),
+            event.optionalInteger("key_schema_id")),
         Arrays.copyOfRange(body, from, (int) parser.currentLocation().getByteOffset()));
   }
 

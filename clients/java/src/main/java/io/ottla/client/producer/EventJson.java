@@ -67,7 +67,13 @@ final class EventJson {
     if (record.delayMs() != 0) {
       writeField(out, "delay_ms", Json.write(record.delayMs()));
     }
-    if (record.key() != null) {
+    if (record.keySchemaId() != null) {
+      if (record.key() == null || !JsonText.isSingleValue(record.key())) {
+        throw invalid("A key with a schema id must be JSON.");
+      }
+      writeField(out, "key", record.key());
+      writeField(out, "key_schema_id", Json.write(record.keySchemaId()));
+    } else if (record.key() != null) {
       Map.Entry<String, String> key = textOrBase64("key", record.key());
       writeField(out, key.getKey(), Json.write(key.getValue()));
     }

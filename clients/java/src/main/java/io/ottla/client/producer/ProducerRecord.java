@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param id the deduplication id (see {@link #withId}); null for none
  * @param delayMs how long queues delay delivery of the record, in milliseconds
  * @param schemaId see {@link #withSchemaId}; null for none
+ * @param keySchemaId see {@link #withKeySchemaId}; null for none
  */
 @SuppressWarnings("ArrayRecordComponent")
 public record ProducerRecord(
@@ -36,7 +37,8 @@ public record ProducerRecord(
     List<Header> headers,
     @Nullable String id,
     long delayMs,
-    @Nullable Integer schemaId) {
+    @Nullable Integer schemaId,
+    @Nullable Integer keySchemaId) {
   /** Rejects a null topic and copies the headers. */
   public ProducerRecord {
     Objects.requireNonNull(topic, "topic");
@@ -62,7 +64,7 @@ public record ProducerRecord(
       byte @Nullable [] value,
       List<Header> headers,
       @Nullable String id) {
-    this(topic, partition, timestamp, key, value, headers, id, 0, null);
+    this(topic, partition, timestamp, key, value, headers, id, 0, null, null);
   }
 
   /**
@@ -98,7 +100,7 @@ public record ProducerRecord(
    */
   public ProducerRecord withPartition(int newPartition) {
     return new ProducerRecord(
-        topic, newPartition, timestamp, key, value, headers, id, delayMs, schemaId);
+        topic, newPartition, timestamp, key, value, headers, id, delayMs, schemaId, keySchemaId);
   }
 
   /**
@@ -108,7 +110,7 @@ public record ProducerRecord(
    */
   public ProducerRecord withTimestamp(long timestampMs) {
     return new ProducerRecord(
-        topic, partition, timestampMs, key, value, headers, id, delayMs, schemaId);
+        topic, partition, timestampMs, key, value, headers, id, delayMs, schemaId, keySchemaId);
   }
 
   /**
@@ -120,7 +122,7 @@ public record ProducerRecord(
     List<Header> newHeaders = new ArrayList<>(headers);
     newHeaders.add(header);
     return new ProducerRecord(
-        topic, partition, timestamp, key, value, newHeaders, id, delayMs, schemaId);
+        topic, partition, timestamp, key, value, newHeaders, id, delayMs, schemaId, keySchemaId);
   }
 
   /**
@@ -134,7 +136,7 @@ public record ProducerRecord(
    */
   public ProducerRecord withId(String newId) {
     return new ProducerRecord(
-        topic, partition, timestamp, key, value, headers, newId, delayMs, schemaId);
+        topic, partition, timestamp, key, value, headers, newId, delayMs, schemaId, keySchemaId);
   }
 
   /**
@@ -145,7 +147,16 @@ public record ProducerRecord(
    */
   public ProducerRecord withDelay(Duration delay) {
     return new ProducerRecord(
-        topic, partition, timestamp, key, value, headers, id, delay.toMillis(), schemaId);
+        topic,
+        partition,
+        timestamp,
+        key,
+        value,
+        headers,
+        id,
+        delay.toMillis(),
+        schemaId,
+        keySchemaId);
   }
 
   /**
@@ -159,7 +170,8 @@ public record ProducerRecord(
     List<Header> newHeaders = new ArrayList<>(headers);
     newHeaders.removeIf(header -> header.name().equals("ottla-due"));
     newHeaders.add(Header.of("ottla-due", Long.toString(dueAt.toEpochMilli())));
-    return new ProducerRecord(topic, partition, timestamp, key, value, newHeaders, id, 0, schemaId);
+    return new ProducerRecord(
+        topic, partition, timestamp, key, value, newHeaders, id, 0, schemaId, keySchemaId);
   }
 
   /**
@@ -169,7 +181,19 @@ public record ProducerRecord(
    */
   public ProducerRecord withSchemaId(@Nullable Integer newSchemaId) {
     return new ProducerRecord(
-        topic, partition, timestamp, key, value, headers, id, delayMs, newSchemaId);
+        topic, partition, timestamp, key, value, headers, id, delayMs, newSchemaId, keySchemaId);
+  }
+
+  /**
+   * {@return a copy of this record whose key is JSON, which the server encodes with a registered
+   * schema}
+   *
+   * @param newKeySchemaId the schema id; null to use the latest version if the topic validates its
+   *     keys
+   */
+  public ProducerRecord withKeySchemaId(@Nullable Integer newKeySchemaId) {
+    return new ProducerRecord(
+        topic, partition, timestamp, key, value, headers, id, delayMs, schemaId, newKeySchemaId);
   }
 
   /**

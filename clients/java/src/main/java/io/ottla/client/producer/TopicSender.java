@@ -32,7 +32,8 @@ import org.jspecify.annotations.Nullable;
  * their request must be resent byte for byte while any unacknowledged record in it may have been
  * appended. Each of them carries an explicit partition, so that a retry is deduplicated even if
  * partitions have been added to the topic. The server partitions records with ids, because
- * producers with different partition counts could otherwise store one id in two partitions.
+ * producers with different partition counts could otherwise store one id in two partitions. It also
+ * partitions keys that it may encode, because the encoded bytes decide.
  */
 final class TopicSender {
   private static final Duration SERVER_TIMEOUT = Duration.ofSeconds(10);
@@ -49,6 +50,7 @@ final class TopicSender {
   // Cached topic metadata. A partition count of 0 forces a refresh.
   private String cluster = "";
   private int partitionCount;
+  private boolean isFramed;
   private long lastRefreshNanos;
 
   private @Nullable Long producerId;
@@ -95,6 +97,7 @@ final class TopicSender {
     private List<PendingRecord> records;
 
     private @Nullable Request request;
+    private boolean hasResultPerRecord;
     private @Nullable Response response;
     private String lastFailure = "";
 
@@ -179,11 +182,12 @@ final class TopicSender {
         producerId = metadata.text("cluster").equals(cluster) ? producerId : null;
         cluster = metadata.text("cluster");
         partitionCount = metadata.objects("partitions").size();
+        isFramed = "framed".equals(metadata.optionalText("schema_validation"));
         lastRefreshNanos = System.nanoTime();
       }
       roundRobinCounter++;
       for (PendingRecord record : incomplete()) {
-        if (record.partition == null && hasIds) {
+        if (record.partition == null && (hasIds || mayEncodeKey(record))) {
           continue;
         }
         if (record.partition == null) {
@@ -197,12 +201,17 @@ final class TopicSender {
       }
     }
 
+    private boolean mayEncodeKey(PendingRecord record) {
+      return record.hasKeySchemaId || (isFramed && record.hasKey);
+    }
+
     private Request encode() {
+      hasResultPerRecord = hasIds || records.stream().anyMatch(record -> record.partition == null);
       Map<String, Object> envelope = new LinkedHashMap<>();
       envelope.put("topic", topic);
       envelope.put("cluster", cluster);
       envelope.put("timeout_ms", SERVER_TIMEOUT.toMillis());
-      if (!hasIds) {
+      if (!hasResultPerRecord) {
         envelope.put("results", "partitions");
       }
       if (sequenced) {
@@ -217,11 +226,11 @@ final class TopicSender {
     }
 
     /**
-     * Applies a produce response, which has one result per record if the records have ids, and one
-     * per partition otherwise.
+     * Applies a produce response, which has one result per record if the server chooses partitions,
+     * and one per partition otherwise.
      */
     private void handleResponse(Fields document) {
-      if (hasIds) {
+      if (hasResultPerRecord) {
         List<Fields> results = document.objects("events");
         checkCount(results.size(), records);
         for (int i = 0; i < results.size(); i++) {
@@ -242,12 +251,14 @@ final class TopicSender {
         handleError(partitionRecords, OttlaException.of(207, result.object("error").members()));
         return;
       }
-      checkCount(hasIds ? 1 : result.number("count"), partitionRecords);
-      long offset = result.number(hasIds ? "offset" : "first");
+      checkCount(hasResultPerRecord ? 1 : result.number("count"), partitionRecords);
+      long offset = result.number(hasResultPerRecord ? "offset" : "first");
       boolean repeated = result.isTrue("repeated");
       for (PendingRecord record : partitionRecords) {
         int partition =
-            hasIds ? result.integer("partition") : Objects.requireNonNull(record.partition);
+            hasResultPerRecord
+                ? result.integer("partition")
+                : Objects.requireNonNull(record.partition);
         if (!repeated && isPartitionCountOutdated(record, partition)) {
           // Later records with this key and no id must go to the same partition.
           partitionCount = 0;
@@ -260,6 +271,7 @@ final class TopicSender {
     private boolean isPartitionCountOutdated(PendingRecord record, int chosenPartition) {
       return record.partition == null
           && record.hash != null
+          && !mayEncodeKey(record)
           && partitionCount > 0
           && Murmur2.partition(record.hash, partitionCount) != chosenPartition;
     }

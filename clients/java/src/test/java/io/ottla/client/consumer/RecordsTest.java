@@ -55,6 +55,7 @@ class RecordsTest {
             List.of(Header.of("a", "b")),
             "uid-17",
             null,
+            null,
             null);
 
     assertThat(record)

@@ -47,6 +47,7 @@ public record ProduceQuery(
           .withFieldHint("partition", EVENT_FIELD_HINT + ", lines=value or items=value")
           .withFieldHint("id", "must be set on each event or in the Idempotency-Key header")
           .withFieldHint("schema_id", "must be set on each event")
+          .withFieldHint("key_schema_id", "must be set on each event")
           .withFieldHint("key_base64", EVENT_FIELD_HINT)
           .withFieldHint("timestamp", EVENT_FIELD_HINT)
           .withFieldHint("delay_ms", EVENT_FIELD_HINT)

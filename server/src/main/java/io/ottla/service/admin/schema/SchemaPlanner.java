@@ -233,12 +233,17 @@ public final class SchemaPlanner {
     return valid();
   }
 
-  /** Keys are never validated. */
   private SchemaValidation validationBy(String subject) {
+    SchemaValidation validation = view.validationOfSubject(subject);
+    return validation == SchemaValidation.PLAIN && isKeySubject(subject)
+        ? SchemaValidation.OFF
+        : validation;
+  }
+
+  private boolean isKeySubject(String subject) {
     return view.topicOfSubject(subject)
-        .filter(topic -> topic.valueSubject().equals(subject))
-        .map(topic -> topic.config().schemaValidation())
-        .orElse(SchemaValidation.OFF);
+        .filter(topic -> !topic.valueSubject().equals(subject))
+        .isPresent();
   }
 
   private ServiceResult<Done> checkUsableByTopic(
@@ -333,6 +338,9 @@ public final class SchemaPlanner {
         registry.subject(subject).liveVersions().stream()
             .filter(version -> !deletion.numbers().contains(version.number()))
             .toList();
+    if (remaining.isEmpty() && isKeySubject(subject)) {
+      return valid();
+    }
     if (remaining.isEmpty()) {
       return ServiceResult.rejected(
           ErrorCode.SCHEMA_IN_USE,

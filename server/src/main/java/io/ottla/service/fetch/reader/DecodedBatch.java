@@ -52,7 +52,7 @@ public final class DecodedBatch {
 
   private static boolean hasFramedValues(List<StoredRecord> records) {
     for (StoredRecord record : records) {
-      if (ValueDecoder.isFramed(record.value())) {
+      if (ValueDecoder.hasFramedPart(record)) {
         return true;
       }
     }
@@ -152,7 +152,7 @@ public final class DecodedBatch {
     return hasFramedValues && !isLarge() && records.size() <= MAX_CACHED_VALUES;
   }
 
-  /** Returns whether any value starts with what may be a schema id. */
+  /** Returns whether any key or value starts with what may be a schema id. */
   boolean hasFramedValues() {
     return hasFramedValues;
   }

@@ -27,6 +27,7 @@ public final class FilteredScan {
 
   private final FilteredScans shared;
   private final ReadFilter filter;
+  private final boolean usesKey;
   private final boolean usesValue;
   private final Function<UUID, String> topicNames;
   private final Semaphore endUserPermit;
@@ -50,6 +51,7 @@ public final class FilteredScan {
       QuotaTracker quota) {
     this.shared = shared;
     this.filter = filter;
+    this.usesKey = filter.usesKey();
     this.usesValue = filter.usesValue();
     this.topicNames = topicNames;
     this.endUserPermit = endUserPermit;
@@ -94,7 +96,7 @@ public final class FilteredScan {
   public @Nullable StoredRecord select(StoredRecord stored, ValueDecoder decoder)
       throws LeaderCallException {
     throttle.beforeEvaluating(RecordCollector.sizeBytes(stored));
-    StoredRecord record = usesValue ? decoder.decode(stored) : stored;
+    StoredRecord record = decoder.decode(stored, usesKey, usesValue);
     var event = new EventContent(topic, record);
     Verdict verdict = evaluate(event);
     shared.record(verdict);

@@ -330,7 +330,7 @@ public final class RecordCollector {
     if (match == null) {
       return null;
     }
-    return raw ? match.withDecoded(null) : decoder.decode(match);
+    return raw ? match.withDecoded(null, null) : decoder.decode(match);
   }
 
   /**
@@ -420,7 +420,7 @@ public final class RecordCollector {
 
   /** Returns the maximum size of the record as JSON. A header takes less than its objects do. */
   private static long maxJsonBytes(StoredRecord record) {
-    long stringBytes = sizeBytes(record.key()) + headersBytes(record);
+    long stringBytes = keyBytes(record) + headersBytes(record);
     long valueBytes = valueBytes(record);
     return JSON_OVERHEAD_BYTES
         + headerObjectsBytes(record)
@@ -430,11 +430,11 @@ public final class RecordCollector {
   }
 
   /**
-   * Returns the total size of the record's key, value and headers. A decoded value counts in its
-   * larger form.
+   * Returns the total size of the record's key, value and headers. A decoded key or value counts in
+   * its larger form.
    */
   public static long sizeBytes(StoredRecord record) {
-    return sizeBytes(record.key()) + valueBytes(record) + headersBytes(record);
+    return keyBytes(record) + valueBytes(record) + headersBytes(record);
   }
 
   /** Returns {@link #sizeBytes} plus the objects of the headers, which may all be empty. */
@@ -446,12 +446,21 @@ public final class RecordCollector {
     return (long) BatchPart.HEADER_HEAP_BYTES * record.headers().size();
   }
 
+  private static long keyBytes(StoredRecord record) {
+    return partBytes(record.key(), record.decodedKey());
+  }
+
   private static long valueBytes(StoredRecord record) {
-    long storedBytes = sizeBytes(record.value());
-    if (record.decoded() instanceof DecodedValue.Failed(String reason)) {
-      return storedBytes + reason.length();
-    }
-    return Math.max(storedBytes, sizeBytes(record.readableValue()));
+    return partBytes(record.value(), record.decoded());
+  }
+
+  private static long partBytes(@Nullable ByteBuffer stored, @Nullable DecodedValue decoded) {
+    return switch (decoded) {
+      case null -> sizeBytes(stored);
+      case DecodedValue.Failed(String reason) -> sizeBytes(stored) + reason.length();
+      case DecodedValue.AsJson(int _, ByteBuffer json) ->
+          Math.max(sizeBytes(stored), json.remaining());
+    };
   }
 
   private static long headersBytes(StoredRecord record) {

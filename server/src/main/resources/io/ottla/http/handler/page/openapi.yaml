@@ -6016,12 +6016,12 @@ components:
     SchemaValidation:
       description: |
         How new values are validated against the subject `TOPIC-value`, which must exist. `framed` stores them in Confluent's wire format,
-        and encodes JSON. `plain` requires a JSON Schema, and stores JSON unchanged. A new topic has `off`.
+        and encodes JSON; likewise for keys if `TOPIC-key` exists. `plain` requires a JSON Schema, and stores JSON unchanged. A new topic has `off`.
       type: string
       enum: ['off', framed, plain]
 
     EncodingSchemaId:
-      description: 'The registered schema with which the server encodes the JSON value. Default on a `framed` topic: the latest version.'
+      description: 'The registered schema with which the server encodes the key or value. Default on a `framed` topic: the latest version.'
       type: integer
       minimum: 1
       maximum: 2147483647
@@ -6198,8 +6198,9 @@ components:
       additionalProperties: false
       properties:
         id: {$ref: '#/components/schemas/EventId'}
-        key: {description: 'Events with the same key go to the same partition, which preserves their order', type: string}
+        key: {description: 'Events with the same key go to the same partition, in order. A string, or any JSON if the key has a schema.'}
         key_base64: {description: 'Alternative to `key`: Base64-encoded bytes', type: string, contentEncoding: base64}
+        key_schema_id: {$ref: '#/components/schemas/EncodingSchemaId'}
         value: {description: 'Any JSON value, stored verbatim'}
         value_text: {description: 'Alternative to `value`: non-JSON text', type: string}
         value_base64: {description: 'Alternative to `value`: Base64-encoded bytes', type: string, contentEncoding: base64}
@@ -6254,8 +6255,9 @@ components:
           enum: [events, partitions]
         events: {type: array, minItems: 1, maxItems: 100000, items: {$ref: '#/components/schemas/NewEvent'}}
         id: {$ref: '#/components/schemas/EventId'}
-        key: {description: 'Events with the same key go to the same partition, which preserves their order', type: string}
+        key: {description: 'Events with the same key go to the same partition, in order. A string, or any JSON if the key has a schema.'}
         key_base64: {description: 'Alternative to `key`: Base64-encoded bytes', type: string, contentEncoding: base64}
+        key_schema_id: {$ref: '#/components/schemas/EncodingSchemaId'}
         value: {description: 'Any JSON value, stored verbatim'}
         value_text: {description: 'Alternative to `value`: non-JSON text', type: string}
         value_base64: {description: 'Alternative to `value`: Base64-encoded bytes', type: string, contentEncoding: base64}
@@ -6406,7 +6408,8 @@ components:
         history: {$ref: '#/components/schemas/JobHistory'}
         reason: {description: 'For a dead letter: why it was dead-lettered', type: string}
         expires_at: {description: 'For a dead letter: the approximate time from which retention may delete it', type: [string, 'null']}
-        key: {description: '`null` if the event has no key', type: [string, 'null']}
+        key: {description: 'A string, or any JSON with `key_schema_id`; `null` if the event has no key'}
+        key_schema_id: {description: The schema with which `key` was decoded, type: integer}
         key_base64: {description: Replaces `key` if the key is not valid UTF-8, type: string, contentEncoding: base64}
         value: {description: 'Any JSON; `null` for a tombstone'}
         value_text: {description: 'With `text=true`: replaces `value` if the value is non-JSON text', type: string}
@@ -6958,8 +6961,9 @@ components:
       required: [topic]
       properties:
         topic: {$ref: '#/components/schemas/TopicName'}
-        key: {description: 'Events with the same key go to the same partition, which preserves their order', type: string}
+        key: {description: 'Events with the same key go to the same partition, in order. A string, or any JSON if the key has a schema.'}
         key_base64: {description: 'Alternative to `key`: Base64-encoded bytes', type: string, contentEncoding: base64}
+        key_schema_id: {$ref: '#/components/schemas/EncodingSchemaId'}
         value: {description: 'Any JSON value, stored verbatim'}
         value_text: {description: 'Alternative to `value`: non-JSON text', type: string}
         value_base64: {description: 'Alternative to `value`: Base64-encoded bytes', type: string, contentEncoding: base64}
