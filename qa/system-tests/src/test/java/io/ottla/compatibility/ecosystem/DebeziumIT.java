@@ -1,10 +1,14 @@
 package io.ottla.compatibility.ecosystem;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.net.httpserver.HttpServer;
 import io.ottla.testkit.Api;
 import io.ottla.testkit.FreePorts;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /** Tests Debezium's PostgreSQL connector in a distributed Kafka Connect worker. */
 @ExtendWith(Deployment.Resolver.class)
@@ -44,7 +49,7 @@ class DebeziumIT {
     Endpoint ottla = deployment.endpoint();
     URI url = URI.create("http://127.0.0.1:" + FreePorts.find(1).getFirst());
     try (Postgres postgres = Postgres.start(database, deployment.newDirectory("postgres"));
-        Program worker = startWorker(deployment, url);
+        Program worker = startWorker(deployment, deployment.newDirectory("debezium"), url);
         Api connect = new Api(url, Program.TIMEOUT)) {
       postgres.execute(
           """
@@ -70,21 +75,126 @@ class DebeziumIT {
       worker.await(() -> assertThat(ottla.values(HEARTBEATS)).hasSizeGreaterThan(heartbeats));
       worker.await(
           () ->
-              assertThat(ottla.values("connect-offsets"))
+              assertThat(ottla.values("debezium-offsets"))
                   .anyMatch(offset -> offset.contains("lsn")));
       JsonNode status = connect.get("/connectors/inventory/status").expect(200);
       assertThat(status.at("/tasks/0/state").asString()).as("%s", status).isEqualTo("RUNNING");
     }
   }
 
-  private static Program startWorker(Deployment deployment, URI url) throws IOException {
-    Path directory = deployment.newDirectory("debezium");
-    Path plugins = deployment.newDirectory("connect-plugins");
+  @Test
+  void rowsWithSchemasAreReadAndPublishedAsJson(Deployment deployment) throws Exception {
+    URI url = URI.create("http://127.0.0.1:" + FreePorts.find(1).getFirst());
+    Path directory = deployment.newDirectory("debezium-schemas");
+    Program.compile(directory, "connect", "ReplayConverter");
+    Path services = Files.createDirectories(directory.resolve("META-INF/services"));
+    Files.writeString(
+        services.resolve("org.apache.kafka.connect.storage.Converter"), "ReplayConverter");
+    HttpServer registry = startRegistryProxy(deployment.api());
+    try (Postgres postgres = Postgres.start(database, deployment.newDirectory("postgres-schemas"));
+        Program worker = startWorker(deployment, directory, url);
+        Api connect = new Api(url, Program.TIMEOUT)) {
+      postgres.execute(
+          """
+          CREATE TABLE items (order_id integer, line smallint, price numeric(10, 2), PRIMARY KEY (order_id, line));
+          INSERT INTO items VALUES (7, 1, 12.50);
+          """);
+      worker.await(() -> connect.get("/health").expect(200));
+
+      for (String format : List.of("avro", "protobuf")) {
+        connect.post("/connectors", connector(postgres, format, registry)).expect(201);
+        worker.await(() -> assertThat(rows(deployment.api(), format)).hasSize(1));
+        deployment
+            .api()
+            .send(
+                "PATCH", "/topic/" + format + ".public.items", "{\"schema_validation\":\"framed\"}")
+            .ok(200);
+      }
+      postgres.execute("UPDATE items SET price = 12.51; INSERT INTO items VALUES (7, 2, 1);");
+
+      for (String format : List.of("avro", "protobuf")) {
+        worker.await(() -> assertThat(rows(deployment.api(), format)).hasSize(2));
+        checkRows(deployment.api(), format);
+      }
+    } finally {
+      registry.stop(0);
+    }
+  }
+
+  private static void checkRows(Api api, String format) {
+    JsonNode first = rows(api, format).get(0);
+    assertThat(first.get("key")).hasToString("{\"order_id\":7,\"line\":1}");
+    JsonNode price = first.at("/value/after/price");
+    if (format.equals("avro")) {
+      assertThat(price.decimalValue()).isEqualByComparingTo("12.50");
+    } else {
+      assertThat(price).hasToString("{\"value\":\"BOI=\",\"precision\":4,\"scale\":2}");
+    }
+
+    api.post(
+            "/events?topic=" + format + ".public.items",
+            "{\"key\":%s,\"value\":%s}".formatted(first.get("key"), first.get("value")))
+        .ok(201);
+
+    JsonNode copy = rows(api, format).get(2);
+    for (String field : List.of("key", "key_schema_id", "value", "schema_id", "partition")) {
+      assertThat(copy.required(field)).as(field).isEqualTo(first.get(field));
+    }
+  }
+
+  /** Returns the events of one row. */
+  private static JsonNode rows(Api api, String format) {
+    return api.get("/events?partition=all&filter=key.line==1&topic=" + format + ".public.items")
+        .ok(200)
+        .get("events");
+  }
+
+  /** Forwards registrations, so that the converter needs neither a token nor a certificate. */
+  private static HttpServer startRegistryProxy(Api api) throws IOException {
+
+    HttpServer proxy =
+        HttpServer.create(
+            new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+            0,
+            "/",
+            exchange -> {
+              try (exchange) {
+                String body = new String(exchange.getRequestBody().readAllBytes(), UTF_8);
+                Api.Response response = api.post("/registry/main" + exchange.getRequestURI(), body);
+                exchange.sendResponseHeaders(response.status(), 0);
+                exchange.getResponseBody().write(response.text().getBytes(UTF_8));
+              }
+            });
+    proxy.start();
+    return proxy;
+  }
+
+  private static JsonNode connector(Postgres postgres, String format, HttpServer registry) {
+    ObjectNode connector = connector(postgres).put("name", format);
+    ObjectNode config =
+        connector
+            .withObject("config")
+            .put("topic.prefix", format)
+            .put("slot.name", format)
+            .put("heartbeat.interval.ms", "0");
+    for (String converter : List.of("key.converter", "value.converter")) {
+      config
+          .put(converter, "ReplayConverter")
+          .put(converter + ".format", format)
+          .put(converter + ".url", "http://127.0.0.1:" + registry.getAddress().getPort());
+    }
+    return connector;
+  }
+
+  /** Starts a worker whose group and internal topics are named after its directory. */
+  private static Program startWorker(Deployment deployment, Path directory, URI url)
+      throws IOException {
+    Path plugins = Files.createDirectory(directory.resolve("plugins"));
     Files.createSymbolicLink(plugins.resolve("debezium"), Program.jars("debezium"));
     Files.write(
         directory.resolve("worker.properties"),
         List.of(
-            WORKER_SETTINGS,
+            WORKER_SETTINGS.replace("=connect-", "=" + directory.getFileName() + "-"),
             deployment.endpoint().clientSettings(""),
             deployment.endpoint().clientSettings("producer."),
             "listeners=" + url,
@@ -95,7 +205,7 @@ class DebeziumIT {
         directory, Program.java(directory, "connect", mainClass), "worker.properties");
   }
 
-  private static JsonNode connector(Postgres postgres) {
+  private static ObjectNode connector(Postgres postgres) {
     var connector = Api.object().put("name", "inventory");
     connector
         .putObject("config")

@@ -47,6 +47,13 @@ final class Program implements AutoCloseable {
   static Program startApplication(Path directory, String profile, String mainClass, String settings)
       throws IOException, InterruptedException {
     Files.writeString(directory.resolve("application.properties"), settings);
+    compile(directory, profile, mainClass);
+    return start(directory, java(directory, profile, mainClass));
+  }
+
+  /** Compiles a class from this module's {@code ecosystem} directory into a working directory. */
+  static void compile(Path directory, String profile, String className)
+      throws IOException, InterruptedException {
     // Flink inspects the class files of a job, and cannot read those of the latest Java.
     new ReferenceClient(
             "javac", List.of(jdkTool("javac"), "-J-XX:TieredStopAtLevel=1", "--release=17"))
@@ -55,8 +62,7 @@ final class Program implements AutoCloseable {
             jars(profile) + "/*",
             "-d",
             directory.toString(),
-            "ecosystem/" + mainClass + ".java");
-    return start(directory, java(directory, profile, mainClass));
+            "ecosystem/" + className + ".java");
   }
 
   /** Returns the command that runs a class in a working directory, with the jars of a profile. */
