@@ -74,7 +74,7 @@ test('the pages', async (suite) => {
   }
 
   await it('the TypeScript tour has types, and runs', async (t) => {
-    writeFileSync('wrong.ts', "import { Ottla } from 'ottla';\n// @ts-expect-error\nnew Ottla('').publish('t', { key: 1 });");
+    writeFileSync('wrong.ts', "import { Ottla } from 'ottla';\n// @ts-expect-error\nnew Ottla('').publish('t', { partition: '1' });");
     await run(t, ['npx', 'tsc', '--strict', '--module', 'nodenext', '--target', 'es2022', extract('tour.ts', server), 'wrong.ts']);
     await tour(t, ['node', 'tour.js']);
   });

@@ -66,15 +66,17 @@ class SchemaCommandsIT {
   }
 
   @Test
-  void copyKeepsTheBytesAndPartitionsOfKeysWithASchema() throws IOException {
+  void copyKeepsTheBytesAndPartitionsOfKeysWithASchema() throws Exception {
     run(MONEY, "schema register rows-key - --type avro --cluster c2");
     run("['string','long']", "schema register rows-value - --type avro --cluster c2");
     run("", "topic create rows --partitions 7 --schema-validation framed --cluster c2");
     run("", "topic create rows-copy --partitions 7 --cluster c2");
-    for (int cents = 0; cents < 5; cents++) {
-      try (Api api = new Api(server.url())) {
-        api.post("/events?topic=rows", "{\"key\":{\"cents\":%s},\"value\":1}".formatted(cents))
-            .ok(201);
+    try (Api api = new Api(server.url())) {
+      for (int cents = 0; cents < 5; cents++) {
+        api.post(
+                "/events?topic=rows",
+                Api.parse("{\"key\":{\"cents\":%s},\"value\":1}".formatted(cents)))
+            .expect(201);
       }
     }
     run("1\n", "produce rows --key {\"cents\":4}");

@@ -181,8 +181,10 @@ public final class SchemaCommands {
       if (version.version() == 1 && isOpenObject(schema)) {
         console()
             .printMessage(
-                "note: without \"additionalProperties\": false, later versions can add properties only at the level FORWARD: ottla schema compatibility %s --set FORWARD"
-                    .formatted(file.subject));
+                "note: without \"additionalProperties\": false, later versions can add properties"
+                    + " only at the level FORWARD: ottla schema compatibility "
+                    + file.subject
+                    + " --set FORWARD");
       }
     }
 

@@ -77,11 +77,14 @@ public record Event(
     /** The encoding of an event that says nothing about schemas. */
     public static final Encoding NONE = new Encoding(NO_SCHEMA, NO_SCHEMA, false, null, null);
 
+    private static final Encoding JSON_KEY = new Encoding(NO_SCHEMA, NO_SCHEMA, true, null, null);
+
     /** Returns what a producer has asked for. */
     public static Encoding of(int keySchemaId, int schemaId, boolean isKeyJson) {
-      return keySchemaId == NO_SCHEMA && schemaId == NO_SCHEMA && !isKeyJson
-          ? NONE
-          : new Encoding(keySchemaId, schemaId, isKeyJson, null, null);
+      if (keySchemaId == NO_SCHEMA && schemaId == NO_SCHEMA) {
+        return isKeyJson ? JSON_KEY : NONE;
+      }
+      return new Encoding(keySchemaId, schemaId, isKeyJson, null, null);
     }
 
     /** Returns whether the key needs a schema, whatever the topic's settings are. */

@@ -71,8 +71,8 @@ final class AvroUnions {
   /** Returns whether a number that is stored as this type is read as the same number. */
   static boolean fits(Schema type, JsonNode number) {
     return switch (type.getType()) {
-      case INT -> number.canConvertToInt();
-      case LONG -> number.canConvertToLong();
+      case INT -> number.canConvertToExactIntegral() && number.canConvertToInt();
+      case LONG -> number.canConvertToExactIntegral() && number.canConvertToLong();
       case FLOAT -> isSameNumber(Float.toString(Float.parseFloat(number.asString())), number);
       case DOUBLE -> isSameNumber(Double.toString(Double.parseDouble(number.asString())), number);
       default -> {

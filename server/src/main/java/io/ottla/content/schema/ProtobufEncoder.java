@@ -327,7 +327,7 @@ final class ProtobufEncoder {
     EnumValueDescriptor constant = null;
     if (value.isString()) {
       constant = type.findValueByName(value.stringValue());
-    } else if (value.isNumber() && value.canConvertToInt()) {
+    } else if (value.canConvertToExactIntegral() && value.canConvertToInt()) {
       ProtobufValidator.checkEnum(type, value.intValue());
       return value.intValue();
     } else if (value.isNull() && representsNull(field)) {

@@ -168,7 +168,8 @@ final class ProtobufSchema extends AbstractSchema {
     if (name == null) {
       return first;
     }
-    Descriptor type = messages.get(ProtobufValidator.typeName(name.stringValue("")));
+    Descriptor type =
+        name.isString() ? messages.get(ProtobufValidator.typeName(name.stringValue())) : null;
     if (type == null || !type.getFile().equals(file) || type.getOptions().getMapEntry()) {
       throw new SchemaViolationException(
               "expected the full name of a message that the schema declares, such as "

@@ -86,7 +86,7 @@ class AvroDifferentialTest {
     try (InputStream json = Schema.class.getResourceAsStream("/org/apache/avro/data/Json.avsc")) {
       compare(new String(json.readAllBytes(), UTF_8));
     }
-    compare(ReflectData.AllowNull.get().getSchema(Sample.class).toString(true));
+    compare(ReflectData.AllowNull.get().getSchema(Sample.class).toString());
     compare(CONVERTER_OUTPUT);
 
     assertThat(normalFormsByPrintedForm).hasSize(3);

@@ -131,6 +131,8 @@ class ProtobufSchemaTest {
 
     assertThat(roundTrip(schema, "{'@type':'type.googleapis.com/p.A','a':true}"))
         .isEqualTo("{'a':true}");
+    assertThatThrownBy(() -> schema.fromJson(json("{'@type':null}")))
+        .hasMessageStartingWith("/@type");
     assertThatThrownBy(() -> schema.fromJson(json("{'@type':'google.type.Date'}")))
         .hasMessage(
             "/@type: expected the full name of a message that the schema declares, such as p.A");

@@ -172,7 +172,7 @@ class ProduceBodyTest {
         "timeout_ms   | {\"topic\":\"a\",\"timeout_ms\":\"1\"}",
         "timeout_ms   | {\"topic\":\"a\",\"timeout_ms\":99999999999999999999999}",
         "timeout_ms   | {\"topic\":\"a\",\"timeout_ms\":5,\"timeout_ms\":5}",
-        "key          | {\"topic\":\"a\",\"key\":5}",
+        "key_base64   | {\"topic\":\"a\",\"key_base64\":5}",
         "key          | {\"topic\":\"a\",\"key\":\"x\",\"key\":\"x\"}",
         "key          | {\"topic\":\"a\",\"key\":\"\\ud800\"}",
         "key          | {\"topic\":\"a\",\"key\":\"\\udc00x\"}",

@@ -106,9 +106,10 @@ class DebeziumIT {
         worker.await(() -> assertThat(rows(deployment.api(), format)).hasSize(1));
         deployment
             .api()
-            .send(
-                "PATCH", "/topic/" + format + ".public.items", "{\"schema_validation\":\"framed\"}")
-            .ok(200);
+            .patch(
+                "/topic/" + format + ".public.items",
+                Api.object().put("schema_validation", "framed"))
+            .expect(200);
       }
       postgres.execute("UPDATE items SET price = 12.51; INSERT INTO items VALUES (7, 2, 1);");
 
@@ -121,7 +122,7 @@ class DebeziumIT {
     }
   }
 
-  private static void checkRows(Api api, String format) {
+  private static void checkRows(Api api, String format) throws Exception {
     JsonNode first = rows(api, format).get(0);
     assertThat(first.get("key")).hasToString("{\"order_id\":7,\"line\":1}");
     JsonNode price = first.at("/value/after/price");
@@ -133,8 +134,8 @@ class DebeziumIT {
 
     api.post(
             "/events?topic=" + format + ".public.items",
-            "{\"key\":%s,\"value\":%s}".formatted(first.get("key"), first.get("value")))
-        .ok(201);
+            first.deepCopy().asObject().retain("key", "value"))
+        .expect(201);
 
     JsonNode copy = rows(api, format).get(2);
     for (String field : List.of("key", "key_schema_id", "value", "schema_id", "partition")) {
@@ -143,9 +144,9 @@ class DebeziumIT {
   }
 
   /** Returns the events of one row. */
-  private static JsonNode rows(Api api, String format) {
+  private static JsonNode rows(Api api, String format) throws Exception {
     return api.get("/events?partition=all&filter=key.line==1&topic=" + format + ".public.items")
-        .ok(200)
+        .expect(200)
         .get("events");
   }
 
@@ -160,9 +161,12 @@ class DebeziumIT {
             exchange -> {
               try (exchange) {
                 String body = new String(exchange.getRequestBody().readAllBytes(), UTF_8);
-                Api.Response response = api.post("/registry/main" + exchange.getRequestURI(), body);
+                Api.Reply response =
+                    api.post("/registry/main" + exchange.getRequestURI(), Api.parse(body));
                 exchange.sendResponseHeaders(response.status(), 0);
-                exchange.getResponseBody().write(response.text().getBytes(UTF_8));
+                exchange.getResponseBody().write(response.body().toString().getBytes(UTF_8));
+              } catch (InterruptedException e) {
+                throw new IOException(e);
               }
             });
     proxy.start();
