@@ -133,6 +133,7 @@ final class ProtobufOptions {
           options.stream().sorted(Comparator.comparing(OptionElement::getName)).toList()) {
         if (readsCustomOptions || !option.isParenthesized()) {
           Message.Builder single = DynamicMessage.newBuilder(target.get().getDescriptorForType());
+          checkBoolean(option, single.getDescriptorForType());
           List<OptionElement> path = pathOf(option);
           if (path.stream()
               .allMatch(
@@ -218,6 +219,18 @@ final class ProtobufOptions {
       }
     }
     return quoted.append('"').toString();
+  }
+
+  /** {@link TextFormat} would also accept a number. */
+  private static void checkBoolean(OptionElement option, Descriptor options)
+      throws InvalidSchemaException {
+    FieldDescriptor field =
+        option.isParenthesized() ? null : options.findFieldByName(option.getName());
+    if (field != null
+        && field.getType() == FieldDescriptor.Type.BOOL
+        && option.getKind() != OptionElement.Kind.BOOLEAN) {
+      throw new InvalidSchemaException("the option " + option.getName() + " must be true or false");
+    }
   }
 
   /**

@@ -220,16 +220,26 @@ final class ProtobufParser {
     }
     String defaultValue = element.getDefaultValue();
     if (defaultValue != null) {
-      field.setDefaultValue(
-          field.getType() == FieldDescriptorProto.Type.TYPE_BYTES
-              ? TextFormat.escapeBytes(defaultValue.getBytes(ISO_8859_1))
-              : ProtobufText.toText(defaultValue));
+      field.setDefaultValue(toDefault(field, defaultValue));
     }
     if (element.getJsonName() != null) {
       field.setJsonName(ProtobufText.toText(element.getJsonName()));
     }
     setOptions(element.getOptions(), field::getOptionsBuilder);
     return field;
+  }
+
+  private static String toDefault(FieldDescriptorProto.Builder field, String written)
+      throws InvalidSchemaException {
+    boolean isBytes = field.getType() == FieldDescriptorProto.Type.TYPE_BYTES;
+    String value = written.replace(ProtobufText.STRING_DEFAULT_PREFIX, "");
+    if (value.equals(written)
+        && (isBytes || field.getType() == FieldDescriptorProto.Type.TYPE_STRING)) {
+      throw new InvalidSchemaException(field.getName() + ": the default must be a string");
+    }
+    return isBytes
+        ? TextFormat.escapeBytes(value.getBytes(ISO_8859_1))
+        : ProtobufText.toText(value);
   }
 
   private static FieldDescriptorProto.Builder newField(String name, int number, String type) {

@@ -73,6 +73,10 @@ final class ProtobufRules {
             value,
             "another enum in the same scope has a value of this name");
       }
+      require(
+          numbers.size() < type.getValues().size() || !type.getOptions().getAllowAlias(),
+          type,
+          "allow_alias is set, but no values share a number");
     }
     for (FieldDescriptor extension : extensions) {
       checkField(extension);
@@ -87,6 +91,10 @@ final class ProtobufRules {
         .toProto()
         .getReservedRangeList()
         .forEach(range -> reserved.add(Range.closedOpen(range.getStart(), range.getEnd())));
+    for (var range : message.toProto().getExtensionRangeList()) {
+      require(!isProto3(message.getFile()), message, "proto3 has no extension ranges");
+      reserved.add(Range.closedOpen(range.getStart(), range.getEnd()));
+    }
     Set<String> jsonNames = new HashSet<>();
     for (FieldDescriptor field : message.getFields()) {
       checkField(field);

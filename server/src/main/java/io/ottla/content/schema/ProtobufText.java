@@ -25,6 +25,9 @@ final class ProtobufText {
   /** Starts a string that holds a value in brackets. It is no byte, so no other string has it. */
   static final String AGGREGATE_PREFIX = "\u0100";
 
+  /** Starts a default value that is a string. Wire does not report whether it had quotes. */
+  static final String STRING_DEFAULT_PREFIX = "\u0101";
+
   /** Wire takes quadratic time in the number of top-level types. */
   private static final int MAX_TOP_LEVEL_BLOCKS = 5_000;
 
@@ -83,6 +86,10 @@ final class ProtobufText {
       out.append(isJoined ? "" : gap);
       if (previous.equals("=") && (token.equals("{") || token.equals("["))) {
         appendAggregate(token);
+      } else if (previous.equals("=")
+          && beforePrevious.equals("default")
+          && token.startsWith("\"")) {
+        out.append('"').append(STRING_DEFAULT_PREFIX).append(token, 1, token.length());
       } else {
         boolean isOptionName =
             previous.equals("(") && (!isWord(beforePrevious) || beforePrevious.equals("option"));
