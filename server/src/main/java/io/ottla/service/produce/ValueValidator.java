@@ -238,8 +238,8 @@ final class ValueValidator {
     if (!hasSchemaId && !validatesKeys && encoding.isKeyJson()) {
       return invalid(
           "key",
-          "\"key\" must be a string, unless the event has a key_schema_id, or the topic is framed and has the subject %s. Use \"key_base64\" for bytes."
-              .formatted(Topic.keySubject(ref.topic().name())));
+          "a key that is not a string requires key_schema_id, or a framed topic with the subject "
+              + Topic.keySubject(ref.topic().name()));
     }
     if (!hasSchemaId && (!validatesKeys || ValueDecoder.isFramed(key))) {
       return checkStoredKey(key).map(_ -> event);

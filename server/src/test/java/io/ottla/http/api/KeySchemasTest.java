@@ -125,7 +125,8 @@ class KeySchemasTest {
     publishBytes(timestamp).ok(201);
     post("/events?topic=$", "{'key':{'id':1},'key_schema_id':%s,'value':1}".formatted(id)).ok(201);
 
-    assertThat(publish("{'id':1}").ok(400).toString()).contains("must be a string", name + "-key");
+    assertThat(publish("{'id':1}").ok(400).toString())
+        .contains("requires key_schema_id", name + "-key");
     assertThat(events(READ).toString())
         .contains("\"key\":\"text\"", timestamp, "\"key\":{\"id\":1}");
   }
