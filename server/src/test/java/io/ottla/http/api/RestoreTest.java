@@ -198,7 +198,7 @@ class RestoreTest {
     FaultyStore faulty = new FaultyStore(store);
     try (var server = EmbeddedDeployment.open(directory, settings(BucketSettings.of(faulty)))) {
       assertThat(leftover).doesNotExist();
-      faulty.inject(Fault.SHORT_BODY, request -> request.key().contains("/wal/"));
+      faulty.injectFrom(Fault.SHORT_BODY, request -> request.key().contains("/wal/"));
       assertThat(error(restore(server.services(), NEWEST)).code())
           .isEqualTo(ErrorCode.BUCKET_UNAVAILABLE);
       faulty.heal();
@@ -575,9 +575,10 @@ class RestoreTest {
               .restoreCluster(NEWEST, true, false, restartOthers);
 
       assertThat(error(failed).detail()).endsWith("delete it and repeat the restore");
-      Api api = nodes.api(controller);
-      assertThat(api.get("/events?partition=0&topic=t").status()).isEqualTo(503);
+      assertThat(nodes.api(controller).get("/events?partition=0&topic=t").status()).isEqualTo(503);
 
+      // The restarts may have caused an election, and another one would end a forwarded request.
+      Api api = nodes.api(nodes.controllerId());
       api.delete("/cluster/c").ok(204);
       post(api, "/restore", "{}").ok(201);
 

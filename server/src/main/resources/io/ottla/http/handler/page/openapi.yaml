@@ -355,7 +355,7 @@ paths:
         '409':
           description: |
             - `no_bucket`: the server has no `bucket` setting.
-            - `backup_in_use`: the cluster exists or is not known to be deleted, or the backup has an owner that is not retired.
+            - `backup_in_use`: the cluster exists or is not known to be deleted, or the backup has offloaded segments or an owner that is not retired.
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
@@ -521,6 +521,7 @@ paths:
       description: |
         Responds when everything that was acknowledged before the request is backed up. With `to`, the server needs no bucket.
         Missing objects and known damage are uploaded again if the cluster still has their content. Otherwise the request fails.
+        With `to`, damaged segments do not prevent the copy: it is written, and `damaged_backup` then lists the offsets that it lacks.
       parameters:
         - name: to
           in: query
@@ -692,7 +693,8 @@ paths:
         '409':
           description: |
             - `no_bucket`: the server has no `bucket` setting.
-            - `cluster_exists`: the deployment already has this cluster.
+            - `cluster_exists`: the deployment already has this cluster, or a backup in the bucket reserves the name of the cluster for the topics.
+            - `backup_fenced`: another server wrote the restore point into the backup of the cluster that is to receive the topics.
             - `topic_exists`: the cluster already has one of the topics.
             - `restore_failed`: `detail` gives the cause.
           content:
@@ -3160,7 +3162,9 @@ paths:
         - name: condition
           in: query
           description: Only webhooks in this condition, which is their `state`, or their `status` while they are sending. Implies `with_summary`.
-          schema: {type: string, enum: [down, throttled, paused, losing_events, stalled, failing, blocked, dead_letters, retrying, ok]}
+          schema:
+            type: string
+            enum: [down, throttled, paused, losing_events, stalled, unreadable, failing, blocked, dead_letters, retrying, ok]
         - name: with_summary
           in: query
           description: Whether to return `summary`, for which the server examines the partitions of every matching webhook
@@ -5500,7 +5504,7 @@ components:
                     partition: {type: [integer, 'null']}
                     first_offset: {type: [integer, 'null'], format: int64}
                     last_offset: {type: [integer, 'null'], format: int64, description: Inclusive}
-                    reason: {type: string, enum: [missing, truncated, corrupt]}
+                    reason: {type: string, enum: [missing, truncated, corrupt, unreadable]}
     AuditOutcome:
       description: |
         - `changed`: administrative state was changed.
@@ -7377,7 +7381,7 @@ components:
     QueueStatus:
       description: The first of these conditions that applies
       type: string
-      enum: [paused, losing_events, no_workers, stalled, failing, blocked, dead_letters, retrying, ok]
+      enum: [paused, losing_events, no_workers, stalled, unreadable, failing, blocked, dead_letters, retrying, ok]
 
     DeadLetters:
       type: object
