@@ -182,8 +182,10 @@ final class Candidate {
       return reasons;
     }
     String wayOut =
-        "if your consumers can handle this change, allow it with another level, such as: ottla schema compatibility %s --set NONE. Otherwise, use a new topic"
-            .formatted(version.subject());
+        "if your consumers can handle this change, allow it with another level, such as: ottla"
+            + " schema compatibility "
+            + version.subject()
+            + " --set NONE. Otherwise, use a new topic";
     return Stream.concat(reasons.stream().limit(MAX_REPORTED_REASONS), Stream.of(wayOut)).toList();
   }
 

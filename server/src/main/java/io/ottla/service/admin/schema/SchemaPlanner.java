@@ -89,8 +89,9 @@ public final class SchemaPlanner {
             .toList();
     if (!later.isEmpty()) {
       return notAllowed(
-          "version %s of subject %s would not be in force, because the later versions %s exist: delete them, or remove the id and version to add this schema again"
-              .formatted(request.version().getAsInt(), request.subject(), later));
+          "version %s of subject %s would not be in force, because the later versions %s exist"
+                  .formatted(request.version().getAsInt(), request.subject(), later)
+              + ": delete them, or remove the id and version to add this schema again");
     }
     return registerUnlessAmong(
         registry.subject(request.subject()).latest().stream().toList(), request, isImport);
