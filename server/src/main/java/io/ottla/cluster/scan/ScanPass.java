@@ -187,7 +187,8 @@ final class ScanPass {
     for (StoredRecord record : part.records()) {
       if (record.offset() >= nextOffset && record.offset() < endOffset) {
         throttle.beforeEvaluating(new EventContent(topic, record));
-        examine(record.offset(), filters.usesValue() ? valueDecoder.decode(record) : record);
+        examine(
+            record.offset(), valueDecoder.decode(record, filters.usesKey(), filters.usesValue()));
         if (isDone()) {
           return;
         }
@@ -215,7 +216,7 @@ final class ScanPass {
       Filter.Verdict verdict = evaluate(queue, event);
       if (verdict == Filter.Verdict.MATCH) {
         add(queue.sourceId(), toMatch(offset, record, queue.rules().orderedByKey()));
-      } else if (verdict == Filter.Verdict.ERROR && isUndecodable && queue.usesValue()) {
+      } else if (verdict == Filter.Verdict.ERROR && queue.usesUndecodablePart(event)) {
         add(queue.sourceId(), new Match(offset, Scan.NO_KEY, Scan.UNDECODABLE));
       } else if (verdict == Filter.Verdict.ERROR) {
         addError(queue, Objects.requireNonNull(event), offset);
@@ -261,7 +262,7 @@ final class ScanPass {
     long startNanos = quota.nowNanos();
     Filter.Verdict verdict = filter.evaluate(event);
     if (verdict == Filter.Verdict.NO_MATCH && event.isUndecodable()) {
-      verdict = filter.evaluateWithoutValue(event);
+      verdict = filter.evaluateWithoutUndecodable(event);
     }
     quota.charge(queue.owner(), startNanos);
     return verdict;

@@ -18,6 +18,7 @@ record FieldPath(String variable, List<String> fields) {
   static final String HEADERS = "headers";
   static final String TIMESTAMP = "timestamp";
   static final String VALUE = "value";
+  static final String SCHEMA_ID = "schema_id";
   static final String AUTH = "auth";
 
   /** Returns the path that an expression denotes, or empty if it is any other expression. */
@@ -83,8 +84,9 @@ record FieldPath(String variable, List<String> fields) {
     return variable.equals(VALUE);
   }
 
+  /** A field of a decoded key does not count, because it can have any type. */
   boolean isKeyOrHeader() {
-    return variable.equals(KEY) || variable.equals(HEADERS);
+    return (variable.equals(KEY) && fields.isEmpty()) || variable.equals(HEADERS);
   }
 
   private FieldPath child(String field) {

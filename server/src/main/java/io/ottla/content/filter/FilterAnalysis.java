@@ -19,7 +19,12 @@ import java.util.stream.Stream;
 final class FilterAnalysis {
   private static final List<String> EVENT_VARIABLES =
       List.of(
-          FieldPath.TOPIC, FieldPath.KEY, FieldPath.HEADERS, FieldPath.TIMESTAMP, FieldPath.VALUE);
+          FieldPath.TOPIC,
+          FieldPath.KEY,
+          FieldPath.HEADERS,
+          FieldPath.TIMESTAMP,
+          FieldPath.VALUE,
+          FieldPath.SCHEMA_ID);
   private static final List<String> FUNCTIONS =
       List.of("size", "int", "double", "startsWith", "endsWith", "contains");
   private static final Set<String> OPERATORS =
@@ -58,6 +63,7 @@ final class FilterAnalysis {
   private final Supplier<List<FieldPath>> readFields;
   private final boolean allowsAuth;
   private Projection projection = Projection.SHALLOW;
+  private boolean usesKey;
   private boolean usesValue;
   private int operations;
   private int conversions;
@@ -100,6 +106,10 @@ final class FilterAnalysis {
 
   MissingFieldCheck missingFieldCheck() {
     return missingFieldCheck;
+  }
+
+  boolean usesKey() {
+    return usesKey;
   }
 
   /** Returns the fields whose absence can be an error, from left to right. */
@@ -166,6 +176,8 @@ final class FilterAnalysis {
     if (name.equals(FieldPath.VALUE)) {
       usesValue = true;
       projection = projection.union(used);
+    } else if (name.equals(FieldPath.KEY)) {
+      usesKey = true;
     } else if (name.equals(FieldPath.AUTH)) {
       if (!allowsAuth) {
         throw new UnsupportedExpressionException(

@@ -29,8 +29,8 @@ public interface ParsedSchema {
   SchemaFormat format();
 
   /**
-   * Returns a text that identifies this schema regardless of its layout. It does not include the
-   * references. Schema ids derive from it, so it must not change between releases.
+   * Returns a text that identifies this schema regardless of its layout. It includes the references
+   * only for Avro. Schema ids derive from it, so it must not change between releases.
    */
   String normalForm();
 
@@ -91,9 +91,23 @@ public interface ParsedSchema {
 
   /**
    * Converts JSON in UTF-8 to a payload that {@link #validate} accepts. JSON Schema returns the
-   * same bytes, and Protobuf encodes the first message of the file.
+   * same bytes. The result of {@link #toJson} yields a payload with the same value and type.
    *
    * @throws SchemaViolationException if it does not match this schema, or exceeds a limit
    */
   byte[] fromJson(ByteBuffer json) throws SchemaViolationException;
+
+  /**
+   * Like {@link #fromJson}, but always with the bytes of the format's own library, because they
+   * determine a key's partition.
+   */
+  default byte[] keyFromJson(ByteBuffer json) throws SchemaViolationException {
+    return fromJson(json);
+  }
+
+  /**
+   * Like {@link #keyFromJson}, for a text in UTF-8. It stands for a string if the schema accepts
+   * that, and otherwise for the JSON that it contains.
+   */
+  byte[] keyFromText(ByteBuffer text) throws SchemaViolationException;
 }

@@ -44,6 +44,7 @@ final class EventParser {
   private static final int DELAY = 1 << 10;
   private static final int DUE_AT = 1 << 11;
   private static final int SCHEMA_ID = 1 << 12;
+  private static final int KEY_SCHEMA_ID = 1 << 13;
 
   /** The fields of an event. */
   static final KnownFields FIELDS =
@@ -52,6 +53,7 @@ final class EventParser {
                   "id",
                   "key",
                   "key_base64",
+                  "key_schema_id",
                   "value",
                   "value_base64",
                   "value_text",
@@ -85,6 +87,8 @@ final class EventParser {
   private long delayMs;
   private long dueMs = DueTime.NONE;
   private int schemaId = Event.NO_SCHEMA;
+  private int keySchemaId = Event.NO_SCHEMA;
+  private boolean isKeyJson;
   private int totalHeaders;
 
   /**
@@ -109,6 +113,8 @@ final class EventParser {
     isDelayed = false;
     delayMs = 0;
     schemaId = Event.NO_SCHEMA;
+    keySchemaId = Event.NO_SCHEMA;
+    isKeyJson = false;
     dueMs = DueTime.NONE;
     partition = null;
     key = null;
@@ -122,7 +128,7 @@ final class EventParser {
     List<Header> allHeaders = dueMs == DueTime.NONE ? headers : DueTime.set(headers, dueMs);
     Event event =
         new Event(partition, key, value, allHeaders, timestampMs, null, delayMs)
-            .withSchemaId(schemaId);
+            .withEncoding(Event.Encoding.of(keySchemaId, schemaId, isKeyJson));
     if ((seenFields & (VALUE | VALUE_BASE64 | VALUE_TEXT)) == 0) {
       event = event.withValueOmitted();
     }
@@ -155,7 +161,8 @@ final class EventParser {
   private void readContent(String name) throws InvalidJsonException {
     switch (name) {
       case "id" -> readId(name);
-      case "schema_id" -> readSchemaId(name);
+      case "schema_id" -> schemaId = readSchemaId(SCHEMA_ID, name);
+      case "key_schema_id" -> keySchemaId = readSchemaId(KEY_SCHEMA_ID, name);
       case "delay_ms" -> readDelay(name);
       case "due_at_ms" -> readDueTime(name);
       case "key" -> {
@@ -209,11 +216,11 @@ final class EventParser {
     }
   }
 
-  private void readSchemaId(String name) throws InvalidJsonException {
-    markSeen(SCHEMA_ID, name);
-    if (parser.nextToken() != JsonToken.VALUE_NULL) {
-      schemaId = (int) readInteger(parser, name, 1, Integer.MAX_VALUE);
-    }
+  private int readSchemaId(int fieldBit, String name) throws InvalidJsonException {
+    markSeen(fieldBit, name);
+    return parser.nextToken() == JsonToken.VALUE_NULL
+        ? Event.NO_SCHEMA
+        : (int) readInteger(parser, name, 1, Integer.MAX_VALUE);
   }
 
   private void readDelay(String name) throws InvalidJsonException {
@@ -303,8 +310,8 @@ final class EventParser {
       return null;
     }
     if (token != JsonToken.VALUE_STRING) {
-      throw InvalidJsonException.field(
-          name, "\"key\" must be a string. Use \"key_base64\" for other keys.");
+      isKeyJson = true;
+      return currentValue();
     }
     int from = tokenStartBytes() + 1;
     int to = from;
@@ -343,12 +350,12 @@ final class EventParser {
    * null}.
    */
   private @Nullable ByteBuffer readValue() {
-    JsonToken token = parser.nextToken();
+    return parser.nextToken() == JsonToken.VALUE_NULL ? null : currentValue();
+  }
+
+  private ByteBuffer currentValue() {
     int from = tokenStartBytes();
-    switch (token) {
-      case VALUE_NULL -> {
-        return null;
-      }
+    switch (parser.currentToken()) {
       case START_OBJECT, START_ARRAY -> parser.skipChildren();
       case VALUE_STRING -> parser.finishToken();
       default -> {

@@ -184,7 +184,7 @@ public final class LogSearch {
     return condition.selects(
         record,
         filter -> {
-          StoredRecord event = filter.usesValue() ? decoder.decode(record) : record;
+          StoredRecord event = decoder.decode(record, filter.usesKey(), filter.usesValue());
           return filter.evaluate(new EventContent(topic.name(), event)) == Filter.Verdict.MATCH;
         });
   }

@@ -297,6 +297,54 @@ class TopicSchemasTest {
     }
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      textBlock =
+          """
+          AVRO     | [{'type':'record','name':'Shipped','fields':[]},{'type':'record','name':'Cancelled','fields':[]}]
+          PROTOBUF | message Shipped {} message Cancelled {}
+          """)
+  void filtersTellTheTypesOfATopicApart(String type, String schema) {
+    int id = register(type, schema);
+    validate("framed").ok(200);
+    post("/events?topic=$&items=value", "[{'@type':'Shipped'},{'@type':'Cancelled'}]").ok(201);
+
+    JsonNode cancelled = events(READ + "&filter=value%5B%22@type%22%5D==%22Cancelled%22");
+
+    assertThat(cancelled.findValues("offset")).map(JsonNode::asInt).containsExactly(1);
+    assertThat(events(READ + "&filter=schema_id==" + id)).hasSize(2);
+    assertThat(events(READ + "&filter=schema_id==0")).isEmpty();
+  }
+
+  @ParameterizedTest
+  @MethodSource("formats")
+  void byteOrderMarkIsRemoved(String type, String schema) {
+    int id = register(type, "\ufeff" + schema);
+
+    assertThat(register(type, schema)).isEqualTo(id);
+    assertThat(get("/registry/c1/schemas/ids/" + id).text()).doesNotContain("\ufeff");
+  }
+
+  @Test
+  void avroVersionWithReferencesIsFoundByItsInlinedForm() {
+    String address = "{'type':'fixed','name':'Address','size':1}".replace("'", "\\'");
+    post("/registry/c1/subjects/$/versions", "{'schema':'%s'}".formatted(address)).ok(200);
+    String references = "'references':[{'name':'Address','subject':'$','version':1}]";
+    JsonNode id =
+        post(
+                "/registry/c1/subjects/$-value/versions",
+                "{'schema':'[\\'Address\\']',%s}".formatted(references))
+            .ok(200)
+            .get("id");
+
+    JsonNode found =
+        post("/registry/c1/subjects/$-value", "{'schema':'[%s]'}".formatted(address)).ok(200);
+
+    assertThat(found.get("id").asInt()).isEqualTo(id.asInt());
+  }
+
   @Test
   void resendFiltersOnTheDecodedValue() {
     int id = register("AVRO", AVRO.formatted(""));

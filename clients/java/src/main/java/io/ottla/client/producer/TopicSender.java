@@ -34,7 +34,8 @@ import org.jspecify.annotations.Nullable;
  * their request must be resent byte for byte while any unacknowledged record in it may have been
  * appended. Each of them carries an explicit partition, so that a retry is deduplicated even if
  * partitions have been added to the topic. The server partitions records with ids, because
- * producers with different partition counts could otherwise store one id in two partitions.
+ * producers with different partition counts could otherwise store one id in two partitions. It also
+ * partitions keys that it may encode, because the encoded bytes decide.
  */
 final class TopicSender {
   private static final Duration SERVER_TIMEOUT = Duration.ofSeconds(10);
@@ -51,6 +52,7 @@ final class TopicSender {
   // Cached topic metadata. A partition count of 0 forces a refresh.
   private volatile String cluster = "";
   private volatile int partitionCount;
+  private volatile boolean isFramed;
   private volatile long lastRefreshNanos;
 
   /** Concurrent batches may each register an id. Any of them serves for later batches. */
@@ -109,6 +111,7 @@ final class TopicSender {
     private List<PendingRecord> records;
 
     private @Nullable Request request;
+    private boolean hasResultPerRecord;
     private @Nullable Response response;
     private String lastFailure = "";
 
@@ -196,12 +199,13 @@ final class TopicSender {
           cluster = metadata.text("cluster");
         }
         count = metadata.objects("partitions").size();
+        isFramed = "framed".equals(metadata.optionalText("schema_validation"));
         partitionCount = count;
         lastRefreshNanos = System.nanoTime();
       }
       int roundRobin = roundRobinCounter.incrementAndGet();
       for (PendingRecord record : incomplete()) {
-        if (record.partition == null && hasIds) {
+        if (record.partition == null && (hasIds || mayEncodeKey(record))) {
           continue;
         }
         if (record.partition == null) {
@@ -214,12 +218,17 @@ final class TopicSender {
       }
     }
 
+    private boolean mayEncodeKey(PendingRecord record) {
+      return record.hasKeySchemaId || (isFramed && record.hasKey);
+    }
+
     private Request encode() {
+      hasResultPerRecord = hasIds || records.stream().anyMatch(record -> record.partition == null);
       Map<String, Object> envelope = new LinkedHashMap<>();
       envelope.put("topic", topic);
       envelope.put("cluster", cluster);
       envelope.put("timeout_ms", SERVER_TIMEOUT.toMillis());
-      if (!hasIds) {
+      if (!hasResultPerRecord) {
         envelope.put("results", "partitions");
       }
       if (sequenced) {
@@ -236,11 +245,11 @@ final class TopicSender {
     }
 
     /**
-     * Applies a produce response, which has one result per record if the records have ids, and one
-     * per partition otherwise.
+     * Applies a produce response, which has one result per record if the server chooses partitions,
+     * and one per partition otherwise.
      */
     private void handleResponse(Fields document) {
-      if (hasIds) {
+      if (hasResultPerRecord) {
         List<Fields> results = document.objects("events");
         checkCount(results.size(), records);
         for (int i = 0; i < results.size(); i++) {
@@ -261,12 +270,14 @@ final class TopicSender {
         handleError(partitionRecords, OttlaException.of(207, result.object("error").members()));
         return;
       }
-      checkCount(hasIds ? 1 : result.number("count"), partitionRecords);
-      long offset = result.number(hasIds ? "offset" : "first");
+      checkCount(hasResultPerRecord ? 1 : result.number("count"), partitionRecords);
+      long offset = result.number(hasResultPerRecord ? "offset" : "first");
       boolean repeated = result.isTrue("repeated");
       for (PendingRecord record : partitionRecords) {
         int partition =
-            hasIds ? result.integer("partition") : Objects.requireNonNull(record.partition);
+            hasResultPerRecord
+                ? result.integer("partition")
+                : Objects.requireNonNull(record.partition);
         if (!repeated && isPartitionCountOutdated(record, partition)) {
           // Later records with this key and no id must go to the same partition.
           partitionCount = 0;
@@ -280,6 +291,7 @@ final class TopicSender {
       int count = partitionCount;
       return record.partition == null
           && record.hash != null
+          && !mayEncodeKey(record)
           && count > 0
           && Murmur2.partition(record.hash, count) != chosenPartition;
     }

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.ottla.cluster.api.CompiledSchemas;
 import io.ottla.content.filter.FilterThrottle;
 import io.ottla.content.schema.ParsedSchema;
+import io.ottla.content.schema.SchemaFormat;
 import io.ottla.platform.memory.FairPermits;
 import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
@@ -22,6 +23,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /** A submitted schema that is valid, for comparison with those of a registry. Immutable. */
 final class Candidate {
@@ -54,15 +56,19 @@ final class Candidate {
     this.definition = definition;
     this.parsed = parsed;
     List<String> content = new ArrayList<>(List.of(definition.type(), parsed.normalForm()));
-    // Version numbers differ between clusters, so a reference counts by its content.
-    definition.references().stream()
-        .map(
-            reference ->
-                reference.name()
-                    + "="
-                    + registry.resolve(reference).orElseThrow().schema().fingerprint())
-        .sorted()
-        .forEach(content::add);
+    // Avro's normal form contains the referenced types, so that its inlined form is the same
+    // schema.
+    if (parsed.format() != SchemaFormat.AVRO) {
+      // Version numbers differ between clusters, so a reference counts by its content.
+      definition.references().stream()
+          .map(
+              reference ->
+                  reference.name()
+                      + "="
+                      + registry.resolve(reference).orElseThrow().schema().fingerprint())
+          .sorted()
+          .forEach(content::add);
+    }
     this.fingerprint =
         hash(content) + definition.metadata().map(json -> hash(List.of(json))).orElse("");
   }
@@ -132,7 +138,7 @@ final class Candidate {
 
   /**
    * Returns why this schema cannot follow the given versions, or an empty list if it can. Stops at
-   * the latest version that conflicts.
+   * the latest version that conflicts. The last element names a way out.
    */
   ServiceResult<List<String>> incompatibilities(
       List<SubjectVersion> versions, Compatibility level) {
@@ -151,7 +157,7 @@ final class Candidate {
       FilterThrottle.yieldIfVirtual();
       ServiceResult<List<String>> reasons =
           CompiledSchemas.get(registry, version.schema())
-              .map(earlier -> compare(earlier, version.number(), level));
+              .map(earlier -> compare(earlier, version, level));
       if (reasons.toOptional().filter(List::isEmpty).isEmpty()) {
         return reasons;
       }
@@ -159,7 +165,8 @@ final class Candidate {
     return ServiceResult.ok(List.of());
   }
 
-  private List<String> compare(ParsedSchema earlier, int number, Compatibility level) {
+  private List<String> compare(ParsedSchema earlier, SubjectVersion version, Compatibility level) {
+    int number = version.number();
     List<String> reasons = new ArrayList<>();
     if (level.isBackward()) {
       for (String reason : parsed.incompatibilities(earlier)) {
@@ -171,7 +178,15 @@ final class Candidate {
         reasons.add("version " + number + " cannot read data of the new schema: " + reason);
       }
     }
-    return reasons.stream().limit(MAX_REPORTED_REASONS).toList();
+    if (reasons.isEmpty()) {
+      return reasons;
+    }
+    String wayOut =
+        "if your consumers can handle this change, allow it with another level, such as: ottla"
+            + " schema compatibility "
+            + version.subject()
+            + " --set NONE. Otherwise, use a new topic";
+    return Stream.concat(reasons.stream().limit(MAX_REPORTED_REASONS), Stream.of(wayOut)).toList();
   }
 
   private static String hash(List<String> parts) {
