@@ -38,7 +38,7 @@ export async function work<T>(transport: Transport, queue: string, handle: Handl
   if (errors.length > 0) throw errors[0];
 }
 
-/** Takes and processes one event at a time, as specified in docs/workers.md. */
+/** Takes and processes one event at a time, as specified in docs/internals/workers.md. */
 class WorkerLoop<T> {
   readonly #queue: QueueClient;
   readonly #takes: TakeCombiner<T>;

@@ -1,4 +1,4 @@
-// Runs each row of the table in docs/workers.md against each client. Only that table can exempt a client from a case.
+// Runs each row of the table in docs/internals/workers.md against each client. Only that table can exempt a client from a case.
 //
 // Each library has a test program with the arguments `work|consume|read NAME HANDLER CONCURRENCY`. Its handler prints
 // "start OFFSET DELIVERY", and then does what the event's value says, such as "fail", or "wait" until $FINISH_FILE exists. On SIGTERM,

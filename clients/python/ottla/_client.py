@@ -178,7 +178,7 @@ class Ottla:
     def work(
         self, queue: str, handle: Callable[[Job], object], *, concurrency: int = 1, raw: bool = False, stop: threading.Event | None = None
     ) -> None:
-        """Processes the events of a queue, until `stop` is set. A lease is renewed while its handler runs. See docs/workers.md.
+        """Processes the events of a queue, until `stop` is set. A lease is renewed while its handler runs. See docs/queues.md.
 
         The event is accepted if the handler returns, dead-lettered if it raises `Rejected`, and delayed if it raises `Postpone`. After any
         other exception it is retried, by the queue's retry policy or after the delay of a `RetryLater`. Exceptions are logged. At the

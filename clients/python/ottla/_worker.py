@@ -1,4 +1,4 @@
-"""Queue workers, as specified in docs/workers.md."""
+"""Queue workers, as specified in docs/internals/workers.md."""
 
 import math
 import threading

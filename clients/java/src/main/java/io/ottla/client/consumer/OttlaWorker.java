@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Processes the events of a queue. Each event is delivered at least once, to one worker at a time.
  * Its lease is renewed while the handler runs. Retriable network and server failures are retried
- * indefinitely. The full contract is in {@code docs/workers.md}.
+ * indefinitely. The full contract is in {@code docs/internals/workers.md}.
  *
  * <pre>{@code
  * OttlaWorker.of(url, "senders").parallel(8).run(job -> send(job.event().valueText()));

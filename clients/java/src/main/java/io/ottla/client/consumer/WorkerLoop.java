@@ -11,8 +11,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes and processes one event at a time, as specified in {@code docs/workers.md}. Confined to one
- * thread, except for {@link #interruptHandler} and {@link #timeOut}.
+ * Takes and processes one event at a time, as specified in {@code docs/internals/workers.md}.
+ * Confined to one thread, except for {@link #interruptHandler} and {@link #timeOut}.
  *
  * <p>An event is accepted only if its handler returned without being interrupted or notified of a
  * lost lease. Every lease that arrives is acknowledged before the loop ends.
