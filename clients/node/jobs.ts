@@ -9,7 +9,7 @@ type JobPage<T> = { events: JobDescription<T>[]; cursor?: string | null };
 export type ClearedKey = { dead: number; complete: boolean };
 
 /**
- * Inspects and changes the jobs of queues and webhooks. See docs/jobs.md. Unless a method says otherwise, it retries for `retryMs`.
+ * Inspects and changes the jobs of queues and webhooks. See docs/queues.md. Unless a method says otherwise, it retries for `retryMs`.
  * A selector that matches nothing fails with `job_not_found`, and a change of a job in flight with `job_not_waiting`.
  */
 export class Jobs {

@@ -57,7 +57,7 @@ export interface Source {
 export type NewQueue = Source & QueueSettings;
 export type QueueChanges = QueueSettings & { topics?: string[]; paused?: boolean; owner?: string };
 
-/** A queue's settings, health and numbers of events. See docs/jobs.md. */
+/** A queue's settings, health and numbers of events. See docs/queues.md. */
 export interface Queue extends Required<QueueChanges> {
   name: string;
   cluster: string;
@@ -85,7 +85,7 @@ export interface Queue extends Required<QueueChanges> {
   blocked_keys: (Position & { blocked: number; key?: string; key_base64?: string })[];
 }
 
-/** See docs/jobs.md. */
+/** See docs/queues.md. */
 export type QueueStatus =
   | 'no_topic'
   | 'losing_events'

@@ -28,7 +28,7 @@ class JobDescription(Event):
 
 
 class Jobs:
-    """Inspects and changes the jobs of queues and webhooks. Thread-safe. See docs/jobs.md.
+    """Inspects and changes the jobs of queues and webhooks. Thread-safe. See docs/queues.md.
 
     The argument `job` is an event, a position, or an id, which selects all pending and dead jobs that were published with it. If nothing
     matches, the error is `job_not_found`. A change of a job in flight fails with `job_not_waiting`. Unless a method says otherwise, it

@@ -108,7 +108,7 @@ class BlockedKey(Position):
 
 
 class Queue(QueueChanges):
-    """A queue's settings, health and numbers of events. See docs/jobs.md."""
+    """A queue's settings, health and numbers of events. See docs/queues.md."""
 
     name: str
     cluster: str

@@ -13,7 +13,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Inspects and changes the jobs of queues and webhooks, as described in {@code docs/jobs.md}. A
+ * Inspects and changes the jobs of queues and webhooks, as described in {@code docs/queues.md}. A
  * selector that matches nothing fails with {@code job_not_found}. Obtained from {@link
  * OttlaAdmin#jobs}, whose rules for timeouts and errors apply. Thread-safe.
  */

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param owner the owner, such as {@code token:shop}
  * @param topics the topics that the queue reads
  * @param status the queue's health, such as {@code ok}, {@code failing} or {@code no_workers}; see
- *     {@code docs/jobs.md}
+ *     {@code docs/queues.md}
  * @param filter the CEL expression that selects the queue's events; null for all
  * @param ordered {@code false}, {@code true} for order by partition, or {@code key}
  * @param timeLimitMs the longest duration of one delivery, in milliseconds; 0 for no limit
