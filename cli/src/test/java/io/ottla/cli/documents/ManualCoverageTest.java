@@ -52,7 +52,7 @@ class ManualCoverageTest {
           entry(
               "docs/manifests.md",
               "server/src/test/java/io/ottla/http/api/SchemaRegistryTest.java"),
-          entry("docs/schema-registry.md", "qa/system-tests/registry/FlinkClient.java"),
+          entry("docs/schemas.md", "qa/system-tests/registry/FlinkClient.java"),
           entry("docs/testing.md", "clients/test/testing.test.mjs"),
           entry("docs/tiered-storage.md", "qa/checks/sql"),
           entry("docs/recipes.md", "clients/test/pages.test.mjs"),
