@@ -29,7 +29,7 @@ record AuthenticationMarker(Disk disk, Configuration configuration) {
     }
     for (Path directory : file().markedDirectories()) {
       if (!configuration.get(Settings.DISABLE_AUTHENTICATION)) {
-        throw refusal(directory + " has been used with authentication");
+        throw missingAuthentication(directory + " has been used with authentication");
       }
       file().deleteFrom(directory);
       LOG.warn("authentication is no longer required: dataDir={}", directory);
@@ -45,7 +45,7 @@ record AuthenticationMarker(Disk disk, Configuration configuration) {
   void enforceForPeers() throws IOException {
     if (!configuration.hasAuthentication() && !configuration.get(Settings.DISABLE_AUTHENTICATION)) {
       file().create();
-      throw refusal("other nodes of this deployment require authentication");
+      throw missingAuthentication("other nodes of this deployment require authentication");
     }
   }
 
@@ -53,7 +53,7 @@ record AuthenticationMarker(Disk disk, Configuration configuration) {
     return new MarkerFile(disk, configuration.get(Settings.DATA_DIR), ".authentication-required");
   }
 
-  private static IOException refusal(String reason) {
+  private static IOException missingAuthentication(String reason) {
     return new IOException(
         reason
             + ", but none is configured: set --tokens, --oidc-issuer or --tls-client-ca. To give"

@@ -96,7 +96,7 @@ class AuthenticationMarkerTest {
     }
   }
 
-  /** Returns the reason for the refusal. */
+  /** Returns why the server did not start. */
   private String assertRefused(String flags) {
     return assertThatThrownBy(() -> start(flags).close())
         .isInstanceOf(IOException.class)

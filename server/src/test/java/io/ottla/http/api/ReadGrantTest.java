@@ -205,7 +205,7 @@ class ReadGrantTest {
   }
 
   @Test
-  void refusalNamesTheRequiredRole() throws Exception {
+  void rejectionNamesTheRequiredRole() throws Exception {
     String[] header = {"Authorization", "Bearer " + storedToken};
 
     assertThat(api.post("/topic", new byte[0], header).problem(403, "forbidden").toString())
