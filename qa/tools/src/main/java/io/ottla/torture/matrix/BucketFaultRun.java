@@ -11,15 +11,8 @@ import java.util.random.RandomGenerator;
  * Runs a case with a {@link BucketFault} on a new deployment that has offloaded events. The fault
  * lasts until the end, so it also affects the final checks. Not thread-safe.
  */
-final class BucketFaultRun {
-  private final Operation operation;
+final class BucketFaultRun extends CaseRun {
   private final BucketFault fault;
-  private final RandomGenerator random;
-  private final Deployment deployment;
-  private final Ledger ledger;
-  private final Workload workload;
-  private final Backups backups;
-  private final CaseLog log = new CaseLog();
 
   BucketFaultRun(
       Operation operation,
@@ -27,16 +20,11 @@ final class BucketFaultRun {
       RandomGenerator random,
       Deployment deployment,
       Findings findings) {
-    this.operation = operation;
+    super(operation, random, deployment, findings);
     this.fault = fault;
-    this.random = random;
-    this.deployment = deployment;
-    this.ledger = new Ledger(findings);
-    this.workload = new Workload(deployment, ledger);
-    this.backups = new Backups(deployment, ledger);
   }
 
-  /** See {@link NodeFaultRun#execute}. */
+  @Override
   void execute(Path directory) throws IOException, InterruptedException {
     try (workload;
         S3Bucket bucket = S3Bucket.start(deployment.network().hostAddress());

@@ -81,14 +81,14 @@ public final class MatrixScenario {
       try {
         Operation operation = matrixCase.operation();
         RandomGenerator random = matrixCase.random(run.seed());
-        switch (matrixCase.fault()) {
-          case NodeFault fault ->
-              new NodeFaultRun(operation, fault, random, deployment, findings)
-                  .execute(workspace.directory());
-          case BucketFault fault ->
-              new BucketFaultRun(operation, fault, random, deployment, findings)
-                  .execute(workspace.directory());
-        }
+        CaseRun caseRun =
+            switch (matrixCase.fault()) {
+              case NodeFault fault ->
+                  new NodeFaultRun(operation, fault, random, deployment, findings);
+              case BucketFault fault ->
+                  new BucketFaultRun(operation, fault, random, deployment, findings);
+            };
+        caseRun.execute(workspace.directory());
       } catch (IOException e) {
         findings.add(Anomaly.NOT_RECOVERED, e.toString());
       }

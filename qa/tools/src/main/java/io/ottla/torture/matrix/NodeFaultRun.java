@@ -17,7 +17,7 @@ import tools.jackson.databind.node.MissingNode;
  * Runs a case with a {@link NodeFault} on a new deployment. The fault is repaired only after the
  * deployment has proved that it works without the victim. Not thread-safe.
  */
-final class NodeFaultRun {
+final class NodeFaultRun extends CaseRun {
   private static final String NEW_TOPIC = "created-during-fault";
   private static final String FETCHED_BYTES_METRIC = "ottla_copy_fetched_bytes_total";
 
@@ -31,15 +31,7 @@ final class NodeFaultRun {
   /** How long a node may accept a revoked token, including a margin for slow machines. */
   private static final Duration MAX_REVOCATION_DELAY = Deployment.MAX_VIEW_AGE.plusSeconds(10);
 
-  private final Operation operation;
   private final NodeFault fault;
-  private final RandomGenerator random;
-  private final Deployment deployment;
-  private final Findings findings;
-  private final Ledger ledger;
-  private final Workload workload;
-  private final Backups backups;
-  private final CaseLog log = new CaseLog();
   private OptionalLong revokedNanos = OptionalLong.empty();
 
   NodeFaultRun(
@@ -48,22 +40,11 @@ final class NodeFaultRun {
       RandomGenerator random,
       Deployment deployment,
       Findings findings) {
-    this.operation = operation;
+    super(operation, random, deployment, findings);
     this.fault = fault;
-    this.random = random;
-    this.deployment = deployment;
-    this.findings = findings;
-    this.ledger = new Ledger(findings);
-    this.workload = new Workload(deployment, ledger);
-    this.backups = new Backups(deployment, ledger);
   }
 
-  /**
-   * Runs the case, and adds violations of safety to the findings.
-   *
-   * @param directory the parent directory for the files of all nodes
-   * @throws IOException if the deployment does not make the required progress
-   */
+  @Override
   void execute(Path directory) throws IOException, InterruptedException {
     try (workload) {
       NodeList initial = setUp(directory);
