@@ -95,7 +95,7 @@ public final class StartUpTraining {
   private static void runNodes(Path directory)
       throws IOException, InterruptedException, InvalidConfigurationException {
     try (TrainingNodes deployment = TrainingNodes.start(directory);
-        HttpClient client = HttpClient.newHttpClient()) {
+        HttpClient client = newClient()) {
       for (Wiring node : deployment.nodes()) {
         awaitReady(node);
       }
@@ -105,6 +105,11 @@ public final class StartUpTraining {
     }
   }
 
+  /** By default, each request would ask for an upgrade to HTTP/2, as few other clients do. */
+  private static HttpClient newClient() {
+    return HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+  }
+
   private static URI urlOf(Wiring server) {
     return URI.create("http://127.0.0.1:" + server.port() + "/");
   }
@@ -112,7 +117,7 @@ public final class StartUpTraining {
   private static void runOnce(Configuration configuration, boolean isFirstRun)
       throws IOException, InterruptedException {
     Wiring wiring = Wiring.open(configuration, _ -> {}, () -> false);
-    try (HttpClient client = HttpClient.newHttpClient()) {
+    try (HttpClient client = newClient()) {
       awaitReady(wiring);
       URI url = urlOf(wiring);
       if (isFirstRun) {
@@ -151,16 +156,12 @@ public final class StartUpTraining {
             .timeout(REQUEST_TIMEOUT)
             .POST(BodyPublishers.ofString(json))
             .build();
-    expectSuccess(client.send(request, BodyHandlers.ofString()));
+    send(client, request);
   }
 
   private static String get(HttpClient client, URI url, String path)
       throws IOException, InterruptedException {
-    HttpRequest request =
-        HttpRequest.newBuilder(url.resolve(path)).timeout(REQUEST_TIMEOUT).build();
-    HttpResponse<String> response = client.send(request, BodyHandlers.ofString());
-    expectSuccess(response);
-    return response.body();
+    return send(client, HttpRequest.newBuilder(url.resolve(path)).timeout(REQUEST_TIMEOUT).build());
   }
 
   private static void generateLoad(HttpClient client, URI url, String kafkaTopic)
@@ -170,12 +171,19 @@ public final class StartUpTraining {
       throw new IOException("the cluster has no Kafka port");
     }
     KafkaLoad.run("127.0.0.1:" + portMatcher.group(1), kafkaTopic, LOAD_DURATION);
-    new TrainingLoad(client, url, LOAD_DURATION).run("t");
+    post(client, url, "queue", "{\"name\":\"q\",\"topics\":[\"t\"]}");
+    TrainingLoad load = new TrainingLoad(client, url, LOAD_DURATION);
+    load.publishAndRead("t");
+    load.work("q");
   }
 
-  private static void expectSuccess(HttpResponse<String> response) throws IOException {
+  /** Returns the response body, or throws unless the request has succeeded. */
+  static String send(HttpClient client, HttpRequest request)
+      throws IOException, InterruptedException {
+    HttpResponse<String> response = client.send(request, BodyHandlers.ofString());
     if (response.statusCode() >= 300) {
       throw new IOException(response.uri() + ": " + response.statusCode() + " " + response.body());
     }
+    return response.body();
   }
 }
