@@ -1,5 +1,5 @@
-/** What determines an event's partition: its number, or the key or id that the server hashes. */
-export type Route = number | string | Uint8Array;
+/** What determines an event's partition: its number, or the key or id that the server hashes. Null if the server encodes the key. */
+export type Route = number | string | Uint8Array | null;
 
 export interface Routed {
   /** The position among the producer's events, in the order of their sends. */
@@ -21,12 +21,13 @@ const SPLIT_BYTES = 64 << 10;
  *
  * Invariant: a lane has at most one batch in flight, and all events of a partition are in the same lane. Requests may therefore be lost,
  * retried and reordered without changing the order within a partition. Events change lanes only while nothing is in flight. One lane holds
- * all events unless there is a backlog, so that a low rate needs few requests.
+ * all events unless there is a backlog, so that a low rate needs few requests. It also does once an event's partition was unknown.
  */
 export class Lanes<E extends Routed> {
   readonly #lanes: Lane<E>[] = Array.from({ length: MAX_LANES }, () => ({ waiting: [], inFlight: [] }));
   /** The partition count by which events are assigned to lanes; 1 puts all into the first. */
   #splitCount = 1;
+  #hasHadUnknownRoute = false;
   #waitingBytes = 0;
 
   get waitingBytes(): number {
@@ -45,6 +46,7 @@ export class Lanes<E extends Routed> {
   /** Adds an event, and returns whether it is the only one that waits in its lane. */
   add(event: E): boolean {
     this.#waitingBytes += event.sizeBytes;
+    this.#hasHadUnknownRoute ||= event.route === null;
     return this.#laneOf(event).waiting.push(event) === 1;
   }
 
@@ -65,8 +67,9 @@ export class Lanes<E extends Routed> {
    * @param partitionCount the current count, or 1 if it is unknown
    */
   next(partitionCount: number): Lane<E> | undefined {
-    if (this.#lanes.every((lane) => lane.inFlight.length === 0)) this.#reroute(this.hasBacklog ? partitionCount : 1);
-    else if (this.#splitCount !== partitionCount) return undefined;
+    const maxSplitCount = this.#hasHadUnknownRoute ? 1 : partitionCount;
+    if (this.#lanes.every((lane) => lane.inFlight.length === 0)) this.#reroute(this.hasBacklog ? maxSplitCount : 1);
+    else if (this.#splitCount !== maxSplitCount) return undefined;
     const ready = this.#lanes.filter((lane) => lane.inFlight.length === 0 && lane.waiting.length > 0);
     return ready.sort((a, b) => a.waiting[0].number - b.waiting[0].number)[0];
   }
@@ -89,7 +92,7 @@ export class Lanes<E extends Routed> {
 }
 
 function partitionOf(route: Route, partitionCount: number): number {
-  if (typeof route === 'number') return route;
+  if (route === null || typeof route === 'number') return route ?? 0;
   return (murmur2(typeof route === 'string' ? Buffer.from(route) : route) & 0x7fffffff) % partitionCount;
 }
 

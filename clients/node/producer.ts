@@ -12,6 +12,8 @@ export interface ProducerOptions {
   bufferBytes?: number;
 }
 
+type TopicResponse = { partitions: unknown[]; schema_validation?: string };
+
 type PublishResponse = { events: { partition: number; offset: number; repeated?: boolean; error?: Problem }[] };
 
 interface PendingEvent extends Routed {
@@ -111,8 +113,9 @@ export class Producer {
   /** A failure only limits the producer to one request in flight, until the count expires. */
   async #fetchPartitionCount(): Promise<void> {
     try {
-      const topic = await this.#transport.request<{ partitions: unknown[] }>('GET', this.#transport.path(['topic', this.#topic]));
-      this.#partitionCount = topic.partitions.length;
+      const topic = await this.#transport.request<TopicResponse>('GET', this.#transport.path(['topic', this.#topic]));
+      // The server may encode the keys of a framed topic, so their partitions cannot be predicted.
+      this.#partitionCount = topic.schema_validation === 'framed' ? 1 : topic.partitions.length;
     } catch {
       this.#partitionCount = 1;
     }
@@ -160,7 +163,8 @@ export class Producer {
   }
 }
 
-function routeOf({ partition, key, key_base64 }: NewEvent, id: string): Route {
+function routeOf({ partition, key, key_base64, key_schema_id }: NewEvent, id: string): Route {
   if (partition != null) return Number(partition);
+  if (key_schema_id != null) return null;
   return key_base64 == null ? String(key ?? id) : Buffer.from(String(key_base64), 'base64');
 }

@@ -96,6 +96,21 @@ test('the Node client', async (suite) => {
     for (const values of [offsets, await stored(topic), await consumed, streamed]) assert.deepEqual(values, range(2000));
   });
 
+  for (const isFramed of [true, false]) {
+    await it(`keeps the order of each partition if the server encodes the keys, framed: ${isFramed}`, async ({ ottla, topic }) => {
+      const register = (part, type) => server.request(`/registry/main/subjects/${topic}-${part}/versions`, { schema: `"${type}"` });
+      const { id } = await register('key', 'string');
+      await register('value', 'int');
+      await ottla.request('PATCH', `/topic/${topic}`, { partitions: 7, ...(isFramed && { schema_validation: 'framed' }) });
+      const producer = ottla.producer(topic, { batchBytes: 4000 });
+      const sends = range(2000).map((value) => producer.send({ value, key: `key-${value % 97}`, ...(!isFramed && { key_schema_id: id }) }));
+
+      const receipts = await Promise.all(sends);
+      const expected = range(7).flatMap((partition) => range(2000).filter((value) => receipts[value].partition === partition));
+      assert.deepEqual(await stored(topic), expected);
+    });
+  }
+
   await it('keeps the order of each partition although concurrent requests are lost, delayed and reordered', async ({ t, topic }) => {
     await new Ottla(server.url).request('PATCH', `/topic/${topic}`, { partitions: 7 });
     let seed = Number(process.env.OTTLA_SEED ?? 1);

@@ -205,6 +205,24 @@ class ClientTest(unittest.TestCase):
         for values in [future.result().offset for future in futures], consumed.result(), streamed.result(), self.stored():
             self.assertEqual(values, list(range(2000)))
 
+    def test_keeps_the_order_of_each_partition_of_a_framed_topic(self):
+        self.register("key", "string")
+        self.register("value", "int")
+        self.direct.request("PATCH", f"/topic/{self.topic}", {"schema_validation": "framed"})
+        self.assert_encoded_keys_keep_order()
+
+    def test_keeps_the_order_of_each_partition_with_a_key_schema_id(self):
+        self.assert_encoded_keys_keep_order(key_schema_id=self.register("key", "string"))
+
+    def register(self, part, avro_type):
+        return server.request(f"/registry/main/subjects/{self.topic}-{part}/versions", schema=f'"{avro_type}"')["id"]
+
+    def assert_encoded_keys_keep_order(self, **options):
+        self.direct.request("PATCH", f"/topic/{self.topic}", {"partitions": 7})
+        with self.direct.producer(self.topic, batch_bytes=4000) as producer:
+            futures = [producer.send(n, key=f"key-{n % 97}", **options) for n in range(2000)]
+        self.assertEqual(self.stored(partitions=7), sorted(range(2000), key=lambda n: futures[n].result().partition))
+
     def test_keeps_the_order_of_each_partition_although_concurrent_requests_are_lost_and_delayed(self):
         self.direct.request("PATCH", f"/topic/{self.topic}", {"partitions": 7})
         faults, posts, delayed = random.Random(os.environ.get("OTTLA_SEED", "1")), itertools.count(1), queue.SimpleQueue()

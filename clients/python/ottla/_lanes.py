@@ -15,8 +15,8 @@ class Routed(Protocol):
     json: bytes
     #: The position among the producer's events, in the order of their sends.
     number: int
-    #: What determines the partition: its number, or the key or id that the server hashes.
-    route: int | bytes
+    #: What determines the partition: its number, or the key or id that the server hashes. None if the server encodes the key.
+    route: int | bytes | None
 
 
 _E = TypeVar("_E", bound=Routed)
@@ -35,12 +35,13 @@ class Lanes(Generic[_E]):
 
     Invariant: a lane has at most one batch in flight, and all events of a partition are in the same lane. Requests may therefore be lost,
     retried and reordered without changing the order within a partition. Events change lanes only while nothing is in flight. One lane
-    holds all events unless there is a backlog, so that a low rate needs few requests.
+    holds all events unless there is a backlog, so that a low rate needs few requests. It also does once an event's partition was unknown.
     """
 
     def __init__(self) -> None:
         self._lanes: list[Lane[_E]] = [Lane() for _ in range(_MAX_LANES)]
         self._split_count = 1  # The partition count by which events are assigned to lanes; 1 puts all into the first.
+        self._has_had_unknown_route = False
         self.waiting_bytes = 0
 
     def has_backlog(self) -> bool:
@@ -57,6 +58,7 @@ class Lanes(Generic[_E]):
     def add(self, event: _E) -> bool:
         """Adds an event, and returns whether it is the only one that waits in its lane."""
         self.waiting_bytes += len(event.json)
+        self._has_had_unknown_route |= event.route is None
         waiting = self._lane_of(event).waiting
         waiting.append(event)
         return len(waiting) == 1
@@ -74,9 +76,10 @@ class Lanes(Generic[_E]):
         If nothing is in flight, first splits or merges the lanes to suit the backlog. Otherwise, no lane may send while they are based on
         an outdated count. `partition_count` is 1 if the count is unknown.
         """
+        max_split_count = 1 if self._has_had_unknown_route else partition_count
         if not any(lane.in_flight for lane in self._lanes):
-            self._reroute(partition_count if self.has_backlog() else 1)
-        elif self._split_count != partition_count:
+            self._reroute(max_split_count if self.has_backlog() else 1)
+        elif self._split_count != max_split_count:
             return None
         ready = [lane for lane in self.active() if not lane.in_flight]
         return min(ready, key=lambda lane: lane.waiting[0].number) if ready else None
@@ -99,8 +102,8 @@ class Lanes(Generic[_E]):
         self.waiting_bytes -= size_bytes
 
 
-def _partition_of(route: int | bytes, partition_count: int) -> int:
-    return route if isinstance(route, int) else (_murmur2(route) & 0x7FFFFFFF) % partition_count
+def _partition_of(route: int | bytes | None, partition_count: int) -> int:
+    return (_murmur2(route) & 0x7FFFFFFF) % partition_count if isinstance(route, bytes) else route or 0
 
 
 def _murmur2(data: bytes) -> int:

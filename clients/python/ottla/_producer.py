@@ -25,9 +25,11 @@ class PendingEvent:
         self.json = to_json(event_fields(event, trace) | {"id": id})
         self.number = 0
         key = id if event.key is None else event.key
-        self.route: int | bytes = key if isinstance(key, bytes) else str(key).encode()
+        self.route: int | bytes | None = key if isinstance(key, bytes) else str(key).encode()
         if isinstance(event.partition, int):
             self.route = event.partition
+        elif event.key_schema_id is not None:
+            self.route = None
         self.queued_at = time.monotonic()
         self.appended: Literal[False, "unknown"] = False
         self.future: Future[Receipt] = Future()
@@ -217,7 +219,9 @@ class Producer:
                 return
         count = 1
         with suppress(Exception):
-            count = len(self._transport.request("GET", self._transport.path("topic", self._topic))["partitions"])
+            topic = self._transport.request("GET", self._transport.path("topic", self._topic))
+            # The server may encode the keys of a framed topic, so their partitions cannot be predicted.
+            count = 1 if topic.get("schema_validation") == "framed" else len(topic["partitions"])
         with self._changed:
             self._partition_count = count
             self._partition_count_expires_at = time.monotonic() + _PARTITION_COUNT_MAX_AGE_SECONDS

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * within a partition. Records change lanes only while nothing is in flight.
  *
  * <p>One lane holds all records unless there is a backlog, so that a low rate needs few requests.
+ * It also does once a record has had a key schema, because only the server knows its partition.
  */
 final class TopicQueue {
   private static final int MAX_LANES = 5;
@@ -41,6 +42,7 @@ final class TopicQueue {
   /** The partition count by which records are assigned to lanes; 1 puts all into the first. */
   private int splitCount = 1;
 
+  private boolean hasHadKeySchema;
   private long waitingBytes;
   private long addedCount;
 
@@ -73,6 +75,7 @@ final class TopicQueue {
   void add(PendingRecord record) {
     record.number = addedCount++;
     waitingBytes += record.sizeBytes();
+    hasHadKeySchema |= record.hasKeySchemaId;
     route(record);
   }
 
@@ -84,6 +87,10 @@ final class TopicQueue {
     } else {
       keylessBytes += record.sizeBytes();
       record.expectedPartition = (int) (keylessBytes / SPLIT_BYTES % splitCount);
+      if (splitCount > 1) {
+        // Another partition's lane may overtake it, so it must not move there later.
+        record.partition = record.expectedPartition;
+      }
     }
     int lane = splitCount == 1 ? 0 : Math.floorMod(record.expectedPartition, MAX_LANES);
     lanes.get(lane).waiting.add(record);
@@ -139,7 +146,11 @@ final class TopicQueue {
    * @param partitionCount the current count, or 1 if it is unknown
    */
   boolean mustDrain(int partitionCount) {
-    return splitCount != partitionCount && isAnyInFlight();
+    return splitCount != maxSplitCount(partitionCount) && isAnyInFlight();
+  }
+
+  private int maxSplitCount(int partitionCount) {
+    return hasHadKeySchema ? 1 : partitionCount;
   }
 
   /**
@@ -149,7 +160,7 @@ final class TopicQueue {
    * @return whether records may have changed lanes
    */
   boolean reroute(int partitionCount) {
-    int wantedCount = waitingBytes >= SPLIT_BYTES ? partitionCount : 1;
+    int wantedCount = waitingBytes >= SPLIT_BYTES ? maxSplitCount(partitionCount) : 1;
     if (wantedCount == splitCount || isAnyInFlight()) {
       return false;
     }

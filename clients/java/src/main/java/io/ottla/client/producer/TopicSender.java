@@ -75,9 +75,13 @@ final class TopicSender {
     this.backoff = new Backoff(config.retryBackoff, config.retryBackoff.multipliedBy(10));
   }
 
-  /** Returns the topic's partition count, or 1 if the next batch has to fetch it. */
+  /**
+   * Returns the partition count by which to predict partitions. It is 1 if the next batch has to
+   * fetch it, or if the server may encode the keys.
+   */
   int currentPartitionCount() {
-    return Math.max(1, cachedPartitionCount());
+    int count = cachedPartitionCount();
+    return isFramed ? 1 : Math.max(1, count);
   }
 
   private int cachedPartitionCount() {

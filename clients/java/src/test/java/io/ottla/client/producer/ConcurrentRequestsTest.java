@@ -19,11 +19,12 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests a producer with a backlog, which has several requests in flight. */
 class ConcurrentRequestsTest {
@@ -39,12 +40,18 @@ class ConcurrentRequestsTest {
   /** Requests that the client has given up on, and that the server will still apply. */
   private final List<RecordedRequest> delayed = new ArrayList<>();
 
-  /** The positions of the events with ids, and their values by partition. */
+  /** The positions of the events with ids. */
   private final Map<Object, Map<String, Object>> positionsById = new HashMap<>();
 
-  private final Map<Integer, List<Object>> valuesWithIds = new HashMap<>();
+  /** The values of the events whose partition the server has chosen, by partition. */
+  private final Map<Integer, List<Object>> storedByServer = new HashMap<>();
 
   private InMemoryServer server;
+
+  /** What a server without faults does with a publish. */
+  private interface Storage {
+    Reply append(RecordedRequest request);
+  }
 
   @BeforeEach
   void start() throws IOException {
@@ -100,7 +107,7 @@ class ConcurrentRequestsTest {
             i ->
                 (i % 2 == 0 ? keyed(i) : ProducerRecord.ofJson("t", null, "" + i)).withId("i" + i));
 
-    assertStoredOnceAndInOrder(results, valuesWithIds::get);
+    assertStoredOnceAndInOrder(results, storedByServer::get);
   }
 
   @Test
@@ -115,9 +122,9 @@ class ConcurrentRequestsTest {
 
     sendAll(i -> keyed(i).withId("i" + i));
 
-    assertThat(valuesWithIds.values().stream().mapToInt(List::size).sum()).isEqualTo(RECORDS);
+    assertThat(storedByServer.values().stream().mapToInt(List::size).sum()).isEqualTo(RECORDS);
     assertThat(server.received("GET /topic/t")).hasSizeGreaterThan(1);
-    for (List<Object> values : valuesWithIds.values()) {
+    for (List<Object> values : storedByServer.values()) {
       Map<Long, Long> lastByKey = new HashMap<>();
       for (Object value : values) {
         assertThat(lastByKey.getOrDefault((Long) value % 97, -1L))
@@ -126,6 +133,45 @@ class ConcurrentRequestsTest {
         lastByKey.put((Long) value % 97, (Long) value);
       }
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void theServerPartitionsKeysThatItEncodes(boolean isFramed) throws Exception {
+    List<Object> partitions = Collections.nCopies(PARTITIONS, Map.of());
+    String validation = isFramed ? "framed" : "none";
+    server.stub(
+        "GET /topic/t",
+        (request, number) ->
+            Reply.of(
+                200,
+                Map.of(
+                    "cluster", "c1", "partitions", partitions, "schema_validation", validation)));
+    server.stub(
+        "POST /events",
+        (request, number) -> {
+          buffered.await();
+          return appendWithEncodedKeys(request);
+        });
+
+    List<RecordMetadata> results =
+        sendAll(
+            i ->
+                ProducerRecord.ofJson("t", "" + i % 97, "" + i)
+                    .withKeySchemaId(isFramed ? null : 1));
+
+    assertThat(server.received("POST /events"))
+        .flatMap(RecordedRequest::events)
+        .noneMatch(event -> event.containsKey("partition"));
+    assertStoredOnceAndInOrder(results, storedByServer::get);
+  }
+
+  private synchronized Reply appendWithEncodedKeys(RecordedRequest request) {
+    List<Map<String, Object>> results = new ArrayList<>();
+    for (Map<String, Object> event : request.events()) {
+      results.add(store(Map.of("key", "encoded " + event.get("key"), "value", event.get("value"))));
+    }
+    return Reply.of(201, Map.of("events", results));
   }
 
   private static ProducerRecord keyed(int value) {
@@ -155,30 +201,27 @@ class ConcurrentRequestsTest {
     return results;
   }
 
-  private void injectFaults(Function<RecordedRequest, Reply> append) {
+  private void injectFaults(Storage storage) {
     server.stub(
         "POST /events",
         (request, number) -> {
           buffered.await();
-          return respondWithFault(request, append);
+          return respondWithFault(request, storage);
         });
   }
 
   /** Loses a request or its response, or applies it after later requests. */
-  private synchronized Reply respondWithFault(
-      RecordedRequest request, Function<RecordedRequest, Reply> append) {
+  private synchronized Reply respondWithFault(RecordedRequest request, Storage storage) {
     Collections.shuffle(delayed, random);
     while (!delayed.isEmpty() && random.nextInt(4) == 0) {
-      var unused = append.apply(delayed.remove(0));
+      storage.append(delayed.remove(0));
     }
     switch (random.nextInt(8)) {
       case 0 -> {}
-      case 1 -> {
-        var unused = append.apply(request);
-      }
+      case 1 -> storage.append(request);
       case 2, 3 -> delayed.add(request);
       default -> {
-        return append.apply(request);
+        return storage.append(request);
       }
     }
     return Reply.disconnect();
@@ -199,7 +242,7 @@ class ConcurrentRequestsTest {
     int partition =
         Murmur2.partition(
             Murmur2.hash(key.getBytes(StandardCharsets.UTF_8)), server.topics.get("t"));
-    List<Object> values = valuesWithIds.computeIfAbsent(partition, absent -> new ArrayList<>());
+    List<Object> values = storedByServer.computeIfAbsent(partition, absent -> new ArrayList<>());
     values.add(event.get("value"));
     return Map.of("partition", partition, "offset", values.size() - 1);
   }

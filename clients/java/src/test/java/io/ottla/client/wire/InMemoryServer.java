@@ -60,7 +60,7 @@ public final class InMemoryServer implements AutoCloseable {
     }
 
     @SuppressWarnings("unchecked")
-    List<Map<String, Object>> events() {
+    public List<Map<String, Object>> events() {
       return (List<Map<String, Object>>) json().get("events");
     }
 
