@@ -327,7 +327,7 @@ class CliIT {
     Result status = await().until(() -> cli.run("status"), result -> result.exitCode() == 0);
 
     assertThat(described.lines()).anyMatch(line -> line.matches("t1 +c3 +4 +0 +30 min .*zstd"));
-    assertThat(stopped.lines()).anyMatch(line -> line.matches(" +2 +stopped .*"));
+    assertThat(stopped.lines()).anyMatch(line -> line.contains("── broker 2: stopped"));
     assertThat(describeDeleted.exitCode()).isEqualTo(3);
     assertThat(describeDeleted.err()).startsWith("ottla: ").endsWith("(topic_not_found)\n");
     assertThat(status.lines()).anyMatch(line -> line.contains("yes"));

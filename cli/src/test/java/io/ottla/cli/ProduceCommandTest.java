@@ -122,7 +122,7 @@ class ProduceCommandTest {
     shell.runWithInput("", "a:-\nb:null\n", "produce", "liked", "-k", ":", "--null", "-");
 
     assertThat(sentJson())
-        .contains("\"key\":\"a\"}", "\"key\":\"b\",\"value_base64\":\"bnVsbA==\"}");
+        .contains("\"key\":\"a\",\"value\":null}", "\"key\":\"b\",\"value_base64\":\"bnVsbA==\"}");
   }
 
   @Test
@@ -144,7 +144,7 @@ class ProduceCommandTest {
         .contains("\"partition\":0,\"timestamp\":5,\"value\":[1.0, 2]}")
         .contains("\"timestamp\":6,\"key_base64\":\"/w==\",\"value_base64\":\"bnVsbA==\"")
         .contains("\"value_base64\":\"/w==\"")
-        .contains("\"key\":\"k\",\"headers\":{\"x\":\"y\"}}");
+        .contains("\"key\":\"k\",\"value\":null,\"headers\":{\"x\":\"y\"}}");
     assertThat(invalid.exitCode()).isEqualTo(1);
     assertThat(invalid.err()).contains("ottla: line 2 has an unknown field \"valeu\"");
   }

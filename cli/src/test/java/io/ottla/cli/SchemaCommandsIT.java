@@ -3,9 +3,12 @@ package io.ottla.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cli.CliProcess.Result;
-import io.ottla.testkit.Api;
 import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -71,12 +74,14 @@ class SchemaCommandsIT {
     run("['string','long']", "schema register rows-value - --type avro --cluster c2");
     run("", "topic create rows --partitions 7 --schema-validation framed --cluster c2");
     run("", "topic create rows-copy --partitions 7 --cluster c2");
-    try (Api api = new Api(server.url())) {
+    try (HttpClient http = HttpClient.newHttpClient()) {
       for (int cents = 0; cents < 5; cents++) {
-        api.post(
-                "/events?topic=rows",
-                Api.parse("{\"key\":{\"cents\":%s},\"value\":1}".formatted(cents)))
-            .expect(201);
+        String event = "{\"key\":{\"cents\":%s},\"value\":1}".formatted(cents);
+        HttpRequest request =
+            HttpRequest.newBuilder(server.url().resolve("/events?topic=rows"))
+                .POST(BodyPublishers.ofString(event))
+                .build();
+        assertThat(http.send(request, BodyHandlers.discarding()).statusCode()).isEqualTo(201);
       }
     }
     run("1\n", "produce rows --key {\"cents\":4}");

@@ -33,7 +33,7 @@ final class RouteSamples {
       GET /docs/openapi.json
       GET /console
       GET /console/bundle.js
-      OPTIONS /ingest/mine-in
+      OPTIONS /ingest/mine-in as:ANY {}
       POST /ingest/mine-in as:ANY {"a":["b"]}
       POST /ingest/mine-in as:ANY [{"specversion":"1.0","source":"s","type":"t","id":"1"}]
       [read:mine]
