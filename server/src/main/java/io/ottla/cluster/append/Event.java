@@ -132,7 +132,16 @@ public record Event(
     newHeaders.removeIf(header -> header.name().equals(ID_HEADER));
     newHeaders.add(new Header(ID_HEADER, newId.getBytes(StandardCharsets.UTF_8)));
     return new Event(
-        partition, key, value, List.copyOf(newHeaders), timestampMs, newId, delayMs, 0, encoding, isValueOmitted);
+        partition,
+        key,
+        value,
+        List.copyOf(newHeaders),
+        timestampMs,
+        newId,
+        delayMs,
+        0,
+        encoding,
+        isValueOmitted);
   }
 
   /**
@@ -151,7 +160,8 @@ public record Event(
         id,
         delayMs,
         traceHeaders.size(),
-        encoding, isValueOmitted);
+        encoding,
+        isValueOmitted);
   }
 
   /** Returns this event with the given encoding. */
@@ -161,12 +171,23 @@ public record Event(
 
   /** Returns a copy for the given partition, or for null to choose by key or round-robin. */
   public Event withPartition(@Nullable Integer newPartition) {
-    return new Event(newPartition, key, value, headers, timestampMs, id, delayMs, traceHeaderCount, encoding, isValueOmitted);
+    return new Event(
+        newPartition,
+        key,
+        value,
+        headers,
+        timestampMs,
+        id,
+        delayMs,
+        traceHeaderCount,
+        encoding,
+        isValueOmitted);
   }
 
   /** Returns a copy whose producer has left out the value. */
   public Event withValueOmitted() {
-    return new Event(partition, key, null, headers, timestampMs, id, delayMs, traceHeaderCount, encoding, true);
+    return new Event(
+        partition, key, null, headers, timestampMs, id, delayMs, traceHeaderCount, encoding, true);
   }
 
   /** Returns a copy that stores the given encoding of its key. */
@@ -206,7 +227,8 @@ public record Event(
         id,
         delayMs,
         traceHeaderCount,
-        newEncoding, isValueOmitted);
+        newEncoding,
+        isValueOmitted);
   }
 
   /** Returns the key that a retry must repeat. A newer schema may encode it differently. */

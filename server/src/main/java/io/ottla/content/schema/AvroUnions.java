@@ -6,7 +6,6 @@ import java.util.OptionalInt;
 import java.util.function.BiPredicate;
 import org.apache.avro.LogicalTypes;
 import org.apache.avro.Schema;
-import org.apache.avro.Schema.Type;
 import tools.jackson.databind.JsonNode;
 
 /**
@@ -22,22 +21,25 @@ final class AvroUnions {
   /** In order of preference. Rounding comes last. */
   private static final List<BiPredicate<Schema, JsonNode>> FOR_NUMBERS =
       List.of(
-          (branch, n) -> branch.getType() == Type.INT && n.isIntegralNumber() && fits(branch, n),
-          (branch, n) -> branch.getType() == Type.LONG && n.isIntegralNumber() && fits(branch, n),
+          (branch, n) ->
+              branch.getType() == Schema.Type.INT && n.isIntegralNumber() && fits(branch, n),
+          (branch, n) ->
+              branch.getType() == Schema.Type.LONG && n.isIntegralNumber() && fits(branch, n),
           (branch, n) -> AvroLogicalTypes.decimalType(branch) != null && fits(branch, n),
-          (branch, n) -> branch.getType() == Type.DOUBLE && fits(branch, n),
-          (branch, n) -> branch.getType() == Type.FLOAT && fits(branch, n),
+          (branch, n) -> branch.getType() == Schema.Type.DOUBLE && fits(branch, n),
+          (branch, n) -> branch.getType() == Schema.Type.FLOAT && fits(branch, n),
           AvroUnions::fits,
-          (branch, _) -> branch.getType() == Type.DOUBLE,
-          (branch, _) -> branch.getType() == Type.FLOAT);
+          (branch, _) -> branch.getType() == Schema.Type.DOUBLE,
+          (branch, _) -> branch.getType() == Schema.Type.FLOAT);
 
   /** In order of preference. */
   private static final List<BiPredicate<Schema, JsonNode>> FOR_STRINGS =
       List.of(
-          (branch, s) -> branch.getType() == Type.ENUM && branch.hasEnumSymbol(s.stringValue()),
-          (branch, _) -> branch.getType() == Type.STRING,
-          (branch, s) -> branch.getType() == Type.DOUBLE && JsonTrees.isNonFinite(s),
-          (branch, s) -> branch.getType() == Type.FLOAT && JsonTrees.isNonFinite(s),
+          (branch, s) ->
+              branch.getType() == Schema.Type.ENUM && branch.hasEnumSymbol(s.stringValue()),
+          (branch, _) -> branch.getType() == Schema.Type.STRING,
+          (branch, s) -> branch.getType() == Schema.Type.DOUBLE && JsonTrees.isNonFinite(s),
+          (branch, s) -> branch.getType() == Schema.Type.FLOAT && JsonTrees.isNonFinite(s),
           (branch, s) ->
               AvroLogicalTypes.hasTextForm(branch)
                   && AvroLogicalTypes.parse(branch, s.stringValue())
@@ -88,13 +90,13 @@ final class AvroUnions {
   }
 
   private static boolean fitsAsBase64(Schema branch, JsonNode text) {
-    if ((branch.getType() != Type.BYTES && branch.getType() != Type.FIXED)
+    if ((branch.getType() != Schema.Type.BYTES && branch.getType() != Schema.Type.FIXED)
         || AvroLogicalTypes.decimalType(branch) != null) {
       return false;
     }
     try {
       int length = JsonTrees.fromBase64(text.stringValue()).length;
-      return branch.getType() == Type.BYTES || branch.getFixedSize() == length;
+      return branch.getType() == Schema.Type.BYTES || branch.getFixedSize() == length;
     } catch (SchemaViolationException e) {
       return false;
     }

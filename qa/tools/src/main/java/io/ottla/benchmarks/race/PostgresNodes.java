@@ -46,23 +46,6 @@ final class PostgresNodes extends SystemUnderTest implements JobQueues {
       create table if not exists "%s" (id bigserial primary key, leased_until timestamptz, body text)
       """;
 
-  private static final String CREATE_TRIGGER =
-      """
-      create or replace function announce() returns trigger language plpgsql
-        as $$ begin notify jobs; return null; end $$;
-      create trigger announce after insert on "%s" execute function announce()
-      """;
-
-  /** The driver sends both statements at once, as one transaction. */
-  private static final String ACK_AND_TAKE =
-      """
-      delete from "%1$s" where id = ?;
-      update "%1$s" set leased_until = now() + interval '%2$d s' where id = (
-        select id from "%1$s" where leased_until is null or leased_until < now()
-        order by id limit 1 for update skip locked)
-      returning id, body
-      """;
-
   private record Row(String body, Completion completion) {}
 
   private record Job(long id, String body) {}
@@ -201,7 +184,13 @@ final class PostgresNodes extends SystemUnderTest implements JobQueues {
   @Override
   public void createQueue(String name) throws IOException {
     execute(CREATE_TABLE.formatted(name));
-    execute(CREATE_TRIGGER.formatted(name));
+    execute(
+        """
+        create or replace function announce() returns trigger language plpgsql
+          as $$ begin notify jobs; return null; end $$;
+        create trigger announce after insert on "%s" execute function announce()
+        """
+            .formatted(name));
   }
 
   /** A notification wakes one idle worker, and the others poll once a second. */
@@ -211,10 +200,7 @@ final class PostgresNodes extends SystemUnderTest implements JobQueues {
     Semaphore notifications = new Semaphore(0);
     try {
       while (pool.size() < Math.min(count, MAX_WORKER_CONNECTIONS)) {
-        pool.add(
-            workers
-                .own(connect())
-                .prepareStatement(ACK_AND_TAKE.formatted(queue, LEASE.toSeconds())));
+        pool.add(workers.own(connect()).prepareStatement(ackAndTake(queue)));
       }
       Connection listener = workers.own(connect());
       try (Statement listen = listener.createStatement()) {
@@ -255,5 +241,17 @@ final class PostgresNodes extends SystemUnderTest implements JobQueues {
     } finally {
       pool.add(statement);
     }
+  }
+
+  /** Returns two statements, which the driver sends at once, as one transaction. */
+  private static String ackAndTake(String queue) {
+    return """
+    delete from "%1$s" where id = ?;
+    update "%1$s" set leased_until = now() + interval '%2$d s' where id = (
+      select id from "%1$s" where leased_until is null or leased_until < now()
+      order by id limit 1 for update skip locked)
+    returning id, body
+    """
+        .formatted(queue, LEASE.toSeconds());
   }
 }
