@@ -269,11 +269,12 @@ final class MultiNodeCluster implements ClusterMode {
         || command instanceof MetadataCommand.ReplaceIncomingWebhook) {
       nodes.peers().queryAll(new RefreshView(cluster.id()));
     }
+    // The view need not have an identity: a new cluster's limits are set before it has one.
     ServiceResult<MetadataResult> confirmed =
         LeaderRetry.call(
             cluster,
             () ->
-                cluster.awaitCurrentView()
+                leaders.awaitCurrentView()
                     ? ServiceResult.ok(result)
                     : ServiceResult.rejected(ErrorCode.NO_LEADER, ""));
     return confirmed instanceof ServiceResult.Ok
