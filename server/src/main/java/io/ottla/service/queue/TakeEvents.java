@@ -240,7 +240,8 @@ public final class TakeEvents {
                 : waitQueues.reserve(queue, 0, maxEvents, false);
         if (reservation != null) {
           try {
-            takeFromPartition(reservation.partition(), List.of(), TakeMode.NEW);
+            boolean hasLeased = takeFromPartition(reservation.partition(), List.of(), TakeMode.NEW);
+            waitQueues.onTake(reservation, hasLeased);
           } finally {
             waitQueues.release(reservation);
           }
@@ -268,13 +269,14 @@ public final class TakeEvents {
       queue = current.orElse(queue);
       if (current.isEmpty()) {
         unwrapOrSaveError(Queues.notFound(queue.queue().name()));
-      } else if (queue.partitions().stream().noneMatch(QueuePartition::isReady)) {
+      } else if (!queue.isAnyPartitionReady()) {
         unwrapOrSaveError(queue.awaitReady());
       }
       return error == null;
     }
 
-    private void takeFromPartition(QueuePartition partition, List<Ack> acks, TakeMode mode) {
+    /** Returns whether any offsets were leased, even if they had no events to deliver. */
+    private boolean takeFromPartition(QueuePartition partition, List<Ack> acks, TakeMode mode) {
       AckAndTake command =
           new AckAndTake(
               partition.rules(),
@@ -300,6 +302,7 @@ public final class TakeEvents {
           offsetsToLease = Math.max(maxEvents, Math.min(2 * offsetsToLease, Lease.MAX_EVENTS));
         }
       }
+      return result.isPresent() && !result.get().delivered().isEmpty();
     }
 
     private <T> Optional<T> unwrapOrSaveError(ServiceResult<T> result) {

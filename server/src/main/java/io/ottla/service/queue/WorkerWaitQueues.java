@@ -2,6 +2,7 @@ package io.ottla.service.queue;
 
 import io.ottla.cluster.api.PartitionWaiters.Waiter;
 import io.ottla.cluster.api.QueueQuery;
+import io.ottla.cluster.api.QueueQuery.Due;
 import io.ottla.cluster.api.QueueSignals;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.state.partition.PartitionId;
@@ -16,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>To avoid a thundering herd, only the worker at the head of a wait queue monitors the
  * partitions and the next due time. It reserves the events it is about to take and then wakes its
- * successor.
+ * successor. Partitions with remote leaders are subject to a {@link RemotePollBackoff}.
  *
  * <p>A reservation is only a hint to other workers in this process. The replicated queue state
  * determines which worker gets an event.
@@ -39,6 +41,7 @@ final class WorkerWaitQueues {
   private final Map<List<?>, LinkedHashSet<Waiter>> waitQueues = new HashMap<>();
 
   private final Map<QueueKey, Long> reservedCounts = new ConcurrentHashMap<>();
+  private final RemotePollBackoff backoff = new RemotePollBackoff();
 
   /** The number of events that a worker is about to take from a partition. */
   record Reservation(QueuePartition partition, long eventCount) {}
@@ -49,15 +52,15 @@ final class WorkerWaitQueues {
    * @param startMs the time of the last query on the cluster's clock, to which the delay refers
    */
   private record NextCheck(ServingCluster cluster, long startNanos, long startMs, long delayMs) {
-    static NextCheck of(ServedQueue queue) {
+    static NextCheck of(ServedQueue queue, Function<QueuePartition, Optional<Due>> dueEvents) {
       long startNanos = System.nanoTime();
       long startMs = queue.cluster().clock().millis();
       // A partition that is unavailable, or whose due events cannot be reserved, is polled.
       long retryMs = queue.queue().settings().paused() ? Long.MAX_VALUE : MAX_POLL_INTERVAL_MS;
       long delayMs =
           queue.partitions().stream()
-              .map(queue.batchedQuery(new QueueQuery.UntilDueMs()))
-              .mapToLong(untilDueMs -> untilDueMs.filter(ms -> ms > 0).orElse(retryMs))
+              .map(dueEvents)
+              .mapToLong(due -> due.map(Due::untilDueMs).filter(ms -> ms > 0).orElse(retryMs))
               .reduce(Long.MAX_VALUE, Math::min);
       return new NextCheck(queue.cluster(), startNanos, startMs, delayMs);
     }
@@ -95,24 +98,41 @@ final class WorkerWaitQueues {
    */
   @Nullable Reservation reserve(
       ServedQueue queue, int startIndex, int maxEvents, boolean excludeReserved) {
+    var dueEvents = queue.batchedQuery(new QueueQuery.DueEvents(maxEvents));
+    return reserve(queue, dueEvents, startIndex, maxEvents, excludeReserved);
+  }
+
+  private @Nullable Reservation reserve(
+      ServedQueue queue,
+      Function<QueuePartition, Optional<Due>> dueEvents,
+      int startIndex,
+      int maxEvents,
+      boolean excludeReserved) {
     List<QueuePartition> partitions = queue.partitions();
-    var dueCounts = queue.batchedQuery(new QueueQuery.DueEvents(maxEvents));
     for (int i = 0; i < partitions.size() && !queue.queue().settings().paused(); i++) {
       QueuePartition partition =
           partitions.get(Math.floorMod((long) startIndex + i, partitions.size()));
       long reservedByOthers =
           excludeReserved ? reservedCounts.getOrDefault(partition.key(), 0L) : 0;
-      Optional<Long> dueCount =
+      Optional<Due> due =
           reservedByOthers == 0
-              ? dueCounts.apply(partition)
+              ? dueEvents.apply(partition)
               : partition.query(new QueueQuery.DueEvents(reservedByOthers + maxEvents));
-      long available = dueCount.orElse(0L) - reservedByOthers;
+      long available = due.map(Due::count).orElse(0L) - reservedByOthers;
       if (available > 0) {
         reservedCounts.merge(partition.key(), available, Long::sum);
         return new Reservation(partition, available);
       }
     }
     return null;
+  }
+
+  /** Records whether the take of a waiting worker has leased any of the reserved events. */
+  void onTake(Reservation reservation, boolean hasLeasedEvents) {
+    QueuePartition partition = reservation.partition();
+    if (partition.group().hasRemoteLeader()) {
+      backoff.onTake(partition.queue().id(), hasLeasedEvents, System.nanoTime());
+    }
   }
 
   void release(Reservation reservation) {
@@ -159,31 +179,50 @@ final class WorkerWaitQueues {
         if (current == null || !waitQueueKey(current).equals(waitQueueKey(queue))) {
           break;
         }
-        Reservation local = reserveLocally(current, maxEvents);
-        if (local != null) {
-          return local;
-        }
-        // Compute the sleep time before reserving, so that an event that becomes due in between is
-        // either reserved or ends the sleep.
-        NextCheck nextCheck = NextCheck.of(current);
-        Reservation reservation =
-            reserve(current, ThreadLocalRandom.current().nextInt(), maxEvents, true);
+        Reservation reservation = reserveOrSleep(current, maxEvents, waiter, deadlineNanos);
         if (reservation != null) {
           return reservation;
         }
-        nextCheck.await(waiter, deadlineNanos);
       }
       return null;
     }
   }
 
-  /** Tries the partitions that need no call to another node, if the queue may have others. */
-  private @Nullable Reservation reserveLocally(ServedQueue queue, int maxEvents) {
-    if (!queue.cluster().isMultiNode()) {
-      return null;
+  /** Prefers the partitions that need no call to another node. Returns null after a sleep. */
+  private @Nullable Reservation reserveOrSleep(
+      ServedQueue queue, int maxEvents, Waiter waiter, long deadlineNanos)
+      throws InterruptedException {
+    if (queue.cluster().isMultiNode()) {
+      ServedQueue local = queue.filtered(partition -> !partition.group().hasRemoteLeader());
+      long nowNanos = System.nanoTime();
+      long backoffNanos = backoff.remainingNanos(queue.queue().id(), nowNanos);
+      // A wait must not end before it has polled the remote partitions.
+      if (backoffNanos > 0 && deadlineNanos - nowNanos > 2 * RemotePollBackoff.INTERVAL_NANOS) {
+        return pollOrSleep(local, maxEvents, waiter, nowNanos + backoffNanos);
+      }
+      Reservation reservation =
+          reserve(local, ThreadLocalRandom.current().nextInt(), maxEvents, true);
+      if (reservation != null) {
+        return reservation;
+      }
+      backoff.onPoll(queue.queue().id(), nowNanos);
     }
-    ServedQueue local = queue.filtered(partition -> !partition.group().hasRemoteLeader());
-    return reserve(local, ThreadLocalRandom.current().nextInt(), maxEvents, true);
+    return pollOrSleep(queue, maxEvents, waiter, deadlineNanos);
+  }
+
+  private @Nullable Reservation pollOrSleep(
+      ServedQueue queue, int maxEvents, Waiter waiter, long deadlineNanos)
+      throws InterruptedException {
+    // Compute the sleep time before reserving, so that an event that becomes due in between is
+    // either reserved or ends the sleep. Both share one call to each remote leader.
+    var dueEvents = queue.batchedQuery(new QueueQuery.DueEvents(maxEvents));
+    NextCheck nextCheck = NextCheck.of(queue, dueEvents);
+    Reservation reservation =
+        reserve(queue, dueEvents, ThreadLocalRandom.current().nextInt(), maxEvents, true);
+    if (reservation == null) {
+      nextCheck.await(waiter, deadlineNanos);
+    }
+    return reservation;
   }
 
   /**

@@ -19,6 +19,7 @@ import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.TakeMode;
 import io.ottla.state.queue.QueueTable.QueueKey;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -33,6 +34,8 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
@@ -129,6 +132,31 @@ class JobPathTest {
       assertThat(retried.partition().key()).isEqualTo(lost.partition().key());
       assertThat(retried.offset()).isEqualTo(lost.offset());
       assertThat(retried.range().deliveries()).isEqualTo(2);
+    }
+  }
+
+  @Test
+  void idleWorkersThatLoseJobsToTheLeadersNodeGetTheJobsThatItLeaves() throws Exception {
+    createQueue(1, 1);
+    int leaderNode = queueOn(1).partitions().getFirst().group().leaderNode().orElseThrow();
+    var local = new Worker(leaderNode);
+    var remote = new Worker(leaderNode % 3 + 1);
+    local.next(AckType.ACCEPT);
+    Semaphore taken = new Semaphore(0);
+
+    try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
+      // Each stops after ten jobs, so the one that is faster leaves the last ones to the other.
+      List<Future<?>> workers = new ArrayList<>();
+      for (Worker worker : List.of(local, remote)) {
+        workers.add(executor.submit(() -> worker.awaitJobs(10, taken)));
+      }
+      for (int i = 0; i < 20; i++) {
+        nodes.api(leaderNode).post("/events?topic=" + name, "{\"value\":1}").ok(201);
+        assertThat(taken.tryAcquire(HangTimeout.SECONDS, TimeUnit.SECONDS)).isTrue();
+      }
+      for (Future<?> worker : workers) {
+        worker.get();
+      }
     }
   }
 
@@ -242,13 +270,26 @@ class JobPathTest {
       return send(request(type));
     }
 
+    /** Takes jobs in long polls that only a job ends, and releases a permit for each. */
+    int awaitJobs(int count, Semaphore taken) throws InterruptedException {
+      for (int i = 0; i < count; i++) {
+        send(request(AckType.ACCEPT, HangTimeout.DURATION));
+        taken.release();
+      }
+      return count;
+    }
+
     TakeRequest request(AckType type) {
+      return request(type, Duration.ofSeconds(2));
+    }
+
+    private TakeRequest request(AckType type, Duration maxWait) {
       Map<QueueKey, List<Ack>> acks = Map.of();
       for (QueueEvent job : held) {
         var ack = new Ack(type, job.range().lease(), job.offset(), job.offset() + 1);
         acks = Map.of(job.partition().key(), List.of(ack));
       }
-      var limits = new ReadLimits(1, 1 << 20, Duration.ofSeconds(2));
+      var limits = new ReadLimits(1, 1 << 20, maxWait);
       return new TakeRequest(
           Lease.randomId(), TakeMode.WORKER_RETRY, acks, limits, WaitingClient.ALWAYS_CONNECTED);
     }
