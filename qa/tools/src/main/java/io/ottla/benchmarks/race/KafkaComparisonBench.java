@@ -78,8 +78,8 @@ public final class KafkaComparisonBench implements Callable<Integer> {
   @Option(
       names = "--update-docs",
       description =
-          "Replace the table and the chart of docs/performance.md. Requires the standard scenarios"
-              + " of the default entrants.")
+          "Replace a table of docs/performance.md. Requires the standard scenarios of the default"
+              + " entrants, or --scenario queues --entrant ottla,rabbitmq,postgres,nats.")
   private boolean updateDocs;
 
   /** Set in the copy that measures one entrant: the entrant, and the directory of the run. */

@@ -21,7 +21,7 @@ final class Report {
           new Target(Scenarios.FULL_SPEED, Metric.RATE, Entrant.KAFKA_FSYNC, 4),
           new Target(Scenarios.FULL_SPEED, Metric.RATE, Entrant.KAFKA, 1.2),
           new Target(Scenarios.MEDIUM_RATE, Metric.CPU, Entrant.KAFKA_FSYNC, 0.7),
-          new Target(Scenarios.LOW_RATE, Metric.CPU, Entrant.KAFKA_FSYNC, 0.9),
+          new Target(Scenarios.LOW_RATE, Metric.CPU, Entrant.KAFKA_FSYNC, 0.8),
           new Target(Scenarios.IDLE, Metric.CPU, Entrant.KAFKA, 0.5),
           new Target(Scenarios.FULL_SPEED, Metric.MEMORY, Entrant.KAFKA, 0.6),
           new Target(Scenarios.IDLE, Metric.MEMORY, Entrant.KAFKA, 0.6),

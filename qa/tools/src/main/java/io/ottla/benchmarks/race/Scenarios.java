@@ -21,9 +21,12 @@ final class Scenarios implements Iterable<String> {
   static final String DELAYED_MEDIUM_RATE = "delay-rate-2000";
   static final String HTTP = "http";
   static final String JOBS = "jobs-16";
-
-  private static final String FIRST_WRITE = "first-write";
-  private static final String FIRST_MINUTE_JOBS = "first-minute-jobs";
+  static final String MANY_WORKERS = "jobs-256";
+  static final String JOB_DELAY = "job-delay";
+  static final String FIRST_WRITE = "first-write";
+  static final String FIRST_MINUTE_JOBS = "first-minute-jobs";
+  static final String CLIENT_FULL_SPEED = "ottla-client";
+  static final String CLIENT_LOW_RATE = "ottla-client-100";
 
   /** The scenarios that need new servers. Only {@link #FIRST_WRITE} may precede the others. */
   private static final Set<String> ON_NEW_SERVERS =
@@ -63,20 +66,34 @@ final class Scenarios implements Iterable<String> {
     scenarios.put("rate-20000", new ProducerScenario(ProducerLoad.atRate(20_000), 3));
     scenarios.put(
         "transactions", new ProducerScenario(fullSpeed.load().with(Client.KAFKA_TRANSACTIONAL), 3));
-    scenarios.put("ottla-client", new ProducerScenario(fullSpeed.load().with(Client.OTTLA), 3));
+    scenarios.put(CLIENT_FULL_SPEED, new ProducerScenario(fullSpeed.load().with(Client.OTTLA), 3));
+    scenarios.put(
+        CLIENT_LOW_RATE, new ProducerScenario(ProducerLoad.atRate(100).with(Client.OTTLA), 3));
     scenarios.put("end-to-end", new EndToEndScenario());
     scenarios.put("consume", new ConsumeScenario());
     scenarios.put("share", new ShareGroupScenario());
     addJobScenarios();
     scenarios.put(FIRST_WRITE, new FirstWriteScenario());
+    sets.put(
+        "queues",
+        List.of(
+            FIRST_WRITE,
+            FIRST_MINUTE_JOBS,
+            JOBS,
+            MANY_WORKERS,
+            JOB_DELAY,
+            FULL_SPEED,
+            LOW_RATE,
+            CLIENT_FULL_SPEED,
+            CLIENT_LOW_RATE));
   }
 
   private void addJobScenarios() {
     scenarios.put(FIRST_MINUTE_JOBS, new JobScenario(16, Kind.FIRST_MINUTE));
     scenarios.put(JOBS, new JobScenario(16, Kind.WARM));
-    scenarios.put("jobs-256", new JobScenario(256, Kind.WARM));
-    scenarios.put("job-delay", new JobDelayScenario());
-    sets.put("jobs", List.of(FIRST_MINUTE_JOBS, JOBS, "jobs-256", "job-delay"));
+    scenarios.put(MANY_WORKERS, new JobScenario(256, Kind.WARM));
+    scenarios.put(JOB_DELAY, new JobDelayScenario());
+    sets.put("jobs", List.of(FIRST_MINUTE_JOBS, JOBS, MANY_WORKERS, JOB_DELAY));
     scenarios.put("ottla-worker-16", new JobScenario(16, Kind.LIBRARY));
     scenarios.put("ottla-worker-256", new JobScenario(256, Kind.LIBRARY));
   }

@@ -16,7 +16,14 @@ import org.junit.jupiter.api.io.TempDir;
 
 class ReportTest {
   private static final String PAGE =
-      "before\n" + PerformancePage.START + "stale\n" + PerformancePage.END + "after\n";
+      "before\n"
+          + PerformancePage.start("queues")
+          + "old jobs\n"
+          + PerformancePage.END
+          + PerformancePage.start("standard")
+          + "stale\n"
+          + PerformancePage.END
+          + "after\n";
 
   @TempDir private Path docs;
   private Path file;
@@ -30,11 +37,15 @@ class ReportTest {
     Results.create(file, "A run.");
   }
 
-  /** Saves one round of all standard scenarios, with the same value for every metric. */
   private void saveRound(Entrant entrant, double value) throws IOException {
+    saveRound("standard", entrant, value);
+  }
+
+  /** Saves one round of a set of scenarios, with the same value for every metric. */
+  private void saveRound(String set, Entrant entrant, double value) throws IOException {
     Map<Metric, Double> metrics =
         Stream.of(Metric.values()).collect(Collectors.toMap(metric -> metric, _ -> value));
-    for (var scenario : new Scenarios().select(List.of("standard"), List.of(entrant)).entrySet()) {
+    for (var scenario : new Scenarios().select(List.of(set), List.of(entrant)).entrySet()) {
       if (scenario.getValue().appliesTo(entrant)) {
         Results.append(file, scenario.getKey(), entrant, metrics);
       }
@@ -57,7 +68,7 @@ class ReportTest {
         .contains(
             "produce-200 records/s 5.00 × kafka-fsync target 4.00: met",
             "produce-200 records/s 0.25 × kafka target 1.20: missed",
-            "rate-100 CPU, % of a core 5.00 × kafka-fsync target 0.90: missed",
+            "rate-100 CPU, % of a core 5.00 × kafka-fsync target 0.80: missed",
             "idle CPU, % of a core 0.25 × kafka target 0.50: met",
             "http records/s 0.50 × ottla-single target 0.75: missed");
   }
@@ -79,6 +90,21 @@ class ReportTest {
     assertThat(Files.readString(docs.resolve("performance.svg")))
         .containsSubsequence(
             ">Ottla<", "width=\"58\"", ">1,000<", ">Kafka<", "width=\"230\"", ">4,000<");
+  }
+
+  @Test
+  void runWithOtherSystemsReplacesOnlyTheTableOfQueues() throws IOException {
+    saveRound("queues", Entrant.OTTLA, 1_000);
+    saveRound("queues", Entrant.RABBITMQ, 2_000);
+    saveRound("queues", Entrant.POSTGRES, 500);
+    saveRound("queues", Entrant.NATS, 300);
+
+    PerformancePage.update(docs, file);
+
+    assertThat(Files.readString(page))
+        .doesNotContain("old jobs")
+        .contains("stale", "| Jobs, 16 workers | records/s | 1,000 | **2,000** | 500 | 300 |");
+    assertThat(docs.resolve("internals/queue-race-results.tsv")).hasSameTextualContentAs(file);
   }
 
   @Test
