@@ -15,8 +15,8 @@ import java.util.regex.Pattern;
  * <p>Expiry shows only that the owner may have stopped. The lease protects the owner's segments
  * until it is deleted, by the deletion of that cluster or by an operator who retires it.
  *
- * @param owner identifies the cluster. A restore changes it, and so does a copy of a single
- *     server's files
+ * @param owner identifies the cluster. A restore changes it, and so does a start in another
+ *     location
  * @param generation the owner's offloaded segments have at most this generation
  * @param expiresAtMs by the owner's wall clock, in epoch milliseconds
  * @param writer the {@link BackupManifest#writer} of the owner's next manifest. Empty if the owner

@@ -94,7 +94,7 @@ final class BackupCoordinator {
     this.settings = settings;
     this.term = term;
     this.executor = executor;
-    this.lease = new LeaseHolder(host, settings);
+    this.lease = new LeaseHolder(host, settings, term);
     this.period = Collections.min(List.of(MAX_PERIOD, settings.backupRetention()));
     this.announcementInterval = Collections.min(List.of(SLOW_ROUND, settings.backupInterval()));
     this.status = inherited;

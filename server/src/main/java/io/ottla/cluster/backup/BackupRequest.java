@@ -12,6 +12,7 @@ import io.ottla.cluster.backup.BackupException.Failure;
 import io.ottla.state.metadata.BackupDamage;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -190,6 +191,18 @@ sealed interface BackupRequest<R extends Record> extends PeerQueries.NodeQuery<R
     public Outcome<BackupManifest> execute(BackupParticipant participant)
         throws InterruptedException {
       return participant.backUpNow(this);
+    }
+  }
+
+  /** See {@link BackupHost#brokerLocations}. */
+  record Locations(Map<Integer, UUID> byBroker) {}
+
+  /** Asks where a node's brokers run. */
+  @JsonTypeName("backup_locations")
+  record QueryLocations(UUID cluster) implements BackupRequest<Locations> {
+    @Override
+    public Locations execute(BackupParticipant participant) {
+      return participant.locations();
     }
   }
 

@@ -26,6 +26,7 @@ final class LeaseHolder {
   private static final int RENEWALS_PER_LEASE = 3;
 
   private final BackupHost host;
+  private final Ownership ownership;
   private final OwnerLeases leases;
   private final long durationMs;
 
@@ -36,8 +37,9 @@ final class LeaseHolder {
 
   private long renewedAtMs;
 
-  LeaseHolder(BackupHost host, BucketSettings settings) {
+  LeaseHolder(BackupHost host, BucketSettings settings, long term) {
     this.host = host;
+    this.ownership = new Ownership(host, term);
     this.leases = new OwnerLeases(ClusterArchive.of(settings.bucket(), host.identity()));
     // A renewal is part of a round, so rounds that are further apart need a longer lease.
     this.durationMs =
@@ -51,10 +53,15 @@ final class LeaseHolder {
   }
 
   /**
-   * Renews the lease if that is due. Ends the writer instead if the backup is no longer its own.
+   * Renews the lease and the brokers' locations if that is due. Ends the writer instead if the
+   * backup is no longer its own.
    */
   void renewIfDue(ManifestWriter writer) throws IOException {
-    if (isDue(Optional.of(writer.id()))) {
+    boolean isDue = isDue(Optional.of(writer.id()));
+    if (isDue || ownership.lacksLocations()) {
+      ownership.refresh();
+    }
+    if (isDue) {
       writer.requireNoOtherWriter();
       replace(writer.newestNumber(), Optional.of(writer.id()), durationMs);
     }
@@ -70,7 +77,7 @@ final class LeaseHolder {
 
   /**
    * Shows that a fenced cluster still runs, unless the bucket is not the one with its backup. That
-   * is * its only protection from a clone with the same owner id. Never fails.
+   * is its only protection from a clone with the same owner id. Never fails.
    */
   void renewWhileFenced() {
     long knownManifest = host.view().backupWriters().knownManifest();
@@ -130,13 +137,9 @@ final class LeaseHolder {
     }
   }
 
-  /**
-   * Includes the lease of a restore, which has the cluster's id because no directory existed yet.
-   */
   private List<OwnerLease> listOwn(boolean isFenced) throws IOException {
-    List<UUID> ids = List.of(host.ownerId(), host.identity().clusterId());
     return leases.list().stream()
-        .filter(lease -> ids.contains(lease.owner()) && lease.isFenced() == isFenced)
+        .filter(lease -> lease.owner().equals(host.ownerId()) && lease.isFenced() == isFenced)
         .toList();
   }
 }

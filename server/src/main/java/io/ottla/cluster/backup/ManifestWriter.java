@@ -117,6 +117,7 @@ final class ManifestWriter {
     }
     ManifestWriter writer =
         read(host, ClusterArchive.of(bucket, host.identity()), OptionalLong.of(term));
+    new Ownership(host, term).establish(); // A fenced cluster has a lease too.
     Optional<String> objection = writer.findObjection(known);
     if (objection.isPresent() && !takesOver) {
       requireLeadership(host, term); // A deposed coordinator does not know its successor either.
@@ -186,10 +187,11 @@ final class ManifestWriter {
     }
     ids.add(id);
     // A take-over has no effect on later writers until it has a manifest.
-    setWriters(new BackupWriters(ids, isForeign ? known.knownManifest() : newestNumber));
+    setWriters(ids, isForeign ? known.knownManifest() : newestNumber);
   }
 
-  private void setWriters(BackupWriters writers) throws IOException {
+  private void setWriters(List<UUID> ids, long knownManifest) throws IOException {
+    BackupWriters writers = host.view().backupWriters().with(ids, knownManifest);
     if (!host.setWriters(term.orElseThrow(), writers)) {
       throw BackupException.noLeader(0);
     }
@@ -210,7 +212,7 @@ final class ManifestWriter {
   void renounce() throws IOException {
     hasEnded = true;
     if (term.isPresent()) {
-      setWriters(new BackupWriters(List.of(), newestNumber));
+      setWriters(List.of(), newestNumber);
     }
   }
 
@@ -343,7 +345,7 @@ final class ManifestWriter {
     }
     if (term.isPresent() && hasNewDataSnapshot(manifest)) {
       // Segments may now be offloaded to objects that an earlier copy of the bucket lacks.
-      setWriters(BackupWriters.of(id, manifest.number()));
+      setWriters(List.of(id), manifest.number());
     }
     newestNumber = manifest.number();
     newest = inDoubt;

@@ -25,6 +25,7 @@ record ClusterContext(
     SegmentCache segmentCache,
     DiskReserve reserve,
     ServerAddress address,
+    MachineIdentity machine,
     IdleTracker idleTracker,
     IdleTracker controlPlaneTracker,
     boolean isMultiNode,

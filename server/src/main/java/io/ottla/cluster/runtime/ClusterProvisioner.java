@@ -8,10 +8,12 @@ import io.ottla.cluster.directory.identity.ClusterFiles.ReadResult;
 import io.ottla.cluster.directory.identity.DeploymentFiles;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.directory.layout.LogDirectories;
+import io.ottla.cluster.listener.AdvertisedAddress;
 import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.maintenance.Reconciler;
 import io.ottla.cluster.maintenance.ScrubThrottler;
 import io.ottla.cluster.membership.NodeAddress;
+import io.ottla.cluster.membership.Nodes;
 import io.ottla.cluster.restore.RestoreStaging;
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.disk.Disk;
@@ -32,6 +34,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -161,6 +164,14 @@ final class ClusterProvisioner {
         new BrokerDirectories(storage, file, ClusterLayout.groups(file.identity())), clusterClock);
   }
 
+  /** Returns the hosts under which Kafka clients and other nodes reach this server. */
+  private List<String> addresses() {
+    return Stream.concat(
+            config.address().kafka().advertised().stream().map(AdvertisedAddress::host),
+            mode.nodes().map(Nodes::peerHost).stream())
+        .toList();
+  }
+
   /** Creates the runtime of a cluster, without starting its brokers. */
   Cluster build(ClusterIdentity identity, ClusterStorage clusterStorage) {
     return Cluster.open(
@@ -173,6 +184,7 @@ final class ClusterProvisioner {
             segmentCache,
             config.reserve(),
             config.address(),
+            MachineIdentity.read(Path.of("/"), System.getenv(), addresses()),
             idleTracker.newChild(),
             controlPlaneTracker,
             mode.nodes().isPresent(),

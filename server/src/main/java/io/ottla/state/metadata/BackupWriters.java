@@ -1,7 +1,10 @@
 package io.ottla.state.metadata;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import com.google.common.collect.ImmutableSortedMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 
 /**
@@ -11,18 +14,43 @@ import java.util.UUID;
  * @param ids the writer of the newest manifest that the cluster has read, then those registered
  *     since
  * @param knownManifest the bucket has a manifest with at least this number; 0 if none is known
+ * @param owner empty until the cluster has first read its bucket
  */
 public record BackupWriters(
-    @JsonProperty("ids") List<UUID> ids, @JsonProperty("known_manifest") long knownManifest) {
+    @JsonProperty("ids") List<UUID> ids,
+    @JsonProperty("known_manifest") long knownManifest,
+    @JsonProperty("owner") Optional<Owner> owner) {
   /** The state of a cluster that has never had a bucket. */
-  public static final BackupWriters NONE = new BackupWriters(List.of(), 0);
+  public static final BackupWriters NONE = new BackupWriters(List.of(), 0, Optional.empty());
+
+  /**
+   * The id in the cluster's leases, and where the cluster has used it. Immutable.
+   *
+   * @param locations by broker id, a hash of where that broker was last seen to run. Empty after a
+   *     restore
+   */
+  public record Owner(
+      @JsonProperty("id") UUID id, @JsonProperty("locations") Map<Integer, UUID> locations) {
+    public Owner {
+      locations = ImmutableSortedMap.copyOf(locations);
+    }
+  }
 
   public BackupWriters {
     ids = List.copyOf(ids);
   }
 
-  /** Returns the state of a cluster that knows only one writer. */
-  public static BackupWriters of(UUID writer, long knownManifest) {
-    return new BackupWriters(List.of(writer), knownManifest);
+  /** Returns the state of a cluster that a restore has created, which knows only one writer. */
+  public static BackupWriters ofRestore(UUID writer, long knownManifest, UUID ownerId) {
+    return new BackupWriters(
+        List.of(writer), knownManifest, Optional.of(new Owner(ownerId, Map.of())));
+  }
+
+  public BackupWriters with(List<UUID> newIds, long newKnownManifest) {
+    return new BackupWriters(newIds, newKnownManifest, owner);
+  }
+
+  public BackupWriters with(Owner newOwner) {
+    return new BackupWriters(ids, knownManifest, Optional.of(newOwner));
   }
 }

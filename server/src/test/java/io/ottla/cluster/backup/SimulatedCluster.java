@@ -34,11 +34,13 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
@@ -72,6 +74,12 @@ final class SimulatedCluster {
 
   /** Called before and after each request to another node. */
   volatile Consumer<Object> onRequest = _ -> {};
+
+  /** Where each node runs, by its id. */
+  final Map<Integer, UUID> locations = new ConcurrentHashMap<>();
+
+  /** The nodes that get no response from the others. */
+  final Set<Integer> silencedNodes = ConcurrentHashMap.newKeySet();
 
   private final List<Participants> nodes = new ArrayList<>();
   private final BucketSettings settings;
@@ -107,6 +115,7 @@ final class SimulatedCluster {
                 Optional.empty())));
     for (ObjectStore store : stores) {
       Host host = new Host(nodes.size() + 1);
+      locations.put(host.id, UUID.randomUUID());
       nodes.add(
           new Participants(
               host,
@@ -136,9 +145,10 @@ final class SimulatedCluster {
     return view;
   }
 
-  /** Returns a cluster that starts from a copy of this one's data. */
-  SimulatedCluster copy(ObjectStore store) {
-    SimulatedCluster copy = new SimulatedCluster(nowMs, store);
+  /** Returns a cluster that starts from a copy of this one's data, in the same locations. */
+  SimulatedCluster copy(ObjectStore... stores) {
+    SimulatedCluster copy = new SimulatedCluster(nowMs, stores);
+    copy.locations.putAll(locations);
     copy.view = view;
     copy.history.addAll(history);
     for (int group = 0; group < journals.size(); group++) {
@@ -198,6 +208,11 @@ final class SimulatedCluster {
     advance(Duration.ofMinutes(1));
     monitor.runOnce();
     return view.backupDamage();
+  }
+
+  /** Returns an unstarted archiver that can call the other nodes, but which they never call. */
+  ClusterArchiver newUnreachableArchiver(int node) {
+    return new ClusterArchiver(nodes.get(node - 1).host(), Optional.of(settings));
   }
 
   BackupParticipant participant(int node) {
@@ -351,6 +366,11 @@ final class SimulatedCluster {
     }
 
     @Override
+    public Map<Integer, UUID> brokerLocations() {
+      return Map.of(id, Objects.requireNonNull(locations.get(id)));
+    }
+
+    @Override
     public ClusterView view() {
       return view;
     }
@@ -423,6 +443,9 @@ final class SimulatedCluster {
     public <R extends Record, Q extends Record & PeerQueries.NodeQuery<R>> ServiceResult<R> call(
         int node, Q query) {
       PeerQueries.NodeQuery<R> request = query;
+      if (silencedNodes.contains(id)) {
+        return ServiceResult.rejected(ErrorCode.NODE_CALL_FAILED, "no response");
+      }
       try {
         onRequest.accept(query);
         R response = ((BackupRequest<R>) request).execute(participant(node));

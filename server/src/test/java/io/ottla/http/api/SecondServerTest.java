@@ -22,6 +22,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
 /** Tests that a second server with the same bucket cannot destroy the first one's events. */
@@ -167,12 +169,13 @@ class SecondServerTest {
     }
   }
 
-  @Test
-  void eventsOfAStoppedServerSurviveAnyCleanUpOnItsClone() throws IOException {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void eventsOfAStoppedServerSurviveAnyCleanUpOnItsClone(boolean isImage) throws IOException {
     try (var production = open("production", store)) {
       createHistory(production.api());
     }
-    copyTree(directory.resolve("production"), directory.resolve("clone"));
+    copyData(directory.resolve("production"), directory.resolve("clone"), isImage);
 
     try (var clone = open("clone", store)) {
       Api api = clone.api();
@@ -190,7 +193,7 @@ class SecondServerTest {
     }
   }
 
-  /** The clone of a whole disk has the lease of its original, which is deleted with the cluster. */
+  /** An unrecognized copy has the lease of its original, which is deleted with the cluster. */
   @Test
   void backupWithOffloadedSegmentsIsDeletedOnlyByForce() throws IOException {
     try (var server = open(directory, store, Duration.ofDays(1))) {
@@ -204,7 +207,20 @@ class SecondServerTest {
     }
   }
 
-  static void copyTree(Path from, Path to) throws IOException {
+  /**
+   * Copies the data directory of a stopped server.
+   *
+   * @param isImage whether the copy gets the inode numbers, as that of a disk does
+   */
+  static void copyData(Path original, Path copy, boolean isImage) throws IOException {
+    if (isImage) {
+      copyTree(Files.move(original, copy), original);
+    } else {
+      copyTree(original, copy);
+    }
+  }
+
+  private static void copyTree(Path from, Path to) throws IOException {
     try (Stream<Path> paths = Files.walk(from)) {
       for (Path path : paths.toList()) {
         Files.copy(path, to.resolve(from.relativize(path)));

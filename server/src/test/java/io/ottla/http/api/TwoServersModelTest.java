@@ -3,6 +3,7 @@ package io.ottla.http.api;
 import static io.ottla.http.api.TieredTopic.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.cluster.backup.ClusterArchiver;
 import io.ottla.cluster.restore.BackupCopier;
 import io.ottla.cluster.restore.RestoreProgress;
 import io.ottla.storage.bucket.MemoryStore;
@@ -13,10 +14,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -33,11 +36,14 @@ class TwoServersModelTest {
   private static final int STEPS = 60;
   private static final Duration RETENTION = Duration.ofMillis(300);
 
+  @TempDir private Path parent;
+
   private enum Command {
     STOP_OR_START_FIRST,
     BACK_UP_FIRST,
     RESTART_SECOND,
     CLONE_FIRST,
+    START_IMAGE_OF_FIRST,
     INITIALIZE_BUCKET,
     CREATE_CLUSTER,
     RESTORE,
@@ -56,22 +62,42 @@ class TwoServersModelTest {
   }
 
   @Test
-  void noCommandWithoutForceMakesAnEventOfTheFirstServerUnreadable(@TempDir Path parent) {
+  void noCommandWithoutForceMakesAnEventOfTheFirstServerUnreadable() {
     Seeds.tryEach(
         4,
         seed -> {
           Random random = new Random(seed);
-          try (var servers = new Servers(Files.createTempDirectory(parent, "seed"))) {
-            servers.start();
-            List<Command> history = new ArrayList<>();
-            for (int step = 0; step < STEPS; step++) {
-              history.add(choose(random));
-              servers.run(history.getLast());
-              assertThat(servers.store.list("")).as("%s", history).containsAll(servers.offloaded);
-            }
-            servers.startFirst();
-          }
+          check(Stream.generate(() -> choose(random)).limit(STEPS).toList());
         });
+  }
+
+  @Test
+  void noCommandOnAnImageMakesAnEventOfTheStoppedFirstServerUnreadable() {
+    Seeds.tryEach(
+        1,
+        seed -> {
+          List<Command> history =
+              new ArrayList<>(
+                  List.of(Command.BACK_UP, Command.RESTART_SECOND, Command.DELETE_EVENTS));
+          Collections.shuffle(history, new Random(seed));
+          history.addFirst(Command.START_IMAGE_OF_FIRST);
+          history.addAll(
+              List.of(Command.DELETE_TOPIC, Command.DELETE_CLUSTER, Command.DELETE_BACKUPS));
+          check(history);
+        });
+  }
+
+  private void check(List<Command> history) throws IOException {
+    try (var servers = new Servers(Files.createTempDirectory(parent, "seed"))) {
+      servers.start();
+      for (int step = 0; step < history.size(); step++) {
+        servers.run(history.get(step));
+        assertThat(servers.store.list(""))
+            .as("%s", history.subList(0, step + 1))
+            .containsAll(servers.offloaded);
+      }
+      servers.startFirst();
+    }
   }
 
   /** Favors restores, because the other commands can do harm only after one. */
@@ -127,7 +153,8 @@ class TwoServersModelTest {
           second.close();
           startSecond();
         }
-        case CLONE_FIRST -> cloneFirst();
+        case CLONE_FIRST -> cloneFirst(false);
+        case START_IMAGE_OF_FIRST -> cloneFirst(true);
         case INITIALIZE_BUCKET -> api.post("/backup/init", "{}");
         case CREATE_CLUSTER -> api.post("/cluster", "{\"name\":\"c\",\"num_brokers\":1}");
         case RESTORE -> api.post(restore, "{}");
@@ -154,13 +181,13 @@ class TwoServersModelTest {
     }
 
     /** Replaces the second server with a copy of the first one, which then stays stopped. */
-    private void cloneFirst() throws IOException {
+    private void cloneFirst(boolean isImage) throws IOException {
       if (first != null) {
         stopOrStartFirst();
       }
       second.close();
       secondName = "clone-" + UUID.randomUUID();
-      SecondServerTest.copyTree(directory.resolve("first"), directory.resolve(secondName));
+      SecondServerTest.copyData(directory.resolve("first"), directory.resolve(secondName), isImage);
       startSecond();
     }
 
@@ -217,11 +244,12 @@ class TwoServersModelTest {
         first = open("first");
       }
       SecondServerTest.assertHistoryIsReadable(first.api());
-      String id = first.deployment().onlineClusters().getFirst().backup().ownerId().toString();
+      ClusterArchiver archiver = first.deployment().onlineClusters().getFirst().backup();
       eventually(
           () ->
               assertThat(second.api().get("/backup/" + backup + "/owners").ok(200).get("owners"))
-                  .filteredOn(owner -> owner.get("id").asString().equals(id))
+                  .filteredOn(
+                      owner -> owner.get("id").asString().equals(archiver.ownerId().toString()))
                   .anyMatch(owner -> !owner.get("state").asString().equals("expired")));
     }
 

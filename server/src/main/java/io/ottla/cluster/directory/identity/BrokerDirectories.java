@@ -166,18 +166,15 @@ public final class BrokerDirectories {
   }
 
   /**
-   * Returns the inode number of the cluster's directory, which a copy of its files does not keep.
-   * Empty on a node of several, or if it cannot be read.
+   * Returns the real path and the inode number of the cluster's directory. A copy of its files has
+   * another number, and a second mount of its disk another path. Empty if they cannot be read.
    */
-  public Optional<Long> singleServerInode() {
-    if (storage.isMultiNode()) {
-      return Optional.empty();
-    }
+  public String describeLocation() {
     try {
-      return Optional.of(
-          (Long) Files.getAttribute(current().mainDirectory(dataDirectories), "unix:ino"));
+      Path directory = current().mainDirectory(dataDirectories).toRealPath();
+      return directory + ":" + Files.getAttribute(directory, "unix:ino");
     } catch (IOException | UnsupportedOperationException e) {
-      return Optional.empty();
+      return "";
     }
   }
 

@@ -44,7 +44,6 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Lists, creates and deletes backups, and tracks the progress of these requests and of restores.
@@ -420,7 +419,7 @@ public final class Backups {
 
   private Set<UUID> localIds() {
     return deployment.onlineClusters().stream()
-        .flatMap(cluster -> Stream.of(cluster.identity().clusterId(), cluster.backup().ownerId()))
+        .map(cluster -> cluster.backup().ownerId())
         .collect(Collectors.toSet());
   }
 
