@@ -21,6 +21,7 @@ const STATES = {
   active: ['good', 'Restore points are being written.'],
   failing: ['error', 'The backup is failing, and is being retried.'],
   fenced: ['error', 'The bucket does not match this cluster, so nothing is written.'],
+  unknown: ['warning', 'This node does not know the state of the backup.'],
   drill: ['idle', 'The cluster is a test restore, and is not backed up.'],
   detached: ['warning', 'The cluster runs elsewhere, or was lost.'],
   deleted: ['idle', 'The cluster was deleted.'],

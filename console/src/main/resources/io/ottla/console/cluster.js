@@ -108,6 +108,9 @@ function backupProblem(backup) {
   if (backup.state === 'failing' || backup.state === 'fenced') {
     return `is ${backup.state}`;
   }
+  if (backup.state === 'unknown') {
+    return 'is in an unknown state';
+  }
   if (backup.damaged_objects > 0) {
     return 'has missing or corrupt objects';
   }

@@ -97,7 +97,10 @@ final class BackupCoordinator {
     this.lease = new LeaseHolder(host, settings, term);
     this.period = Collections.min(List.of(MAX_PERIOD, settings.backupRetention()));
     this.announcementInterval = Collections.min(List.of(SLOW_ROUND, settings.backupInterval()));
-    this.status = inherited;
+    this.status =
+        inherited.state() == BackupStatus.State.UNKNOWN
+            ? inherited.with(BackupStatus.State.STARTING, Optional.empty())
+            : inherited;
     this.caughtUpAtMs = host.clock().millis() - inherited.lagMs();
   }
 

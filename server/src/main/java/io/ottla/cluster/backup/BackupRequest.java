@@ -183,6 +183,24 @@ sealed interface BackupRequest<R extends Record> extends PeerQueries.NodeQuery<R
     }
   }
 
+  /**
+   * What a node has heard from the coordinator.
+   *
+   * @param ageMs the time since the announcement arrived, or 0 if there is none
+   * @param isLeaderWithoutBucket whether the node should run the coordinator, but cannot
+   */
+  record LatestAnnouncement(
+      Optional<Announce> announcement, long ageMs, boolean isLeaderWithoutBucket) {}
+
+  /** Asks a node for the announcement that the sender has missed. */
+  @JsonTypeName("backup_latest_announcement")
+  record QueryAnnouncement(UUID cluster) implements BackupRequest<LatestAnnouncement> {
+    @Override
+    public LatestAnnouncement execute(BackupParticipant participant) {
+      return participant.latestAnnouncement();
+    }
+  }
+
   /** Asks the coordinator for a restore point whose cut begins after this request. */
   @JsonTypeName("backup_now")
   record BackUpNow(UUID cluster, UUID task, boolean takesOver)

@@ -31,7 +31,10 @@ public record BackupStatus(
     FAILING,
     /** The backup in the bucket is not this cluster's to continue. An operator must act. */
     @JsonProperty("fenced")
-    FENCED
+    FENCED,
+    /** This node has not heard from a coordinator for a while. The lag is an upper bound. */
+    @JsonProperty("unknown")
+    UNKNOWN
   }
 
   static BackupStatus of(State state) {

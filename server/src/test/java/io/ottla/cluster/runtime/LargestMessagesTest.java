@@ -100,7 +100,7 @@ class LargestMessagesTest {
     add(
         MessageShape.of(ClusterIdentity.MAX_BROKERS + 1),
         "backup_inspect backup_hold backup_release backup_announce backup_upload_snapshot"
-            + " backup_locations");
+            + " backup_locations backup_latest_announcement");
     // Each group's full journal in objects of 4 MiB, few of which span two groups.
     add(MessageShape.of(128L * ClusterIdentity.MAX_BROKERS, 2), "backup_upload_wal backup_now");
     add(MessageShape.of(1), "backup_progress");

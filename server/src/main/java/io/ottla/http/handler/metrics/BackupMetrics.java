@@ -39,11 +39,13 @@ final class BackupMetrics {
     BackupStatus status = archiver.status();
     if (status.state() != BackupStatus.State.DISABLED) {
       scrape.add(Metric.BACKUP_LAG, status.lagMs() / 1e3, cluster);
-      scrape.add(
-          Metric.BACKUP_FAILING,
-          status.state() == BackupStatus.State.FAILING || status.hasMaintenanceError(),
-          cluster);
-      scrape.add(Metric.BACKUP_FENCED, status.state() == BackupStatus.State.FENCED, cluster);
+      if (status.state() != BackupStatus.State.UNKNOWN) {
+        scrape.add(
+            Metric.BACKUP_FAILING,
+            status.state() == BackupStatus.State.FAILING || status.hasMaintenanceError(),
+            cluster);
+        scrape.add(Metric.BACKUP_FENCED, status.state() == BackupStatus.State.FENCED, cluster);
+      }
       scrape.add(Metric.BACKUP_DAMAGED_OBJECTS, archiver.damage().count(), cluster);
       scrape.add(Metric.BACKUP_SCRUB_AGE, archiver.scrubAge().toSeconds(), cluster);
     }

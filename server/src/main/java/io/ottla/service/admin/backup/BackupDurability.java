@@ -18,6 +18,7 @@ public record BackupDurability(BackupStatus status, BackupDamage damage, long no
     return switch (status.state()) {
       case DISABLED -> "";
       case FENCED -> "; its backup is fenced and receives no changes";
+      case UNKNOWN -> "; this node does not know the state of its backup";
       case FAILING -> "; its backup is failing" + (hasRestorePoint ? ", and the " + age : "");
       case STARTING -> "; its backup is starting" + (hasRestorePoint ? ", and the " + age : "");
       case ACTIVE ->

@@ -35,7 +35,7 @@ import java.util.stream.Collectors;
  * @param error why the bucket could not be read, in which case the list is incomplete
  */
 public record BackupListing(String bucket, List<Entry> clusters, Optional<String> error) {
-  /** The state of a backup. The first five apply to the clusters of this deployment. */
+  /** The state of a backup. The first six apply to the clusters of this deployment. */
   public enum State {
     /** The cluster is connecting to the bucket, or uploading its first restore point. */
     STARTING,
@@ -45,6 +45,8 @@ public record BackupListing(String bucket, List<Entry> clusters, Optional<String
     FAILING,
     /** The bucket does not match the cluster's history, so nothing is written. */
     FENCED,
+    /** This node has not heard from the one that writes the backup. */
+    UNKNOWN,
     /** The cluster was restored as a drill, and never writes. */
     DRILL,
     /** The cluster is not in this deployment. It may be running elsewhere, or have been lost. */
@@ -221,6 +223,7 @@ public record BackupListing(String bucket, List<Entry> clusters, Optional<String
           case ACTIVE -> isGone || !damage.isRestorable() ? State.DAMAGED : State.ACTIVE;
           case FAILING -> State.FAILING;
           case FENCED -> State.FENCED;
+          case UNKNOWN -> State.UNKNOWN;
         };
     Optional<String> error =
         status

@@ -5552,11 +5552,12 @@ components:
               id: {type: string, format: uuid}
               state:
                 description: |
-                  The first five states apply to the clusters of this deployment. A `detached` cluster runs elsewhere or was lost,
+                  The first six states apply to the clusters of this deployment. A `detached` cluster runs elsewhere or was lost,
                   a `standalone` backup is a one-off backup or a copy, and an `incomplete` one has no restore point.
+                  The state is `unknown` while this node cannot reach a leader of the metadata group.
                   An `unsupported` one has the format of an older or newer build. The newest restore point of a `damaged` one lacks objects.
                 type: string
-                enum: [starting, active, failing, fenced, drill, detached, deleted, standalone, incomplete, damaged, unsupported]
+                enum: [starting, active, failing, fenced, unknown, drill, detached, deleted, standalone, incomplete, damaged, unsupported]
               oldest_restore_point: {type: [string, 'null'], format: date-time}
               newest_restore_point: {type: [string, 'null'], format: date-time}
               lag_ms: {type: [integer, 'null'], format: int64, description: The age of the oldest change that no restore point has}
@@ -5770,7 +5771,7 @@ components:
           type: object
           required: [state, newest_restore_point, lag_ms, damaged_objects, checked_at, has_error]
           properties:
-            state: {type: string, enum: [starting, active, failing, fenced]}
+            state: {type: string, enum: [starting, active, failing, fenced, unknown]}
             newest_restore_point: {type: [string, 'null'], format: date-time}
             lag_ms: {type: integer, format: int64, description: The age of the oldest change that no restore point has}
             damaged_objects: {type: integer, description: The number of objects that were found missing or corrupt}
