@@ -36,6 +36,14 @@ class BackupCommandsTest {
   }
 
   @Test
+  void initPrintsTheWarning() {
+    shell.server.stub("POST /backup/init", 200, "{\"warning\":\"it is on the same device\"}");
+
+    assertThat(shell.run("backup", "init", "--force").err()).contains("it is on the same device");
+    assertThat(shell.server.received().getFirst().body()).isEqualTo("{\"force\":true}");
+  }
+
+  @Test
   void damageAndAcceptedLossAreListed() {
     String range = "\"topic\":\"t\",\"partition\":0,\"first_offset\":10,\"last_offset\":19";
     shell.server.stub(

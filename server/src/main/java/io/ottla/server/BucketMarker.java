@@ -4,8 +4,8 @@ import io.ottla.platform.disk.Disk;
 import io.ottla.server.config.Configuration;
 import io.ottla.server.config.Settings;
 import io.ottla.storage.bucket.BucketUrl;
+import io.ottla.storage.bucket.BucketVolume;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -20,7 +20,7 @@ record BucketMarker(Disk disk, Configuration configuration) {
 
   /**
    * Durably creates the markers if a bucket is configured, and deletes them if it is {@code off}.
-   * Warns of a bucket that would be lost together with a data directory.
+   * Warns of a bucket that may lack its volume.
    *
    * @throws IOException if the setting is absent and a directory has a marker
    */
@@ -30,7 +30,7 @@ record BucketMarker(Disk disk, Configuration configuration) {
       file.create();
       if (configuration.bucket().get() instanceof BucketUrl.Directory(Path bucket)) {
         // An unresponsive network mount must not delay the start.
-        Thread.ofPlatform().daemon().name("bucket-device").start(() -> warnOfSharedDevice(bucket));
+        Thread.ofPlatform().daemon().name("bucket-device").start(() -> warnOfVolume(bucket));
       }
       return;
     }
@@ -46,22 +46,11 @@ record BucketMarker(Disk disk, Configuration configuration) {
     }
   }
 
-  private void warnOfSharedDevice(Path bucket) {
+  private void warnOfVolume(Path bucket) {
     try {
-      Path existing = bucket.toAbsolutePath();
-      while (!Files.exists(existing) && existing.getParent() != null) {
-        existing = existing.getParent();
-      }
-      for (Path directory : configuration.get(Settings.DATA_DIR)) {
-        if (Files.getAttribute(directory, "unix:dev")
-            .equals(Files.getAttribute(existing, "unix:dev"))) {
-          LOG.warn(
-              "the bucket is on the same device as the data, so one failure can destroy both. Mount"
-                  + " its volume, or use another disk: bucket={} dataDir={}",
-              bucket,
-              directory);
-        }
-      }
+      new BucketVolume(bucket)
+          .findWarning(configuration.get(Settings.DATA_DIR))
+          .ifPresent(warning -> LOG.warn("{}", warning));
     } catch (IOException e) {
       LOG.debug("cannot determine the device of the bucket: bucket={}", bucket, e);
     }

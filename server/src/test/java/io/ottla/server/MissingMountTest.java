@@ -3,6 +3,7 @@ package io.ottla.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.testkit.Api;
+import io.ottla.testkit.BucketDirectories;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -28,8 +29,8 @@ class MissingMountTest {
       assertThat(server.api().get("/backup").expect(200).toString()).contains(ADVICE);
       assertThat(bucket).isEmptyDirectory();
 
-      server.post("/backup/init", "{}").expect(204);
-      server.post("/backup/init", "{}").expect(204);
+      assertThat(server.post("/backup/init", "{}").expect(200).toString()).contains("same device");
+      server.post("/backup/init", "{}").expect(200);
       server.post("/cluster", "{'name':'c','num_brokers':1}").expect(201);
       server.post("/cluster/c/backup", "{}").expect(200);
 
@@ -42,6 +43,31 @@ class MissingMountTest {
 
       Files.move(volume, bucket);
       server.post("/cluster/c/backup", "{}").expect(200);
+    }
+  }
+
+  @Test
+  void directoryWithoutTheBackupOfAClusterIsInitializedOnlyByForce(
+      @TempDir Path data, @TempDir Path parent) throws Exception {
+    Path bucket = parent.resolve("bucket");
+    BucketDirectories.initialize(bucket);
+    try (var server = InProcessServer.start(data, "--bucket=" + bucket)) {
+      server.post("/cluster", "{'name':'c','num_brokers':1}").expect(201);
+      server.post("/cluster/c/backup", "{}").expect(200);
+      Files.delete(bucket.resolve(".ottla-bucket"));
+      server.post("/backup/init", "{}").expect(200);
+      server.post("/cluster/c/backup", "{}").expect(200);
+    }
+    Files.move(bucket, parent.resolve("volume"));
+    Files.createDirectory(bucket);
+
+    try (var server = InProcessServer.start(data, "--bucket=" + bucket)) {
+      assertThat(server.post("/backup/init", "{}").expect(503).toString())
+          .contains("mount", "--force");
+      assertThat(bucket).isEmptyDirectory();
+
+      server.post("/backup/init", "{'force':true}").expect(200);
+      server.post("/cluster/c/backup", "{'take_over':true}").expect(200);
     }
   }
 }

@@ -64,9 +64,17 @@ public final class BackupCommands {
       name = "init",
       description = "Makes the server's configured directory a bucket. Mount its volume first.")
   static final class Init extends AdminCommand {
+    @Option(
+        names = "--force",
+        description = "Proceed although the volume seems to be missing, and begin a new backup.")
+    private boolean force;
+
     @Override
     protected void run(OttlaAdmin admin) {
-      admin.backups().initialize();
+      String warning = admin.backups().initialize(force);
+      if (warning != null) {
+        console().printMessage("warning: " + warning);
+      }
       report("the bucket is ready");
     }
   }

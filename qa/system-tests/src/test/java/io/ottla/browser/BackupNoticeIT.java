@@ -20,7 +20,7 @@ class BackupNoticeIT {
   @Test
   void warnsWhileTheBucketIsUnavailable() throws IOException, InterruptedException {
     console.page().navigate("about:blank"); // The overview's polls fail while a cluster starts.
-    console.post("/backup/init", "{}", 204);
+    console.post("/backup/init", "{}", 200);
     console.post("/cluster", "{'name':'c1'}", 201);
     console.post("/cluster/c1/backup", "{}", 200);
     console.open("cluster/c1");

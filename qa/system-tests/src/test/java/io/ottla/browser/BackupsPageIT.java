@@ -32,7 +32,7 @@ class BackupsPageIT {
   @BeforeAll
   static void createCluster() throws IOException, InterruptedException {
     console.page().navigate("about:blank"); // The overview's polls fail while a cluster starts.
-    console.post("/backup/init", "{}", 204);
+    console.post("/backup/init", "{}", 200);
     console.post("/cluster", "{'name':'c1','num_brokers':1}", 201);
   }
 

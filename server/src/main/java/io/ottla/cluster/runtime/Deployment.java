@@ -188,6 +188,11 @@ public final class Deployment implements TopicResolver, AutoCloseable {
     return config.settings();
   }
 
+  /** Returns the absolute paths of this node's data directories. */
+  public List<Path> dataDirectories() {
+    return config.dataDirectories();
+  }
+
   /**
    * Creates a cluster, and blocks until topics can be created in it. It takes the place of a
    * provisional cluster; see {@link DefaultCluster}.

@@ -9,6 +9,7 @@ import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.LongAdder;
@@ -91,6 +92,13 @@ public final class Bucket implements ObjectStore {
     return url instanceof BucketUrl.Directory(Path path)
         ? new Bucket(DirectoryStore.requiringMarker(path))
         : open(url);
+  }
+
+  /** Returns empty unless the bucket is a directory. */
+  public Optional<BucketVolume> volume() {
+    return store instanceof DirectoryStore directory
+        ? Optional.of(directory.volume())
+        : Optional.empty();
   }
 
   /** Makes a directory a bucket, and probes the store. Idempotent, and changes no object. */

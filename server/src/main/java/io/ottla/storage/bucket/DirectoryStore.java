@@ -90,6 +90,10 @@ public final class DirectoryStore implements ObjectStore {
     return new DirectoryStore(root, true);
   }
 
+  BucketVolume volume() {
+    return new BucketVolume(root);
+  }
+
   /** Durably marks the directory as a bucket, and creates it if necessary. Idempotent. */
   void createMarker() throws IOException {
     callWithoutMarker(

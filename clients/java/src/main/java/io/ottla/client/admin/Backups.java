@@ -27,9 +27,13 @@ public final class Backups {
   /**
    * Makes the server's configured directory a bucket, and checks that the server can use it. An
    * {@code s3://} location is only checked. Idempotent.
+   *
+   * @param force whether to proceed although the directory's volume seems to be missing
+   * @return why the directory may still be an empty mount point; null if nothing suggests that
    */
-  public void initialize() {
-    send(Request.post("backup", "init"), ClusterClient.TIMEOUT);
+  public @Nullable String initialize(boolean force) {
+    return send(Request.post("backup", "init").field("force", force), ClusterClient.TIMEOUT)
+        .optionalText("warning");
   }
 
   /**

@@ -155,11 +155,12 @@ public final class BackupRoutes {
                 .toList()));
   }
 
+  record InitializedJson(Optional<String> warning) {}
+
   /** {@code POST /backup/init}: makes the configured location a bucket. */
   private Reply initialize(Request request) throws InvalidJsonException, ProblemException {
-    request.fields(Set.of());
-    orProblem(services.backups().initialize());
-    return Reply.noContent();
+    boolean isForced = request.fields(Set.of("force")).bool("force").orElse(false);
+    return Reply.json(200, new InitializedJson(orProblem(services.backups().initialize(isForced))));
   }
 
   /** {@code DELETE /backup/{name}}: deletes the backup of a cluster that no longer exists. */

@@ -23,6 +23,7 @@ import io.ottla.security.audit.OperationType;
 import io.ottla.storage.bucket.Bucket;
 import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.BucketUrl;
+import io.ottla.storage.bucket.BucketVolume;
 import io.ottla.storage.bucket.ObjectStore;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -44,6 +45,8 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Lists, creates and deletes backups, and tracks the progress of these requests and of restores.
@@ -53,6 +56,8 @@ import java.util.stream.Collectors;
  * deployment restores it.
  */
 public final class Backups {
+  private static final Logger LOG = LoggerFactory.getLogger(Backups.class);
+
   /** Below the timeouts of clients, so that they get the status even if the bucket hangs. */
   private static final Duration LIST_TIMEOUT = Duration.ofSeconds(25);
 
@@ -128,19 +133,49 @@ public final class Backups {
     }
   }
 
-  /** Makes the configured location a bucket, and checks that the server can use it. Idempotent. */
-  public ServiceResult<Done> initialize() {
-    var audit = AuditedOperation.begin(OperationType.BACKUP_INIT, "");
-    return audit.end(requireBucket().then(Backups::initialize));
+  /**
+   * Makes the configured location a bucket, and checks that the server can use it. Idempotent.
+   *
+   * @param isForced whether to proceed even though the volume of a directory seems to be missing
+   * @return a warning, if the directory may still be the wrong place
+   */
+  public ServiceResult<Optional<String>> initialize(boolean isForced) {
+    var audit =
+        AuditedOperation.begin(OperationType.BACKUP_INIT, "")
+            .with("force", Optional.of(true).filter(_ -> isForced));
+    return audit.end(requireBucket().then(bucket -> initialize(bucket, isForced)));
   }
 
-  private static ServiceResult<Done> initialize(Bucket bucket) {
+  private ServiceResult<Optional<String>> initialize(Bucket bucket, boolean isForced) {
+    BucketVolume volume = bucket.volume().orElse(null);
     try {
+      Optional<String> objection =
+          volume == null || isForced
+              ? Optional.empty()
+              : volume.findObjection(writtenBackups(bucket));
+      if (objection.isPresent()) {
+        return ServiceResult.rejected(
+            ErrorCode.BUCKET_UNAVAILABLE,
+            ("directory %s seems to lack its volume, because %s. Mount the volume. To begin a new"
+                    + " backup in this directory instead, add --force")
+                .formatted(bucket.location(), objection.get()));
+      }
       bucket.initialize();
-      return ServiceResult.ok(Done.DONE);
+      Optional<String> warning =
+          volume == null ? Optional.empty() : volume.findWarning(deployment.dataDirectories());
+      warning.ifPresent(text -> LOG.warn("{}", text));
+      return ServiceResult.ok(warning);
     } catch (IOException e) {
       return unavailable(e);
     }
+  }
+
+  /** Returns the directories in which this deployment's clusters have had restore points. */
+  private List<String> writtenBackups(Bucket bucket) {
+    return deployment.onlineClusters().stream()
+        .filter(cluster -> cluster.view().backupWriters().knownManifest() > 0)
+        .map(cluster -> ClusterArchive.of(bucket, cluster.identity()).directory())
+        .toList();
   }
 
   /** Returns the deleted topics that the backups in a listing should still have. Does not block. */

@@ -278,9 +278,28 @@ paths:
       description: |
         A server uses a directory only after this request, so that it never takes an empty mount point for its bucket. An `s3://` location
         does not need it, and is only tested. The request changes no backup, and can be repeated.
+
+        It fails with `bucket_unavailable` if the volume seems to be missing: `/etc/fstab` names a mount that is absent, or the directory
+        lacks the backup of a cluster that has had one.
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                force: {type: boolean, default: false, description: Whether to proceed although the volume seems to be missing}
+            example: {force: false}
       responses:
-        '204':
+        '200':
           description: The server can use the bucket
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [warning]
+                properties:
+                  warning: {type: [string, 'null'], description: Why the directory may still be an empty mount point}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
