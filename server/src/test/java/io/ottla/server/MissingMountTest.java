@@ -70,4 +70,20 @@ class MissingMountTest {
       server.post("/cluster/c/backup", "{'take_over':true}").expect(200);
     }
   }
+
+  @Test
+  void restoreFromElsewhereWaitsForTheVolume(@TempDir Path data, @TempDir Path parent)
+      throws Exception {
+    Path copy = parent.resolve("copy");
+    try (var server = InProcessServer.start(data, "--bucket=off")) {
+      server.post("/cluster", "{'name':'c','num_brokers':1}").expect(201);
+      server.post("/cluster/c/backup?to=" + copy, "{}").expect(200);
+    }
+
+    try (var server =
+        InProcessServer.start(parent.resolve("data"), "--bucket=" + parent.resolve("bucket"))) {
+      assertThat(server.post("/restore?from=" + copy, "{}").expect(503).toString())
+          .contains(ADVICE);
+    }
+  }
 }

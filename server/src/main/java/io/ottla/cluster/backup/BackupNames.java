@@ -41,20 +41,35 @@ public final class BackupNames {
    * if it is a directory that may not be mounted.
    */
   public static Optional<ServiceError> checkUnused(ObjectStore bucket, String name) {
-    try {
-      if (!start(() -> hasBackup(bucket, name::equals, BackupManifest::isLive), TIMEOUT).join()) {
-        return Optional.empty();
-      }
-    } catch (CompletionException e) {
-      LOG.debug("the bucket is unavailable", e);
-      return checkInitialized(e);
-    }
     String detail =
         "bucket %s has a backup of cluster %s: ".formatted(bucket.location(), name)
             + "restore it with 'ottla restore %1$s', delete it with 'ottla backup delete %1$s'"
                 .formatted(name)
             + ", or use another name or bucket";
-    return Optional.of(ServiceError.of(ErrorCode.CLUSTER_EXISTS, detail).inField("name"));
+    return checkNoLiveBackup(
+        bucket, name, ServiceError.of(ErrorCode.CLUSTER_EXISTS, detail).inField("name"));
+  }
+
+  /** Like {@link #checkUnused}, for a restore that would begin or resume a backup. */
+  public static Optional<ServiceError> checkRestorable(ObjectStore bucket, String name) {
+    String detail =
+        ("bucket %s has the backup of a running or lost cluster %s, and this restore would add a"
+                + " second one of that name: set bucket to another location, delete that backup,"
+                + " or use --drill or --into")
+            .formatted(bucket.location(), name);
+    return checkNoLiveBackup(bucket, name, ServiceError.of(ErrorCode.CLUSTER_EXISTS, detail));
+  }
+
+  private static Optional<ServiceError> checkNoLiveBackup(
+      ObjectStore bucket, String name, ServiceError error) {
+    try {
+      boolean exists =
+          start(() -> hasBackup(bucket, name::equals, BackupManifest::isLive), TIMEOUT).join();
+      return exists ? Optional.of(error) : Optional.empty();
+    } catch (CompletionException e) {
+      LOG.debug("the bucket is unavailable", e);
+      return checkInitialized(e);
+    }
   }
 
   /**

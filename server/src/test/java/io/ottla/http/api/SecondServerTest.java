@@ -81,6 +81,28 @@ class SecondServerTest {
   }
 
   @Test
+  void restoreFromElsewhereTakesNoNameThatALiveBackupHas() throws IOException {
+    Path copy = directory.resolve("copy");
+    try (var production = open(directory.resolve("production"), store, Duration.ofDays(1));
+        var staging = open("staging", store)) {
+      createHistory(production.api());
+      production.api().post("/cluster/c/backup?to=" + copy, "{}").ok(200);
+
+      staging.api().post("/restore?from=" + copy, "{}").problem(409, "cluster_exists");
+
+      staging.api().post("/restore?drill=true&from=" + copy, "{}").ok(201);
+      staging.api().delete("/cluster/c").ok(204);
+      assertThat(store.listDirectories("")).hasSize(1);
+      production.api().delete("/cluster/c").ok(204);
+      eventually(() -> assertThat(staging.api().get("/backup").text()).contains("deleted"));
+      String deleted = store.listDirectories("").getFirst();
+      staging.api().post("/restore?from=" + copy, "{}").ok(201);
+      staging.api().post("/cluster/c/backup", "{}").ok(200);
+      production.api().post("/restore?cluster=" + deleted, "{}").problem(409, "cluster_exists");
+    }
+  }
+
+  @Test
   void idleServerIsNotTakenOverWithoutForce() throws IOException {
     try (var production = open(directory.resolve("production"), store, Duration.ofDays(1));
         var staging = open("staging", store)) {

@@ -717,7 +717,7 @@ paths:
         '409':
           description: |
             - `no_bucket`: the server has no `bucket` setting.
-            - `cluster_exists`: the deployment already has this cluster, or a backup in the bucket reserves the name of the cluster for the topics.
+            - `cluster_exists`: the deployment already has this cluster, or a backup in the bucket reserves the name of the cluster to be created.
             - `backup_fenced`: another server wrote the restore point into the backup of the cluster that is to receive the topics.
             - `topic_exists`: the cluster already has one of the topics.
             - `restore_failed`: `detail` gives the cause.
