@@ -36,6 +36,21 @@ class BackupCommandsTest {
   }
 
   @Test
+  void statusSaysWhichBackupsItHasNotChecked() {
+    shell.server.stub(
+        "GET /backup",
+        200,
+        """
+        {"bucket":"/b","clusters":[{"name":"c1","id":"a","state":"detached","damage":null},
+        {"name":"c2","id":"b","state":"active","damage":[]}]}
+        """);
+
+    assertThat(shell.run("backup", "status").out())
+        .contains("c1: not checked for damage", "ottla backup verify")
+        .doesNotContain("c2: not checked");
+  }
+
+  @Test
   void initPrintsTheWarning() {
     shell.server.stub("POST /backup/init", 200, "{\"warning\":\"it is on the same device\"}");
 

@@ -116,6 +116,13 @@ function Backup({ backup, deletedTopics, commands }) {
     backup.error && h(Notice, { tone: 'error' }, `${capitalize(backup.error)}.`),
     backup.newest_restore_point && h(Stats, { stats: stats.filter(Boolean) }),
     backup.damage?.length > 0 && h(Damage, { backup }),
+    backup.damage === null &&
+      h(
+        'p',
+        { class: 'hint' },
+        'This server has not checked the backup for damage. To do that, run ',
+        h('code', null, 'ottla backup verify'),
+      ),
     hasPoints && h(RestorePoints, { backup, deletedTopics }),
     deletedTopics.length > 0 && h(DeletedTopics, { backup, deletedTopics, commands }),
     hasPoints && backup.state !== 'standalone' && h(Owners, { backup }),

@@ -113,12 +113,9 @@ public final class BackupCommands {
       Table table =
           new Table("CLUSTER", "STATE", "OLDEST POINT", "NEWEST POINT", "LAG", "SCRUBBED");
       for (BackupListing.Entry entry : listing.clusters()) {
-        boolean isAmbiguous =
-            listing.clusters().stream().filter(other -> other.name().equals(entry.name())).count()
-                > 1;
         Long lagMs = entry.lagMs();
         table.addRow(
-            isAmbiguous ? entry.name() + "-" + entry.id() : entry.name(),
+            nameOf(entry, listing),
             entry.state(),
             entry.oldestRestorePoint(),
             entry.newestRestorePoint(),
@@ -126,19 +123,7 @@ public final class BackupCommands {
             entry.checkedAt());
       }
       table.print(console());
-      for (BackupListing.Entry entry : listing.clusters()) {
-        for (BackupListing.Damage damage : entry.damage()) {
-          EventRange range = damage.unavailable();
-          console()
-              .printLine(
-                  "%s: %s is %s%s"
-                      .formatted(
-                          entry.name(),
-                          damage.object(),
-                          damage.reason(),
-                          range == null ? "" : ", and has " + describe(range)));
-        }
-      }
+      listing.clusters().forEach(entry -> printDamage(nameOf(entry, listing), entry.damage()));
       if (!listing.deletedTopics().isEmpty()) {
         Table deleted = new Table("CLUSTER", "DELETED TOPIC", "DELETED AT");
         listing
@@ -146,6 +131,31 @@ public final class BackupCommands {
             .forEach(topic -> deleted.addRow(topic.cluster(), topic.name(), topic.deletedAt()));
         console().printLine("");
         deleted.print(console());
+      }
+    }
+
+    private static String nameOf(BackupListing.Entry entry, BackupListing listing) {
+      boolean isAmbiguous =
+          listing.clusters().stream().filter(other -> other.name().equals(entry.name())).count()
+              > 1;
+      return isAmbiguous ? entry.name() + "-" + entry.id() : entry.name();
+    }
+
+    private void printDamage(String name, @Nullable List<BackupListing.Damage> objects) {
+      if (objects == null) {
+        console().printLine(name + ": not checked for damage; 'ottla backup verify' does that");
+        return;
+      }
+      for (BackupListing.Damage damage : objects) {
+        EventRange range = damage.unavailable();
+        console()
+            .printLine(
+                "%s: %s is %s%s"
+                    .formatted(
+                        name,
+                        damage.object(),
+                        damage.reason(),
+                        range == null ? "" : ", and has " + describe(range)));
       }
     }
   }
@@ -203,7 +213,8 @@ public final class BackupCommands {
     private static String describeLoss(OttlaAdmin admin, String name) {
       return admin.backups().status(null).clusters().stream()
               .filter(entry -> entry.name().equals(name))
-              .flatMap(entry -> entry.damage().stream())
+              .flatMap(entry -> Stream.ofNullable(entry.damage()))
+              .flatMap(List::stream)
               .flatMap(damage -> Stream.ofNullable(damage.unavailable()))
               .map(range -> "Known to be unavailable: " + describe(range) + "\n")
               .collect(Collectors.joining())

@@ -103,6 +103,27 @@ class SecondServerTest {
   }
 
   @Test
+  void onlyTheServerThatChecksABackupListsItsDamage() throws IOException {
+    Path copy = directory.resolve("copy");
+    try (var production = open(directory.resolve("production"), store, Duration.ofDays(1));
+        var staging = open("staging", store)) {
+      createHistory(production.api());
+      production.api().post("/cluster/c/backup?to=" + copy, "{}").ok(200);
+
+      assertThat(damageOf(production.api().get("/backup"))).isEqualTo("[]");
+      assertThat(damageOf(production.api().post("/backup/list?from=" + copy, "{}")))
+          .isEqualTo("null");
+      assertThat(damageOf(staging.api().get("/backup"))).isEqualTo("null");
+      staging.api().post("/restore?drill=true", "{}").ok(201);
+      assertThat(damageOf(staging.api().get("/backup"))).isEqualTo("null");
+    }
+  }
+
+  private static String damageOf(Api.Response listing) {
+    return listing.ok(200).required("clusters").required(0).required("damage").toString();
+  }
+
+  @Test
   void idleServerIsNotTakenOverWithoutForce() throws IOException {
     try (var production = open(directory.resolve("production"), store, Duration.ofDays(1));
         var staging = open("staging", store)) {

@@ -47,7 +47,8 @@ public record BackupListing(
    * @param lagMs the age of the oldest change that no restore point has; null unless this
    *     deployment writes the backup
    * @param error the current problem; null if there is none
-   * @param damage up to 1,000 objects that are known to be damaged
+   * @param damage up to 1,000 objects that are known to be damaged; null if this deployment does
+   *     not write the backup, and so has not looked
    * @param checkedAt when the last complete scrub ended; null if none is known
    */
   public record Entry(
@@ -58,7 +59,7 @@ public record BackupListing(
       @Nullable Instant newestRestorePoint,
       @Nullable Long lagMs,
       @Nullable String error,
-      List<Damage> damage,
+      @Nullable List<Damage> damage,
       @Nullable Instant checkedAt) {
     static Entry of(Fields fields) {
       return new Entry(
@@ -69,7 +70,7 @@ public record BackupListing(
           fields.optionalInstant("newest_restore_point"),
           fields.optionalNumber("lag_ms"),
           fields.optionalText("error"),
-          fields.objects("damage", Damage::of),
+          fields.has("damage") ? fields.objects("damage", Damage::of) : null,
           fields.optionalInstant("checked_at"));
     }
   }

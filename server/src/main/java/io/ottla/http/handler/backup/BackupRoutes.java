@@ -88,7 +88,7 @@ public final class BackupRoutes {
       Optional<Instant> newestRestorePoint,
       OptionalLong lagMs,
       Optional<String> error,
-      List<DamageJson> damage,
+      Optional<List<DamageJson>> damage,
       Optional<Instant> checkedAt) {
     static BackupEntryJson of(BackupListing.Entry entry) {
       return new BackupEntryJson(
@@ -99,7 +99,7 @@ public final class BackupRoutes {
           entry.newestRestorePoint(),
           entry.lagMs(),
           entry.error(),
-          entry.damage().stream().map(DamageJson::of).toList(),
+          entry.damage().map(objects -> objects.stream().map(DamageJson::of).toList()),
           entry.checkedAt());
     }
   }

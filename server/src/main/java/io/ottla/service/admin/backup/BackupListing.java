@@ -68,7 +68,7 @@ public record BackupListing(String bucket, List<Entry> clusters, Optional<String
    *
    * @param lagMs the age of the oldest change that no restore point has; empty unless this
    *     deployment writes the backup
-   * @param damage the known damage, which only the deployment that writes the backup has
+   * @param damage the known damage; empty unless this deployment writes, and so checks, the backup
    * @param checkedAt when that deployment last completed a scrub
    */
   public record Entry(
@@ -79,7 +79,7 @@ public record BackupListing(String bucket, List<Entry> clusters, Optional<String
       Optional<Instant> newestRestorePoint,
       OptionalLong lagMs,
       Optional<String> error,
-      List<Damage> damage,
+      Optional<List<Damage>> damage,
       Optional<Instant> checkedAt) {}
 
   /**
@@ -179,7 +179,7 @@ public record BackupListing(String bucket, List<Entry> clusters, Optional<String
           timeOf(newest.get()),
           OptionalLong.empty(),
           Optional.empty(),
-          List.of(),
+          Optional.empty(),
           Optional.empty());
     } catch (DamagedArchiveException e) {
       return unusableEntry(archive, State.DAMAGED, Optional.ofNullable(e.getMessage()));
@@ -201,7 +201,7 @@ public record BackupListing(String bucket, List<Entry> clusters, Optional<String
         Optional.empty(),
         OptionalLong.empty(),
         error,
-        List.of(),
+        Optional.empty(),
         Optional.empty());
   }
 
@@ -212,7 +212,9 @@ public record BackupListing(String bucket, List<Entry> clusters, Optional<String
 
   private static Entry localEntry(Cluster cluster, Optional<Entry> stored, boolean isGone) {
     BackupStatus status = cluster.backup().status();
-    BackupDamage damage = cluster.backup().damage();
+    // A drill has inherited the findings of its original, and never updates them.
+    boolean isChecked = status.state() != BackupStatus.State.DISABLED;
+    BackupDamage damage = isChecked ? cluster.backup().damage() : BackupDamage.NONE;
     if (isGone) {
       cluster.backup().reportDamage(ObjectKeys.manifest(status.restorePoint()));
     }
@@ -243,14 +245,18 @@ public record BackupListing(String bucket, List<Entry> clusters, Optional<String
             .or(() -> status.restorePointTime().filter(_ -> !isGone)),
         state == State.DRILL ? OptionalLong.empty() : OptionalLong.of(status.lagMs()),
         error,
-        damage.objects().stream()
-            .map(
-                object ->
-                    new Damage(
-                        object.key(),
-                        object.reason(),
-                        object.unavailable().map(range -> EventRange.of(range, cluster.view()))))
-            .toList(),
+        isChecked ? Optional.of(listDamage(damage, cluster)) : Optional.empty(),
         damage.checkedAt());
+  }
+
+  private static List<Damage> listDamage(BackupDamage damage, Cluster cluster) {
+    return damage.objects().stream()
+        .map(
+            object ->
+                new Damage(
+                    object.key(),
+                    object.reason(),
+                    object.unavailable().map(range -> EventRange.of(range, cluster.view()))))
+        .toList();
   }
 }

@@ -5583,8 +5583,10 @@ components:
               error: {type: [string, 'null']}
               checked_at: {type: [string, 'null'], format: date-time, description: When this deployment last completed a scrub of the backup}
               damage:
-                description: Up to 1,000 objects that this deployment knows to be damaged. Those that held the only copy of events name their offsets.
-                type: array
+                description: |
+                  Up to 1,000 objects that this deployment knows to be damaged. Those that held the only copy of events name their offsets.
+                  Null if it does not write the backup, and so has not looked.
+                type: [array, 'null']
                 items:
                   type: object
                   required: [object, topic, partition, first_offset, last_offset, reason]
