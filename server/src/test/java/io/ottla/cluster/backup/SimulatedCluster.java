@@ -215,6 +215,13 @@ final class SimulatedCluster {
     return new ClusterArchiver(nodes.get(node - 1).host(), Optional.of(settings));
   }
 
+  /** Restarts a node without its bucket. No round may follow. */
+  void removeBucket(int node) {
+    BackupHost host = nodes.get(node - 1).host();
+    var participant = new BackupParticipant(host, Optional.empty(), walPermits, executor, _ -> {});
+    nodes.set(node - 1, new Participants(host, participant));
+  }
+
   BackupParticipant participant(int node) {
     return nodes.get(node - 1).local();
   }

@@ -49,6 +49,19 @@ class UnreachableNodeTest {
   }
 
   @Test
+  void metadataLeaderWithoutABucketIsAFailure() throws IOException {
+    cluster.writeAndBackUp();
+    cluster.removeBucket(1);
+    try (ClusterArchiver archiver = cluster.newUnreachableArchiver(2)) {
+      cluster.advance(SILENCE);
+      archiver.start();
+
+      awaitState(archiver, State.FAILING);
+      assertThat(archiver.status().error().orElseThrow()).contains("has no bucket");
+    }
+  }
+
+  @Test
   void nodeThatReachesNobodySaysThatItDoesNotKnow() throws IOException {
     cluster.writeAndBackUp();
     cluster.silencedNodes.add(2);

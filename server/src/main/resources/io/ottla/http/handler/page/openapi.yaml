@@ -5573,7 +5573,7 @@ components:
                 description: |
                   The first six states apply to the clusters of this deployment. A `detached` cluster runs elsewhere or was lost,
                   a `standalone` backup is a one-off backup or a copy, and an `incomplete` one has no restore point.
-                  The state is `unknown` while this node cannot reach a leader of the metadata group.
+                  The state is `unknown` while this node does not hear from the metadata leader.
                   An `unsupported` one has the format of an older or newer build. The newest restore point of a `damaged` one lacks objects.
                 type: string
                 enum: [starting, active, failing, fenced, unknown, drill, detached, deleted, standalone, incomplete, damaged, unsupported]
