@@ -288,7 +288,7 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                force: {type: boolean, default: false, description: Whether to proceed although the volume seems to be missing}
+                force: {type: boolean, description: 'Whether to proceed although the volume seems to be missing. Default: false.'}
             example: {force: false}
       responses:
         '200':
