@@ -36,6 +36,29 @@ class BackupCommandsTest {
   }
 
   @Test
+  void statusSaysWhichBackupsItHasNotChecked() {
+    shell.server.stub(
+        "GET /backup",
+        200,
+        """
+        {"bucket":"/b","clusters":[{"name":"c1","id":"a","state":"detached","damage":null},
+        {"name":"c2","id":"b","state":"active","damage":[]}]}
+        """);
+
+    assertThat(shell.run("backup", "status").out())
+        .contains("c1: not checked for damage", "ottla backup verify")
+        .doesNotContain("c2: not checked");
+  }
+
+  @Test
+  void initPrintsTheWarning() {
+    shell.server.stub("POST /backup/init", 200, "{\"warning\":\"it is on the same device\"}");
+
+    assertThat(shell.run("backup", "init", "--force").err()).contains("it is on the same device");
+    assertThat(shell.server.received().getFirst().body()).isEqualTo("{\"force\":true}");
+  }
+
+  @Test
   void damageAndAcceptedLossAreListed() {
     String range = "\"topic\":\"t\",\"partition\":0,\"first_offset\":10,\"last_offset\":19";
     shell.server.stub(

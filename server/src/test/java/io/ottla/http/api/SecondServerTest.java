@@ -22,6 +22,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
 /** Tests that a second server with the same bucket cannot destroy the first one's events. */
@@ -76,6 +78,49 @@ class SecondServerTest {
       replacement.api().post("/restore?take_over=true", "{}").ok(201);
       assertHistoryIsReadable(replacement.api());
     }
+  }
+
+  @Test
+  void restoreFromElsewhereTakesNoNameThatALiveBackupHas() throws IOException {
+    Path copy = directory.resolve("copy");
+    try (var production = open(directory.resolve("production"), store, Duration.ofDays(1));
+        var staging = open("staging", store)) {
+      createHistory(production.api());
+      production.api().post("/cluster/c/backup?to=" + copy, "{}").ok(200);
+
+      staging.api().post("/restore?from=" + copy, "{}").problem(409, "cluster_exists");
+
+      staging.api().post("/restore?drill=true&from=" + copy, "{}").ok(201);
+      staging.api().delete("/cluster/c").ok(204);
+      assertThat(store.listDirectories("")).hasSize(1);
+      production.api().delete("/cluster/c").ok(204);
+      eventually(() -> assertThat(staging.api().get("/backup").text()).contains("deleted"));
+      String deleted = store.listDirectories("").getFirst();
+      staging.api().post("/restore?from=" + copy, "{}").ok(201);
+      staging.api().post("/cluster/c/backup", "{}").ok(200);
+      production.api().post("/restore?cluster=" + deleted, "{}").problem(409, "cluster_exists");
+    }
+  }
+
+  @Test
+  void onlyTheServerThatChecksABackupListsItsDamage() throws IOException {
+    Path copy = directory.resolve("copy");
+    try (var production = open(directory.resolve("production"), store, Duration.ofDays(1));
+        var staging = open("staging", store)) {
+      createHistory(production.api());
+      production.api().post("/cluster/c/backup?to=" + copy, "{}").ok(200);
+
+      assertThat(damageOf(production.api().get("/backup"))).isEqualTo("[]");
+      assertThat(damageOf(production.api().post("/backup/list?from=" + copy, "{}")))
+          .isEqualTo("null");
+      assertThat(damageOf(staging.api().get("/backup"))).isEqualTo("null");
+      staging.api().post("/restore?drill=true", "{}").ok(201);
+      assertThat(damageOf(staging.api().get("/backup"))).isEqualTo("null");
+    }
+  }
+
+  private static String damageOf(Api.Response listing) {
+    return listing.ok(200).required("clusters").required(0).required("damage").toString();
   }
 
   @Test
@@ -167,12 +212,13 @@ class SecondServerTest {
     }
   }
 
-  @Test
-  void eventsOfAStoppedServerSurviveAnyCleanUpOnItsClone() throws IOException {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void eventsOfAStoppedServerSurviveAnyCleanUpOnItsClone(boolean isImage) throws IOException {
     try (var production = open("production", store)) {
       createHistory(production.api());
     }
-    copyTree(directory.resolve("production"), directory.resolve("clone"));
+    copyData(directory.resolve("production"), directory.resolve("clone"), isImage);
 
     try (var clone = open("clone", store)) {
       Api api = clone.api();
@@ -190,7 +236,7 @@ class SecondServerTest {
     }
   }
 
-  /** The clone of a whole disk has the lease of its original, which is deleted with the cluster. */
+  /** An unrecognized copy has the lease of its original, which is deleted with the cluster. */
   @Test
   void backupWithOffloadedSegmentsIsDeletedOnlyByForce() throws IOException {
     try (var server = open(directory, store, Duration.ofDays(1))) {
@@ -204,7 +250,20 @@ class SecondServerTest {
     }
   }
 
-  static void copyTree(Path from, Path to) throws IOException {
+  /**
+   * Copies the data directory of a stopped server.
+   *
+   * @param isImage whether the copy gets the inode numbers, as that of a disk does
+   */
+  static void copyData(Path original, Path copy, boolean isImage) throws IOException {
+    if (isImage) {
+      copyTree(Files.move(original, copy), original);
+    } else {
+      copyTree(original, copy);
+    }
+  }
+
+  private static void copyTree(Path from, Path to) throws IOException {
     try (Stream<Path> paths = Files.walk(from)) {
       for (Path path : paths.toList()) {
         Files.copy(path, to.resolve(from.relativize(path)));

@@ -88,7 +88,7 @@ public final class BackupRoutes {
       Optional<Instant> newestRestorePoint,
       OptionalLong lagMs,
       Optional<String> error,
-      List<DamageJson> damage,
+      Optional<List<DamageJson>> damage,
       Optional<Instant> checkedAt) {
     static BackupEntryJson of(BackupListing.Entry entry) {
       return new BackupEntryJson(
@@ -99,7 +99,7 @@ public final class BackupRoutes {
           entry.newestRestorePoint(),
           entry.lagMs(),
           entry.error(),
-          entry.damage().stream().map(DamageJson::of).toList(),
+          entry.damage().map(objects -> objects.stream().map(DamageJson::of).toList()),
           entry.checkedAt());
     }
   }
@@ -155,11 +155,12 @@ public final class BackupRoutes {
                 .toList()));
   }
 
+  record InitializedJson(Optional<String> warning) {}
+
   /** {@code POST /backup/init}: makes the configured location a bucket. */
   private Reply initialize(Request request) throws InvalidJsonException, ProblemException {
-    request.fields(Set.of());
-    orProblem(services.backups().initialize());
-    return Reply.noContent();
+    boolean isForced = request.fields(Set.of("force")).bool("force").orElse(false);
+    return Reply.json(200, new InitializedJson(orProblem(services.backups().initialize(isForced))));
   }
 
   /** {@code DELETE /backup/{name}}: deletes the backup of a cluster that no longer exists. */
