@@ -8,12 +8,13 @@ import java.util.UUID;
 
 /**
  * A stateless request to read one partition without a consumer. Exactly one of {@code offset} and
- * {@code from} is present.
+ * {@code from} is present, except that a resumed stream may have both.
  *
  * @param topicId the expected topic id; if empty, the topic that currently has this name is read
  * @param until the exclusive end of the read; empty for none. It is resolved once, and is capped at
  *     the partition's end offset at that time
- * @param isResumed whether the offset is an id from an earlier stream, so that it once existed
+ * @param isResumed whether the offset is an id from an earlier stream, so that it once existed. If
+ *     it is now beyond the end, the stream starts again at {@code from}
  */
 public record FetchRequest(
     Optional<String> cluster,

@@ -183,6 +183,11 @@ public final class PartitionTailer implements AutoCloseable {
     return previous;
   }
 
+  /** Makes the next read start at the request's {@code from}, or else at the oldest event. */
+  public void restart() {
+    nextOffset = OptionalLong.empty();
+  }
+
   /** Attempts one read. Returns empty if no replica is available. */
   private Optional<ServiceResult<FetchResult>> tryRead() {
     callError = Optional.empty();

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.ObjectMapper;
 
@@ -256,11 +257,11 @@ class StreamsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"0,1", "all,0"})
-  void resumedStreamOfARecreatedTopicReportsItsLostPositionAndContinues(
-      String partition, int resumeOffset) throws IOException {
+  @ValueSource(strings = {"&partition=0", "&partition=all", "", "&group=recreated"})
+  void resumedStreamOfARecreatedTopicReportsItsLostPositionAndContinues(String query)
+      throws IOException {
     publish(0, 1, 2, 3);
-    String path = "/events?topic=" + topic + "&partition=" + partition;
+    String path = "/events?topic=" + topic + query;
     String lastId;
     try (EventSource source = openSse(path, "")) {
       readEvents(source, 3);
@@ -271,9 +272,28 @@ class StreamsTest {
     publish(0, 0);
 
     try (EventSource source = openSse(path, lastId)) {
-      assertSkipped(source, 3, resumeOffset);
+      assertSkipped(source, 3, 0);
       publish(0, 1);
-      assertThat(values(readEvents(source, 1))).containsExactly(resumeOffset);
+      assertThat(values(readEvents(source, 2))).containsExactly(0, 1);
+    }
+  }
+
+  @Test
+  void resumedStreamOfADeletedConsumerReportsItsLostPositionAndContinues() throws IOException {
+    String path = "/events?topic=" + topic + "&from=latest";
+    String lastId;
+    String consumer;
+    try (EventSource source = openSse(path, "")) {
+      lastId = source.readBlock(HangTimeout.DURATION).orElseThrow().id();
+      consumer = source.header("Ottla-Consumer-Id").orElseThrow();
+    }
+    api.delete("/consumer/" + consumer).ok(204);
+    publish(1, 1, 2);
+
+    try (EventSource source = openSse(path, lastId)) {
+      assertSkipped(source, 0, 2);
+      publish(1, 3);
+      assertThat(values(readEvents(source, 1))).containsExactly(3);
     }
   }
 

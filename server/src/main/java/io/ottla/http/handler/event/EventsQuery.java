@@ -242,7 +242,6 @@ final class EventsQuery {
     }
     if (!lastEventId.isEmpty()) {
       offset = OptionalLong.of(parseOffset(lastEventId));
-      from = Optional.empty();
     }
     if (offset.isEmpty() && from.isEmpty()) {
       from = Optional.of(new StartFrom.Earliest());

@@ -22,6 +22,7 @@ import io.ottla.state.group.GroupReply.Membership;
 import io.ottla.state.group.GroupReply.PollPlan;
 import io.ottla.state.group.GroupRequest;
 import io.ottla.state.group.PollStatus;
+import io.ottla.state.group.cursor.Cursor;
 import io.ottla.state.group.decision.Decision;
 import io.ottla.state.group.decision.GroupError;
 import io.ottla.state.group.model.Member;
@@ -32,6 +33,7 @@ import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.partition.PartitionId;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -223,6 +225,28 @@ public final class MemberPoll implements AutoCloseable {
       fetcher = newFetcher(positions);
     }
     return this;
+  }
+
+  /**
+   * Reports as skipped those positions of a client's cursor at which this poll does not continue,
+   * because their topic or their consumer was deleted.
+   */
+  public void reportLostPositions(Cursor cursor) {
+    boolean isOwnCursor = cursor.memberId().equals(consumerRef.memberId());
+    Map<TopicPartition, Long> starts = grantedPlan.value().positions();
+    Set<UUID> newTopics = new HashSet<>(topicNames.keySet());
+    cursor.positions().keySet().forEach(partition -> newTopics.remove(partition.topicId()));
+    for (var entry : cursor.positions().entrySet()) {
+      TopicPartition partition = entry.getKey();
+      long offset = entry.getValue().nextOffset();
+      if (consumerRef.cluster().view().topic(partition.topicId()).isEmpty()) {
+        for (UUID topicId : newTopics) {
+          fetcher.reportLostPosition(new TopicPartition(topicId, partition.partition()), offset);
+        }
+      } else if (!isOwnCursor && starts.getOrDefault(partition, offset) != offset) {
+        fetcher.reportLostPosition(partition, offset);
+      }
+    }
   }
 
   private PollFetcher newFetcher(Map<TopicPartition, Long> positions) {

@@ -166,6 +166,23 @@ public final class PollEvents {
       MemberClient client,
       Optional<String> filter) {
 
+    /** Returns this request without its cursor. */
+    public PollRequest withoutCursor() {
+      return new PollRequest(
+          cluster,
+          topic,
+          consumerId,
+          group,
+          from,
+          Optional.empty(),
+          autoCommit,
+          sessionTimeout,
+          limits,
+          paused,
+          client,
+          filter);
+    }
+
     /**
      * Auto-commit settings. With auto-commit, a poll commits the events delivered by earlier polls.
      *

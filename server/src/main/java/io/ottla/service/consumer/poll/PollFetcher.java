@@ -283,7 +283,7 @@ final class PollFetcher {
     }
   }
 
-  /** Reports that the start position replaces one in an earlier topic with the same name. */
+  /** Reports that the start position replaces one whose topic or consumer was deleted. */
   void reportLostPosition(TopicPartition partition, long lostOffset) {
     if (positions.containsKey(partition)) {
       skipped.put(partition, new RemovedOffsets(lostOffset, positions.get(partition)));

@@ -120,6 +120,11 @@ final class ConsumerStream implements EventStream {
             });
   }
 
+  /** See {@link MemberPoll#reportLostPositions}. Call this before the first chunk. */
+  void reportLostPositions(Cursor cursor) {
+    poll.reportLostPositions(cursor);
+  }
+
   @Override
   public OptionalLong consumerId() {
     return OptionalLong.of(consumerRef.consumer().id());

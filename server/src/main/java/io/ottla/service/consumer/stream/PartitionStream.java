@@ -36,6 +36,10 @@ final class PartitionStream implements EventStream {
   private boolean shouldLinger;
 
   private Chunk emptyChunk = new Chunk(List.of(), new FixedIds(new byte[0]), List.of());
+
+  /** A position beyond the end that is yet to be reported as skipped. */
+  private OptionalLong lostOffset = OptionalLong.empty();
+
   private boolean reportedBeyondEnd;
   private volatile boolean cancelled;
 
@@ -77,12 +81,17 @@ final class PartitionStream implements EventStream {
     }
     while (true) {
       Duration remaining = maxWait.minusNanos(System.nanoTime() - startNanos);
-      switch (tailer.next(remaining)) {
+      switch (tailer.next(lostOffset.isPresent() ? Duration.ZERO : remaining)) {
         case ServiceResult.Ok<FetchResult>(FetchResult result) -> {
-          return ServiceResult.ok(
-              isResumed && result.isBeyondEnd()
-                  ? skipTo(result.offsets().lastStableOffset())
-                  : toChunk(result));
+          if (lostOffset.isPresent()) {
+            // The result only tells where the stream starts again.
+            return ServiceResult.ok(skipTo(result.startOffset()));
+          }
+          if (!isResumed || !result.isBeyondEnd()) {
+            return ServiceResult.ok(toChunk(result));
+          }
+          lostOffset = OptionalLong.of(result.startOffset());
+          tailer.restart();
         }
         case ServiceResult.Rejected<FetchResult>(ServiceError error) -> {
           for (ErrorDetail detail : error.attributes()) {
@@ -103,7 +112,9 @@ final class PartitionStream implements EventStream {
   }
 
   private Chunk skipTo(long offset) {
-    var skipped = new PollResult.Skipped(partition, tailer.seek(offset), offset);
+    long previousOffset = tailer.seek(offset);
+    var skipped = new PollResult.Skipped(partition, lostOffset.orElse(previousOffset), offset);
+    lostOffset = OptionalLong.empty();
     emptyChunk = new Chunk(List.of(), new FixedIds(new OffsetIds(offset).start()), List.of());
     return new Chunk(List.of(), emptyChunk.ids(), List.of(skipped));
   }

@@ -1,6 +1,8 @@
 package io.ottla.service.consumer.stream;
 
 import io.ottla.cluster.api.TopicResolver;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.poll.PollEvents.PollRequest;
 import io.ottla.service.consumer.poll.PollResolver;
@@ -11,7 +13,9 @@ import io.ottla.service.fetch.FetchRequest;
 import io.ottla.service.fetch.PartitionTailer;
 import io.ottla.service.fetch.ReadResolver;
 import io.ottla.service.fetch.reader.BatchReader;
+import io.ottla.state.group.cursor.Cursor;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * Opens event streams. A consumer stream is a member of a consumer group, whereas partition and
@@ -56,8 +60,23 @@ public final class StreamEvents {
     return new StreamEvents(newResolver, newReadResolver, coordinators, batchReader, linger);
   }
 
-  /** Opens a consumer stream. The request's limits apply to each chunk. */
+  /**
+   * Opens a consumer stream. The request's limits apply to each chunk. If only the cursor names the
+   * consumer, and that no longer exists, the stream continues with a new one.
+   */
   public ServiceResult<EventStream> open(PollRequest request) {
+    Optional<Cursor> cursor = request.cursor().flatMap(Cursor::decode);
+    ServiceResult<EventStream> result = open(request, cursor);
+    boolean mayCreateConsumer =
+        cursor.isPresent() && request.consumerId().isEmpty() && request.topic().isPresent();
+    return mayCreateConsumer
+            && result instanceof ServiceResult.Rejected<EventStream>(ServiceError error)
+            && error.code() == ErrorCode.CONSUMER_NOT_FOUND
+        ? open(request.withoutCursor(), cursor)
+        : result;
+  }
+
+  private ServiceResult<EventStream> open(PollRequest request, Optional<Cursor> clientCursor) {
     return pollResolver.withConsumer(
         request,
         resolved -> {
@@ -65,7 +84,11 @@ public final class StreamEvents {
               coordinators.runtimeFor(
                   resolved.consumerRef().cluster(), resolved.consumerRef().consumer().group());
           return ConsumerStream.open(resolved, runtime, batchReader, request.limits(), linger)
-              .then(ServiceResult::ok);
+              .then(
+                  stream -> {
+                    clientCursor.ifPresent(stream::reportLostPositions);
+                    return ServiceResult.ok(stream);
+                  });
         });
   }
 
