@@ -114,13 +114,14 @@ final class ProduceParser {
   }
 
   private void readEvents(JsonParser parser) throws InvalidJsonException {
+    fields.events = new ArrayList<>();
+    // Some languages encode an empty list as null.
     if (parser.nextToken() == JsonToken.VALUE_NULL) {
       return;
     }
     if (parser.currentToken() != JsonToken.START_ARRAY) {
       throw InvalidJsonException.field(EVENTS, "\"events\" must be a list of objects.");
     }
-    fields.events = new ArrayList<>();
     EventParser eventParser = new EventParser(EventParser.FIELDS, parser, body, fromBytes, toBytes);
     for (eventIndex = 0; parser.nextToken() != JsonToken.END_ARRAY; eventIndex++) {
       if (eventIndex == ProduceBody.MAX_EVENTS) {

@@ -44,6 +44,12 @@ class MinimalRequestsTest {
         .allMatch(event -> event.get("value").isNull());
   }
 
+  /** Go encodes an empty slice as null. */
+  @Test
+  void nullBatchIsNoEventWithoutAValue() {
+    post("/events", "{'topic':'orders','events':null}").invalid("events");
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
