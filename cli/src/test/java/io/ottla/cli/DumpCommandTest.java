@@ -117,6 +117,14 @@ class DumpCommandTest {
     assertThat(shell.run("dump", directory.toString()).err()).contains("*.log");
   }
 
+  @Test
+  void namesTheMistakeIfAFileIsNoLogFile() throws IOException {
+    assertThat(dump("partition.metadata", "text ".repeat(99).getBytes(UTF_8)).err())
+        .contains("partition.metadata is not a log file")
+        .doesNotContain("offsets");
+    assertThat(shell.run("dump", "/dev/null").err()).contains("/dev/null is not a regular file");
+  }
+
   private Result dump(String name, byte[] content) throws IOException {
     return shell.run("dump", Files.write(directory.resolve(name), content).toString());
   }

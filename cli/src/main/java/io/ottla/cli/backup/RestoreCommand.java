@@ -162,10 +162,12 @@ public final class RestoreCommand extends AdminCommand {
   private void reportTopics(RestoredBackup restored) {
     console()
         .printMessage(
-            "restored %s topics and the offsets of %s groups in cluster %s, as of %s"
+            "restored %s %s and the offsets of %s %s in cluster %s, as of %s"
                 .formatted(
                     restored.topics().size(),
+                    restored.topics().size() == 1 ? "topic" : "topics",
                     restored.groups(),
+                    restored.groups() == 1 ? "group" : "groups",
                     restored.cluster(),
                     restored.time()));
     printNames(

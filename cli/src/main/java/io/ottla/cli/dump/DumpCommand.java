@@ -43,6 +43,9 @@ public final class DumpCommand extends ConsoleCommand {
       if (!Files.exists(path)) {
         throw CommandFailure.notFound("no such file: " + path);
       }
+      if (!Files.isRegularFile(path)) {
+        throw CommandFailure.usage(path + " is not a regular file; save its content in one first");
+      }
     }
     for (Path path : files) {
       try (DiskFile file = new SystemDisk().open(path, OpenMode.READ)) {
@@ -71,11 +74,17 @@ public final class DumpCommand extends ConsoleCommand {
 
   private void reportCorruption(Path path, SegmentVerifier range, String reason) {
     foundCorruption = true;
+    console().flush();
+    boolean isEntireFile =
+        range.positionBytes() == 0 && range.nextOffset() == SegmentVerifier.UNKNOWN_END;
+    if (isEntireFile && !path.toString().endsWith(".log")) {
+      console().printMessage(path + " is not a log file: it has no intact batch");
+      return;
+    }
     String offsets =
         range.nextOffset() == SegmentVerifier.UNKNOWN_END
             ? "offsets from " + range.offset()
             : "offsets " + range.offset() + " to " + (range.nextOffset() - 1);
-    console().flush();
     console()
         .printMessage(
             "%s: skipped %s corrupt bytes at position %s (%s): %s"
