@@ -68,7 +68,7 @@ final class QueueFilters {
     if (filter == null) {
       unfiltered.add(queue);
     } else {
-      index.put(queue, filter);
+      index.putReportingErrors(queue, filter);
     }
   }
 

@@ -55,6 +55,20 @@ record FieldPath(String variable, List<String> fields) {
     return operands.flatMap(operand -> allIn(operand, includesTested));
   }
 
+  /** Returns the paths that an expression tests with {@code has} or {@code in}. */
+  static Stream<FieldPath> testedIn(CelExpr expression) {
+    if (expression.selectOrDefault().testOnly()) {
+      return ofSelection(expression.select()).stream();
+    }
+    CelExpr.CelCall call = expression.callOrDefault();
+    if (call.function().equals(Operator.IN.getFunction())) {
+      return stringLiteral(call.args().getFirst())
+          .flatMap(field -> of(call.args().get(1)).map(parent -> parent.child(field)))
+          .stream();
+    }
+    return call.args().stream().flatMap(FieldPath::testedIn);
+  }
+
   private static Optional<FieldPath> ofSelection(CelExpr.CelSelect selection) {
     return of(selection.operand()).map(parent -> parent.child(selection.field()));
   }

@@ -132,6 +132,11 @@ public final class Filter implements EventPredicate {
     return analysis.usesValue();
   }
 
+  /** Returns whether the filter tests for a field, and so expects events without it. */
+  boolean testsPresenceOf(FieldPath field) {
+    return FieldPath.testedIn(analysis.root()).anyMatch(field::equals);
+  }
+
   /** Returns the paths of the value's fields that the filter names, outermost name first. */
   public List<List<String>> valueFields() {
     return FieldPath.allIn(analysis.root(), true)

@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedSet;
 import java.util.Set;
 
 /**
@@ -22,6 +23,9 @@ public final class FilterIndex<T> {
 
   /** The equalities under which each subscriber is indexed. */
   private final Map<T, Set<Equality>> indexed = new HashMap<>();
+
+  /** The subscribers of each field that were added by {@link #putReportingErrors}. */
+  private final Map<FieldPath, SequencedSet<T>> reportersByField = new HashMap<>();
 
   /** The subscribers whose filters require no equality. They are candidates for every event. */
   private final Set<T> unindexed = new LinkedHashSet<>();
@@ -49,6 +53,26 @@ public final class FilterIndex<T> {
     }
   }
 
+  /**
+   * Like {@link #put}, for a subscriber that {@link #candidates(EventContent, int)} may return if
+   * its indexed field is missing. Newer ones take precedence, unless they test for that field.
+   */
+  public void putReportingErrors(T subscriber, Filter filter) {
+    put(subscriber, filter);
+    indexed.getOrDefault(subscriber, Set.of()).stream()
+        .map(Equality::path)
+        .distinct()
+        .forEach(
+            path -> {
+              var reporters = reportersByField.computeIfAbsent(path, _ -> new LinkedHashSet<>());
+              if (filter.testsPresenceOf(path)) {
+                reporters.addLast(subscriber);
+              } else {
+                reporters.addFirst(subscriber);
+              }
+            });
+  }
+
   private long sizeAfterAdding(Set<Equality> clause) {
     long size = 0;
     for (Equality equality : clause) {
@@ -66,6 +90,12 @@ public final class FilterIndex<T> {
       return;
     }
     for (Equality equality : clause) {
+      reportersByField.computeIfPresent(
+          equality.path(),
+          (_, reporters) -> {
+            reporters.remove(subscriber);
+            return reporters.isEmpty() ? null : reporters;
+          });
       Map<Object, Set<T>> byValue = subscribersByField.get(equality.path());
       Set<T> subscribers = byValue.get(equality.scalar());
       subscribers.remove(subscriber);
@@ -106,11 +136,9 @@ public final class FilterIndex<T> {
             return;
           }
           Optional<Object> field = path.select(variable.get());
-          if (field.isEmpty()) {
-            byValue.values().stream()
-                .flatMap(Set::stream)
-                .limit(maxPerMissingField)
-                .forEach(candidates::add);
+          Set<T> reporters = field.isEmpty() ? reportersByField.get(path) : null;
+          if (reporters != null) {
+            reporters.stream().limit(maxPerMissingField).forEach(candidates::add);
           }
           field
               .flatMap(RequiredEqualities::normalize)

@@ -14,7 +14,7 @@ public enum QueueHealth {
   NO_TOPIC,
   /** Events have expired or were dropped in the last hour. */
   LOSING_EVENTS,
-  /** The filter has failed on all recent events, so they were skipped. */
+  /** The filter has failed on all recent events, or keeps failing and has never matched. */
   FILTER_FAILING,
   PAUSED,
   /** Jobs are ready, none is in flight, and no worker has asked for any for a minute. */
@@ -56,7 +56,7 @@ public enum QueueHealth {
     if (nowMs - lossMs < LOSS_PERIOD_MS) {
       return LOSING_EVENTS;
     }
-    if (counts.scanOrNone().filterFails()) {
+    if (counts.filterFails()) {
       return FILTER_FAILING;
     }
     if (queue.settings().paused()) {

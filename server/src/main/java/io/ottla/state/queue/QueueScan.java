@@ -180,11 +180,17 @@ final class QueueScan {
     }
   }
 
-  /** Counts the errors among the redriven events below an offset, and removes those events. */
-  private void countRescanErrors(List<ErrorRun> errors, long endOffset, long nowMs) {
+  /**
+   * Counts the errors among the redriven events below an offset, and dead-letters those events. A
+   * {@link Backfill} would not find them, because they have entered the queue before.
+   */
+  private void deadLetterRescanErrors(List<ErrorRun> errors, long endOffset, long nowMs) {
     for (ErrorRun run : errors) {
-      long count = run.end() <= endOffset ? rescan.remove(run.first(), run.end()) : 0;
-      if (count > 0) {
+      if (run.end() <= endOffset && rescan.overlaps(run.first(), run.end())) {
+        for (DeliveryRange events : rescan.within(run.first(), run.end(), Integer.MAX_VALUE)) {
+          state.deadLetter(events, "the filter failed on it");
+        }
+        long count = rescan.remove(run.first(), run.end());
         filtered += count;
         filterErrors += count;
         lastErrorMs = nowMs;
@@ -221,7 +227,7 @@ final class QueueScan {
         admitted.add(match);
       }
     }
-    countRescanErrors(found.errors(), endOffset, nowMs);
+    deadLetterRescanErrors(found.errors(), endOffset, nowMs);
     filtered += rescan.remove(fromOffset, endOffset) - admitted.size();
     admit(admitted, nowMs);
     state.rescheduled.remove(fromOffset, Math.min(endOffset, nextOffset()));

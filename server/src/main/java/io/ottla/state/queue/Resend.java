@@ -24,7 +24,8 @@ public record Resend(List<Long> offsets) implements QueueCommand {
       if (isUnfinished(state, index, offset)) {
         unfinished++;
       } else if (offset >= startOffset) {
-        DeliveryRange.unleased(offset, offset + 1, 0, 0).appendTo(ranges);
+        long dueMs = dueMs(state, index, offset, nowMs);
+        DeliveryRange.unleased(offset, offset + 1, 0, dueMs).appendTo(ranges);
         returned++;
       }
     }
@@ -33,6 +34,15 @@ public record Resend(List<Long> offsets) implements QueueCommand {
     state.advanceEpoch(nowMs);
     ranges.forEach(range -> state.history.add(JobHistory.Type.REDRIVEN, range, nowMs, ""));
     return new ResendResult(returned, unfinished);
+  }
+
+  /** Returns an event's due time if that is in the future and no scan will read it, or else 0. */
+  private static long dueMs(QueueState state, DueIndex index, long offset, long nowMs) {
+    if (state.scan != null || state.expedited.overlaps(offset, offset + 1)) {
+      return 0;
+    }
+    DueIndex.Position entry = index.lowestAfter(DueIndex.Position.endOf(nowMs), offset, offset + 1);
+    return entry == null ? 0 : entry.dueMs();
   }
 
   private static boolean isUnfinished(QueueState state, DueIndex index, long offset) {

@@ -12,6 +12,8 @@ public final class ScanView {
   /** The maximum number of keys that {@link #blockedKeys} returns. */
   public static final int MAX_BLOCKED_KEYS = 5;
 
+  private static final long RECENT_ERROR_MS = 3_600_000;
+
   private final QueueScan scan;
   private final long nowMs;
   private final long stableOffset;
@@ -28,6 +30,8 @@ public final class ScanView {
    *     included in {@code filtered}
    * @param consecutiveErrors on how many of a partition's latest events it has failed, at most
    * @param hasEvaluatedAny whether the current filter has handled any event without an error
+   * @param keepsFailing whether the current filter has failed in the last hour, and that run of
+   *     errors was not the queue's first
    */
   public record ScanCounts(
       long blocked,
@@ -36,14 +40,16 @@ public final class ScanView {
       long stalledPartitions,
       long filterErrors,
       long consecutiveErrors,
-      boolean hasEvaluatedAny) {
-    public static final ScanCounts NONE = new ScanCounts(0, 0, 0, 0, 0, 0, false);
+      boolean hasEvaluatedAny,
+      boolean keepsFailing) {
+    public static final ScanCounts NONE = new ScanCounts(0, 0, 0, 0, 0, 0, false, false);
 
     private static final int FAILING_EVENTS = 10;
 
-    /** Returns whether the filter has failed on all events, or on the last ten of a partition. */
-    public boolean filterFails() {
-      return consecutiveErrors >= (hasEvaluatedAny ? FAILING_EVENTS : 1);
+    /** See {@link QueueState.QueueCounts#filterFails}. */
+    boolean filterFails(boolean hasMatchedAny) {
+      return consecutiveErrors >= (hasEvaluatedAny ? FAILING_EVENTS : 1)
+          || (keepsFailing && !hasMatchedAny && filterErrors >= FAILING_EVENTS);
     }
 
     ScanCounts plus(ScanCounts other) {
@@ -54,7 +60,8 @@ public final class ScanView {
           stalledPartitions + other.stalledPartitions,
           filterErrors + other.filterErrors,
           Math.max(consecutiveErrors, other.consecutiveErrors),
-          hasEvaluatedAny || other.hasEvaluatedAny);
+          hasEvaluatedAny || other.hasEvaluatedAny,
+          keepsFailing || other.keepsFailing);
     }
   }
 
@@ -118,7 +125,10 @@ public final class ScanView {
         isStalled ? 1 : 0,
         scan.filterErrors,
         endsWithErrors ? errors.count() : 0,
-        evaluatedEnd > scan.state.filters.currentFrom());
+        evaluatedEnd > scan.state.filters.currentFrom(),
+        errors.lastOffset() >= 0
+            && scan.filterErrors > errors.count()
+            && nowMs - scan.lastErrorMs < RECENT_ERROR_MS);
   }
 
   /** Returns the latest error of the current filter, if it has had any. */

@@ -19,6 +19,7 @@ import io.ottla.state.queue.ScanView.BlockedKey;
 import io.ottla.state.queue.ScanView.ScanCounts;
 import java.io.IOException;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class PartitionScannerTest {
@@ -138,7 +139,8 @@ class PartitionScannerTest {
     }
     partition.failOver(false);
 
-    assertThat(partition.counts(1).scanOrNone()).isEqualTo(new ScanCounts(0, 0, 1, 0, 4, 1, true));
+    assertThat(partition.counts(1).scanOrNone())
+        .isEqualTo(new ScanCounts(0, 0, 1, 0, 4, 1, true, true));
   }
 
   @Test
@@ -154,11 +156,30 @@ class PartitionScannerTest {
     partition.apply(0, scan);
 
     assertThat(scan.queues()).hasSize(51);
-    assertThat(partition.counts(7).scanOrNone().filterFails()).isTrue();
+    assertThat(partition.counts(7).filterFails()).isTrue();
   }
 
   @Test
-  void redrivenEventOnWhichTheFilterFailsIsCounted() throws IOException {
+  void longListsAndFiltersThatTestAFieldDoNotHideTheErrorsOfOthers() throws IOException {
+    partition.open(1, "value.id in " + IntStream.range(0, 100).boxed().toList(), false);
+    partition.open(2, "value.id == 1000", false);
+    for (int queue = 3; queue <= 120; queue++) {
+      String test = queue % 2 == 0 ? "has(value.id)" : "'id' in value";
+      partition.open(queue, test + " && value.id == " + queue, false);
+    }
+    partition.scan();
+    partition.value = "{}";
+
+    partition.publish("a");
+    partition.scan();
+
+    assertThat(partition.counts(1).scanOrNone().filterErrors()).isOne();
+    assertThat(partition.counts(2).scanOrNone().filterErrors()).isOne();
+    assertThat(partition.counts(3).scanOrNone().filterErrors()).isZero();
+  }
+
+  @Test
+  void redrivenEventOnWhichTheFilterFailsIsCountedAndStaysADeadLetter() throws IOException {
     partition.open(1, "key == 'x'", false);
     partition.publish("x");
     partition.scan();
@@ -168,7 +189,9 @@ class PartitionScannerTest {
     partition.ack(1, AckType.REDRIVE, 0);
     partition.scan();
 
-    assertThat(partition.counts(1).scanOrNone()).isEqualTo(new ScanCounts(0, 0, 0, 0, 1, 0, false));
+    assertThat(partition.counts(1).scanOrNone())
+        .isEqualTo(new ScanCounts(0, 0, 0, 0, 1, 0, false, true));
+    assertThat(partition.counts(1).dead()).isOne();
   }
 
   @Test

@@ -58,6 +58,58 @@ class FailingFiltersTest {
   }
 
   @Test
+  void filterThatHasNeverMatchedFailsAlthoughItRulesOutOtherKeys() {
+    createQueue("key == \\'a\\' && value.typo > 0").ok(201);
+    String pair = "{'key':'a','value':{'mag':1}},{'key':'b','value':{'mag':1}}";
+
+    queue.publish((pair + ",").repeat(9) + pair);
+
+    queue.awaitFields("status=filter_failing filter_errors=10 filtered=10");
+    queue.assertMetric("condition='filter_failing'", 1);
+    queue.publish("{'key':'a','value':{'typo':1}}");
+    queue.settleNext("accept");
+    queue.awaitFields("status=ok");
+  }
+
+  @Test
+  void scheduledJobOnWhichAFirstFilterFailsBecomesADeadLetter() {
+    queue.send("POST", "/queue", "{'name':'$','topics':['$']}").ok(201);
+    queue.publish("{'value':{'mag':1},'delay_ms':3600000},{'value':{'mag':2}}");
+    queue.settleNext("accept");
+
+    changeFilter("value.typo > 0");
+
+    queue.awaitFields("status=dead_letters dead=1 filter_errors=1 filtered=0");
+    changeFilter("value.mag > 0");
+    queue.send("POST", "/queue/$/redrive", "").ok(200);
+    queue.awaitFields("dead=0 scheduled=1");
+  }
+
+  @Test
+  void backfillWithoutAFilterKeepsTheDelayOfAJob() {
+    createQueue("value.typo > 0").ok(201);
+    queue.publish("{'value':1,'delay_ms':3600000},{'value':2}");
+    queue.awaitFields("filter_errors=2");
+    changeFilter("");
+
+    assertThat(backfill()).isEqualTo(2);
+
+    queue.awaitFields("new=1 scheduled=1");
+  }
+
+  @Test
+  void filterIsValidatedWhenItsQueueGetsAnotherTopic() {
+    registerAvro("mag");
+    queue.send("PATCH", "/topic/$", "{'schema_validation':'framed'}").ok(200);
+    queue.send("POST", "/topic", "{'name':'$-plain','partitions':1}").ok(201);
+    queue
+        .send("POST", "/queue", "{'name':'$','topics':['$-plain'],'filter':'value.size > 1'}")
+        .ok(201);
+
+    queue.send("PATCH", "/queue/$", "{'topics':['$']}").problem(422, "invalid_filter");
+  }
+
+  @Test
   void backfillDeliversEachEventOnceAcrossSeveralCorrections() {
     queue.publish("{'value':9}");
     queue

@@ -116,7 +116,7 @@ final class QueueMetrics {
       ScanCounts scan = counts.scan().get();
       addEvents(label, "blocked", scan.blocked());
       addEvents(label, "unscanned", scan.unscanned());
-      addCondition(queue, label, QueueHealth.FILTER_FAILING, scan.filterFails());
+      addCondition(queue, label, QueueHealth.FILTER_FAILING, counts.filterFails());
       long stalled = scan.stalledPartitions();
       String stalledLabel = stalled > 0 ? labelWith("stalled", queue, label) : label;
       scrape.add(Metric.QUEUE_STALLED, stalled, cluster.name(), stalledLabel);
