@@ -16,11 +16,13 @@ import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
 import io.ottla.service.admin.ClusterDescription.BrokerDescription;
+import io.ottla.service.queue.QueueLosses;
 import io.ottla.state.metadata.Names;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.OptionalInt;
+import java.util.function.Supplier;
 
 /**
  * Creates, alters and deletes clusters, and stops and starts their brokers. Stopping a broker is
@@ -158,7 +160,13 @@ public final class Clusters {
   /** Deletes a cluster, and blocks until its directory has been removed. */
   public ServiceResult<Done> delete(String name) {
     var audit = AuditedOperation.begin(OperationType.CLUSTER_DELETE, name).in(name);
-    return audit.end(deployment.deleteCluster(name));
+    Supplier<ServiceResult<Done>> deletion = () -> deployment.deleteCluster(name);
+    return audit.end(
+        deployment
+            .resolveCluster(Optional.of(name))
+            .toOptional()
+            .map(cluster -> QueueLosses.logClusterDeletion(cluster, deletion))
+            .orElseGet(deletion));
   }
 
   /** The ways to stop a broker. */

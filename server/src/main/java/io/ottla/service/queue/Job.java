@@ -15,8 +15,14 @@ import java.util.Optional;
  * @param history the entries that the queue still has for it, oldest first
  */
 public record Job(QueueEvent event, JobState state, List<Entry> history) {
-  /** Returns when a waiting job is due. Empty if the queue knows only that it is due already. */
+  /**
+   * Returns when a waiting job is due. Empty if the queue knows only that it is due already, or if
+   * the job has no attempt left, so that a take will dead-letter it.
+   */
   public Optional<Instant> dueAt() {
+    if (event.range().deliveries() >= event.partition().rules().retry().maxDeliveries()) {
+      return Optional.empty();
+    }
     long dueMs = event.partition().rules().dueMs(event.range());
     if (state == JobState.UNSCANNED && dueMs == 0) {
       dueMs = DueTime.of(event.record().headers());

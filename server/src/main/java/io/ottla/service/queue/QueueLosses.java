@@ -2,6 +2,7 @@ package io.ottla.service.queue;
 
 import io.ottla.cluster.api.QueueQuery;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -11,6 +12,7 @@ import io.ottla.state.queue.QueueState.QueueCounts;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -101,6 +103,23 @@ public final class QueueLosses {
           topic.name(),
           bySource.getOrDefault(sourceId(queue, topic), 0L));
     }
+  }
+
+  /** Deletes a cluster by calling {@code deletion}, and logs the jobs that its queues had. */
+  public static ServiceResult<Done> logClusterDeletion(
+      ServingCluster cluster, Supplier<ServiceResult<Done>> deletion) {
+    List<ServedQueue> queues =
+        cluster.view().queues().stream()
+            .map(queue -> ServedQueue.of(cluster, queue, _ -> true))
+            .toList();
+    List<Long> jobs = ServedQueue.batched(queues).stream().map(QueueLosses::countJobs).toList();
+    ServiceResult<Done> result = deletion.get();
+    if (result instanceof ServiceResult.Ok<Done>) {
+      for (int i = 0; i < queues.size(); i++) {
+        logDiscarded(cluster, queues.get(i).queue(), "cluster_deleted", jobs.get(i));
+      }
+    }
+    return result;
   }
 
   /** Counts the unfinished events and dead letters in those partitions that are available. */

@@ -138,6 +138,43 @@ class UnhandledEventsTest {
     assertThat(job.get("due_at")).isEqualTo(predicted);
   }
 
+  @Test
+  void jobWithoutAnotherAttemptHasNoDueTime() {
+    queue
+        .send("POST", "/queue", "{'name':'$','topics':['$'],'lease_ms':1000,'max_deliveries':1}")
+        .ok(201);
+    queue.publish("{'value':1}");
+    queue.send("POST", "/queue/$/take", "{'wait_ms':50000}").ok(200);
+    queue.awaitFields("retrying=1");
+
+    assertThat(queue.get("/queue/$/jobs?state=retrying").at("/events/0/due_at").isNull()).isTrue();
+  }
+
+  @Test
+  void deletingAClusterLogsWhatItsQueuesDiscard() {
+    deployment.api().post("/cluster", "{\"name\":\"c2\",\"num_brokers\":1}").ok(201);
+    queue.send("POST", "/topic", "{'cluster':'c2','name':'t','partitions':1}").ok(201);
+    queue.send("POST", "/queue", "{'cluster':'c2','name':'$','topics':['t']}").ok(201);
+    queue.send("POST", "/events", "{'cluster':'c2','topic':'t','value':1}").ok(201);
+
+    deployment.api().delete("/cluster/c2").ok(204);
+
+    queue.awaitWarning("cause=cluster_deleted discarded=1");
+  }
+
+  @Test
+  void onlyADescriptionRepeatsTheCountsByTopic() {
+    String webhook = "{'name':'$-hook','topics':['$'],'url':'http://127.0.0.1:1'}";
+
+    assertThat(queue.send("POST", "/queue", "{'name':'$','topics':['$']}").ok(201).has("by_topic"))
+        .isFalse();
+    assertThat(queue.send("PATCH", "/queue/$", "{'paused':true}").ok(200).has("by_topic"))
+        .isFalse();
+    assertThat(queue.send("POST", "/webhook", webhook).ok(201).has("by_topic")).isFalse();
+    assertThat(queue.get("/queue/$").get("by_topic")).hasSize(1);
+    assertThat(queue.get("/webhook/$-hook").get("by_topic")).hasSize(1);
+  }
+
   private void createQueueWithOneDeadAndTwoUnfinished() {
     queue.send("POST", "/queue", "{'name':'$','topics':['$']}").ok(201);
     queue.publish("{'value':1},{'value':2},{'value':3},{'value':4,'delay_ms':3600000}");

@@ -4,6 +4,8 @@ import static io.ottla.http.routing.RequestHandler.orProblem;
 import static io.ottla.security.authorization.Action.DESCRIBE;
 import static io.ottla.security.authorization.Action.MANAGE_QUEUE;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
@@ -79,14 +81,12 @@ public final class QueueRoutes {
       @JsonUnwrapped CountsJson sums,
       @JsonUnwrapped FailuresJson failures,
       List<QueueKeyRoutes.BlockedKeyJson> blockedKeys,
-      Map<String, CountsJson> byTopic) {
-    public static QueueJson of(Services services, Permissions permissions, ServedQueue servedQueue)
+      @JsonInclude(Include.NON_ABSENT) Optional<Map<String, CountsJson>> byTopic) {
+    /** Describes a queue. The response to a change omits the counts by topic. */
+    public static QueueJson of(
+        Services services, Permissions permissions, ServedQueue servedQueue, boolean isChange)
         throws ProblemException {
-      Map<String, CountsJson> byTopic = new LinkedHashMap<>();
       Queue queue = orProblem(servedQueue.awaitReady()).queue();
-      for (Topic topic : servedQueue.topics()) {
-        byTopic.put(topic.name(), CountsJson.of(servedQueue.forTopic(topic)));
-      }
       QueueSettings settings = queue.settings();
       QueueCounts counts = orProblem(servedQueue.totalCounts());
       FailuresJson failures = FailuresJson.of(servedQueue);
@@ -94,7 +94,7 @@ public final class QueueRoutes {
       return new QueueJson(
           queue.name(),
           servedQueue.cluster().name(),
-          List.copyOf(byTopic.keySet()),
+          servedQueue.topics().stream().map(Topic::name).toList(),
           settings.leaseMs(),
           settings.timeLimitMs(),
           settings.retry().maxDeliveries(),
@@ -113,7 +113,16 @@ public final class QueueRoutes {
           CountsJson.of(servedQueue, counts),
           failures,
           QueueKeyRoutes.blockedKeys(services, permissions, servedQueue),
-          byTopic);
+          isChange ? Optional.empty() : Optional.of(countsByTopic(servedQueue)));
+    }
+
+    private static Map<String, CountsJson> countsByTopic(ServedQueue queue)
+        throws ProblemException {
+      Map<String, CountsJson> byTopic = new LinkedHashMap<>();
+      for (Topic topic : queue.topics()) {
+        byTopic.put(topic.name(), CountsJson.of(queue.forTopic(topic)));
+      }
+      return byTopic;
     }
   }
 
@@ -183,7 +192,8 @@ public final class QueueRoutes {
                 services.queues(request.permissions(), MANAGE_QUEUE),
                 fields,
                 defaults,
-                Optional.empty())));
+                Optional.empty()),
+            true));
   }
 
   public static ServedQueue create(
@@ -279,7 +289,7 @@ public final class QueueRoutes {
     List<QueueJson> queues = new ArrayList<>();
     for (ServedQueue queue : ServedQueue.batched(selected)) {
       try {
-        queues.add(QueueJson.of(services, request.permissions(), queue));
+        queues.add(QueueJson.of(services, request.permissions(), queue, false));
       } catch (ProblemException e) {
         // A queue that was deleted meanwhile is omitted.
         if (queue.refresh().isPresent()) {
@@ -295,7 +305,10 @@ public final class QueueRoutes {
     return Reply.json(
         200,
         QueueJson.of(
-            services, request.permissions(), findQueue(services, request, fields, DESCRIBE)));
+            services,
+            request.permissions(),
+            findQueue(services, request, fields, DESCRIBE),
+            false));
   }
 
   private Reply alter(Request request) throws InvalidJsonException, ProblemException {
@@ -326,7 +339,7 @@ public final class QueueRoutes {
         fields.has("topics")
             ? queues.alter(queue, parseTopics(fields), change)
             : queues.alter(queue, change);
-    return Reply.json(200, QueueJson.of(services, request.permissions(), orProblem(result)));
+    return Reply.json(200, QueueJson.of(services, request.permissions(), orProblem(result), true));
   }
 
   private Reply delete(Request request) throws InvalidJsonException, ProblemException {

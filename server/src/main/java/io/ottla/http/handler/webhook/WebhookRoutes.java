@@ -105,14 +105,16 @@ public final class WebhookRoutes {
       Optional<Double> successRate,
       Optional<AttemptJson> lastAttempt) {}
 
-  private WebhookJson toJson(Request request, ServedQueue queue) throws ProblemException {
-    return toJson(request, queue, managedQueues(request).revealEndpoints(List.of(queue)));
+  private WebhookJson toJson(Request request, ServedQueue queue, boolean isChange)
+      throws ProblemException {
+    return toJson(request, queue, managedQueues(request).revealEndpoints(List.of(queue)), isChange);
   }
 
-  private WebhookJson toJson(Request request, ServedQueue queue, Map<UUID, Webhook> endpoints)
+  private WebhookJson toJson(
+      Request request, ServedQueue queue, Map<UUID, Webhook> endpoints, boolean isChange)
       throws ProblemException {
     Map<UUID, AttemptPage> logs = orProblem(AttemptLogs.summarize(List.of(queue)));
-    return toJson(request, queue, services.webhooks().state(queue), logs, endpoints);
+    return toJson(request, queue, services.webhooks().state(queue), logs, endpoints, isChange);
   }
 
   private WebhookJson toJson(
@@ -120,14 +122,15 @@ public final class WebhookRoutes {
       ServedQueue queue,
       WebhookState state,
       Map<UUID, AttemptPage> logs,
-      Map<UUID, Webhook> endpoints)
+      Map<UUID, Webhook> endpoints,
+      boolean isChange)
       throws ProblemException {
     Webhook webhook = queue.queue().webhook().orElseThrow();
     Optional<Webhook> confidential = Optional.ofNullable(endpoints.get(queue.queue().id()));
     boolean isManager = confidential.isPresent();
     AttemptPage log = logs.getOrDefault(queue.queue().id(), AttemptPage.EMPTY);
     return new WebhookJson(
-        QueueJson.of(services, request.permissions(), queue),
+        QueueJson.of(services, request.permissions(), queue, isChange),
         confidential.map(Webhook::url),
         confidential.map(Webhook::secrets).map(List::getFirst),
         confidential.map(Webhook::headers),
@@ -180,7 +183,7 @@ public final class WebhookRoutes {
     ServedQueue queue =
         QueueRoutes.create(
             managedQueues(request), fields, Webhooks.DEFAULT_SETTINGS, Optional.of(webhook));
-    return Reply.json(201, toJson(request, queue, Map.of(queue.queue().id(), webhook)));
+    return Reply.json(201, toJson(request, queue, Map.of(queue.queue().id(), webhook), true));
   }
 
   record WebhookListJson(
@@ -246,7 +249,7 @@ public final class WebhookRoutes {
       Map<UUID, Webhook> endpoints)
       throws ProblemException {
     try {
-      return Optional.of(toJson(request, queue, state, logs, endpoints));
+      return Optional.of(toJson(request, queue, state, logs, endpoints, false));
     } catch (ProblemException e) {
       if (queue.refresh().isPresent()) {
         throw e;
@@ -280,7 +283,8 @@ public final class WebhookRoutes {
   }
 
   private Reply describe(Request request) throws InvalidJsonException, ProblemException {
-    return Reply.json(200, toJson(request, find(request, request.fields(CLUSTER_FIELD), DESCRIBE)));
+    return Reply.json(
+        200, toJson(request, find(request, request.fields(CLUSTER_FIELD), DESCRIBE), false));
   }
 
   private Reply alter(Request request) throws InvalidJsonException, ProblemException {
@@ -303,7 +307,7 @@ public final class WebhookRoutes {
         fields.has("topics")
             ? managedQueues(request).alter(queue, QueueRoutes.parseTopics(fields), change)
             : managedQueues(request).alter(queue, change);
-    return Reply.json(200, toJson(request, orProblem(result)));
+    return Reply.json(200, toJson(request, orProblem(result), true));
   }
 
   private Reply delete(Request request) throws InvalidJsonException, ProblemException {

@@ -6445,7 +6445,7 @@ components:
         delivery: {description: 'In a queue: the delivery count', type: integer}
         lease: {description: 'In a queue: the lease for this individual event', type: string}
         state: {description: For a job, type: string, enum: [ready, scheduled, in_flight, retrying, blocked, unscanned, dead, cancelled, finished]}
-        due_at: {description: 'For a waiting job that is not ready: its current due time', type: [string, 'null']}
+        due_at: {description: 'For a waiting job that is not ready and has an attempt left: its current due time', type: [string, 'null']}
         lease_expires_at: {description: For a job in flight, type: [string, 'null']}
         last_error: {description: 'For a job: the reason for its last failure, if known', type: [string, 'null']}
         history: {$ref: '#/components/schemas/JobHistory'}
@@ -7146,7 +7146,7 @@ components:
       required: [name, cluster, owner, topics, lease_ms, max_deliveries, retry_backoff_ms, retry_backoff_max_ms,
         ordered, paused, webhook, new, in_flight, scheduled, retrying, dead, accepted, expired, aborted, dropped,
         filter, blocked, unscanned, filtered, stalled, blocked_keys,
-        oldest_at, recent_failures, blocked_by, by_topic]
+        oldest_at, recent_failures, blocked_by]
       properties:
         name: {type: string}
         cluster: {type: string}
@@ -7184,7 +7184,7 @@ components:
         last_filter_error: {$ref: '#/components/schemas/FilterError'}
         blocked_by: {$ref: '#/components/schemas/BlockingEvents'}
         blocked_keys: {$ref: '#/components/schemas/BlockedKeys'}
-        by_topic: {type: object, additionalProperties: {$ref: '#/components/schemas/QueueCounts'}}
+        by_topic: {description: Only in responses to GET, type: object, additionalProperties: {$ref: '#/components/schemas/QueueCounts'}}
 
     Queues:
       type: object
@@ -7547,7 +7547,7 @@ components:
       required: [name, cluster, owner, topics, lease_ms, max_deliveries, retry_backoff_ms, retry_backoff_max_ms,
         ordered, paused, webhook, new, in_flight, scheduled, retrying, dead, accepted, expired, aborted, dropped,
         filter, blocked, unscanned, filtered, stalled, blocked_keys,
-        oldest_at, recent_failures, blocked_by, by_topic, url, secret, state, headers, ca_certificate, forward_headers, restricted,
+        oldest_at, recent_failures, blocked_by, url, secret, state, headers, ca_certificate, forward_headers, restricted,
         logged_attempts, success_rate, last_attempt]
       properties:
         name: {type: string}
@@ -7586,7 +7586,7 @@ components:
         last_filter_error: {$ref: '#/components/schemas/FilterError'}
         blocked_by: {$ref: '#/components/schemas/BlockingEvents'}
         blocked_keys: {$ref: '#/components/schemas/BlockedKeys'}
-        by_topic: {type: object, additionalProperties: {$ref: '#/components/schemas/QueueCounts'}}
+        by_topic: {description: Only in responses to GET, type: object, additionalProperties: {$ref: '#/components/schemas/QueueCounts'}}
         url: {description: Null unless the caller may manage the webhook, type: [string, 'null']}
         secret: {description: Null unless the caller may manage the webhook, type: [string, 'null']}
         state:
