@@ -75,7 +75,6 @@ final class EventParser {
   private final int fromBytes;
   private final int toBytes;
   private int seenFields;
-  private @Nullable String firstField;
   private @Nullable String firstSetField;
   private @Nullable Integer partition;
   private @Nullable ByteBuffer key;
@@ -107,7 +106,6 @@ final class EventParser {
   /** Clears the fields of the previous event. */
   void reset() {
     seenFields = 0;
-    firstField = null;
     firstSetField = null;
     id = null;
     isDelayed = false;
@@ -133,11 +131,6 @@ final class EventParser {
       event = event.withValueOmitted();
     }
     return id == null ? event : event.withId(id);
-  }
-
-  /** Returns the name of the first field that was read, if any. */
-  @Nullable String firstField() {
-    return firstField;
   }
 
   /** Returns the name of the first field that is set, if any. */
@@ -267,9 +260,6 @@ final class EventParser {
   private void markSeen(int fieldBit, String name) throws InvalidJsonException {
     if ((seenFields & fieldBit) != 0) {
       throw InvalidJsonException.duplicateField(name);
-    }
-    if (firstField == null) {
-      firstField = name;
     }
     seenFields |= fieldBit;
   }

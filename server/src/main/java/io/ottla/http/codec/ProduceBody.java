@@ -156,11 +156,11 @@ public final class ProduceBody {
     }
     List<Event> events = fields.events;
     if (events != null) {
-      if (fields.firstTopLevelEventField != null) {
+      if (fields.fieldBesideEvents != null) {
         throw InvalidJsonException.field(
-            fields.firstTopLevelEventField,
+            fields.fieldBesideEvents,
             "\""
-                + fields.firstTopLevelEventField
+                + fields.fieldBesideEvents
                 + "\" is not allowed at the top level together with \"events\". Set it on each"
                 + " event.");
       }
@@ -245,7 +245,9 @@ public final class ProduceBody {
     /** The event built from the top-level fields. May be null only if {@link #events} is set. */
     @Nullable Event singleEvent;
 
-    /** The name of the first event field at the top level, or null if there is none. */
-    @Nullable String firstTopLevelEventField;
+    /**
+     * The first event field that is set at the top level of a body with {@link #events}, if any.
+     */
+    @Nullable String fieldBesideEvents;
   }
 }

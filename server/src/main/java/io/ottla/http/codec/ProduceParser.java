@@ -71,8 +71,7 @@ final class ProduceParser {
       if (setField != null && fields.events != null && fields.events.isEmpty()) {
         fields.events = null;
       }
-      fields.firstTopLevelEventField =
-          fields.events == null ? topLevelEvent.firstField() : setField;
+      fields.fieldBesideEvents = fields.events == null ? null : setField;
       fields.singleEvent = topLevelEvent.build();
       return fields;
     }

@@ -51,6 +51,8 @@ final class ProduceScanner {
   /** Cleared as soon as the input contains something that the fast path does not support. */
   private boolean supported = true;
 
+  private boolean hasTopLevelEventField;
+
   /** The bounds of the last string read, excluding its quotes. */
   private int stringFrom;
 
@@ -101,7 +103,7 @@ final class ProduceScanner {
     if (fields.events == null) {
       fields.singleEvent = buildEvent();
     } else {
-      supported &= fields.firstTopLevelEventField == null;
+      supported &= !hasTopLevelEventField;
     }
   }
 
@@ -122,10 +124,7 @@ final class ProduceScanner {
     } else if (matches(TIMEOUT_MS, from, end)) {
       fields.timeoutMs = readLong(fields.timeoutMs, 1, ProduceBody.MAX_TIMEOUT_MS);
     } else {
-      if (fields.firstTopLevelEventField == null) {
-        fields.firstTopLevelEventField =
-            new String(bytes, from, end - from, StandardCharsets.UTF_8);
-      }
+      hasTopLevelEventField = true;
       readEventField(from, end, SINGLE_VALUE_DEPTH);
     }
   }

@@ -81,7 +81,7 @@ class ProduceScannerTest {
   private static List<Object> fieldValues(ProduceFields fields) {
     List<Object> values = new ArrayList<>();
     Collections.addAll(
-        values, fields.topic, fields.cluster, fields.results, fields.firstTopLevelEventField);
+        values, fields.topic, fields.cluster, fields.results, fields.fieldBesideEvents);
     Collections.addAll(values, fields.producerId, fields.sequence, fields.timeoutMs, fields.events);
     values.add(fields.events == null ? fields.singleEvent : null);
     return values;
