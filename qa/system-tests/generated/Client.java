@@ -4,6 +4,7 @@ import java.util.Map;
 import java.util.Objects;
 import org.openapitools.client.ApiClient;
 import org.openapitools.client.ApiException;
+import org.openapitools.client.JSON;
 import org.openapitools.client.api.ClustersApi;
 import org.openapitools.client.api.ConsumersApi;
 import org.openapitools.client.api.OffsetsApi;
@@ -40,6 +41,7 @@ public final class Client {
     makeFiveRequests(client);
     workQueue(new QueuesApi(client));
     createTopicWithSettings(new TopicsApi(client));
+    deleteKey(new PublishingApi(client));
   }
 
   private static void makeFiveRequests(ApiClient client) throws ApiException {
@@ -62,6 +64,7 @@ public final class Client {
     var poll = reading.read().topic(TOPIC).waitMs(50_000).execute();
     List<Object> values = poll.getEvents().stream().map(Event::getValue).toList();
     expect(List.of(Map.of("status", "paid"), "sent"), values);
+    expect("u42", poll.getEvents().getFirst().getKey());
     var commit = new OffsetsApi(client).commitOffsets(new Commit().consumerId(poll.getConsumerId()));
     expect(2L, commit.getCommitted().getFirst().getOffset());
     var consumer = new ConsumersApi(client).getConsumer(poll.getConsumerId());
@@ -99,6 +102,18 @@ public final class Client {
     expect("compact,delete", topic.getCleanupPolicy().getValue());
     expect(Compression.LZ4, topic.getCompression());
     expect("600000", topic.getConfigs().get("segment.ms"));
+  }
+
+  private static void deleteKey(PublishingApi publishing) throws ApiException {
+    var event = new NewEvents().topic("java-users").key("u42");
+    try {
+      publishing.publish(event).execute();
+      throw new AssertionError("an unset value deleted the key");
+    } catch (ApiException e) {
+      expect(true, e.getResponseBody().contains("\"field\":\"value\""));
+    }
+    JSON.setGson(JSON.getGson().newBuilder().serializeNulls().create());
+    expect(0L, publishing.publish(event).execute().getOffset());
   }
 
   private static void expect(Object expected, Object actual) {

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import createClient from 'openapi-fetch';
 import type { paths } from './ottla.js';
 
-const client = createClient<paths>({ baseUrl: process.argv[2] });
+const client = createClient<paths, 'application/json' | 'application/problem+json'>({ baseUrl: process.argv[2] });
 const topic = 'typescript-orders';
 
 async function ok<T>(request: Promise<{ data?: T; error?: unknown }>): Promise<T> {
@@ -24,6 +24,7 @@ async function makeFiveRequests() {
 
   const poll = await ok(client.GET('/events', { params: { query: { topic, wait_ms: 50_000 } } }));
   assert.deepEqual(poll.events.map((event) => event.value), [{ total: 99 }, 15]);
+  assert.equal(poll.events[0].key, 'u42');
   assert.equal((await ok(client.POST('/offset', { body: { consumer_id: poll.consumer_id } }))).committed[0].offset, 2);
   assert.equal((await ok(client.GET('/events', { params: { query: { topic, partition: '0', from: 'earliest' } } }))).next_offset, 2);
 }
@@ -48,6 +49,13 @@ async function createTopicWithSettings() {
   assert.equal(created.configs['segment.ms'], '600000');
 }
 
+async function deleteKey() {
+  const event = { topic: 'typescript-users', key: 'u42' };
+  assert.equal((await client.POST('/events', { body: event })).error?.field, 'value');
+  assert.equal((await ok(client.POST('/events', { body: { ...event, value: null } }))).offset, 0);
+}
+
 await makeFiveRequests();
 await workQueue();
 await createTopicWithSettings();
+await deleteKey();

@@ -23,6 +23,7 @@ def make_five_requests():
 
     poll = reading.read(topic=TOPIC, wait_ms=50_000)
     assert [event.value for event in poll.events] == [{"total": 99}, 15], poll
+    assert poll.events[0].key == "u42", poll
     commit = ottla.OffsetsApi(client).commit_offsets(ottla.Commit(consumer_id=poll.consumer_id))
     assert commit.committed[0].offset == 2, commit
     assert reading.read(topic=TOPIC, partition="0", var_from="earliest").next_offset == 2
@@ -47,6 +48,15 @@ def create_topic_with_settings():
     assert topic.configs["segment.ms"] == "600000", topic
 
 
+def delete_key():
+    try:
+        publishing.publish(ottla.NewEvents(topic="python-users", key="u42"))
+        raise AssertionError("an unset value deleted the key")
+    except ottla.ApiException as error:
+        assert error.data.var_field == "value", error
+    assert publishing.publish(ottla.NewEvents(topic="python-users", key="u42", value=None)).offset == 0
+
+
 def read_error():
     try:
         publishing.publish(ottla.NewEvents(topic="missing", cluster="python", value=1))
@@ -58,4 +68,5 @@ def read_error():
 make_five_requests()
 work_queue()
 create_topic_with_settings()
+delete_key()
 read_error()
