@@ -190,7 +190,8 @@ function resolveColour(element, name) {
 /** Returns whether dark mode is active, and re-renders the component when that changes. */
 function useDark() {
   const [query] = useState(() => matchMedia('(prefers-color-scheme: dark)'));
-  const [isDark, setDark] = useState(query.matches);
+  // Read `matches` only once. Chromium sends no event for a change that a script has already seen.
+  const [isDark, setDark] = useState(() => query.matches);
   useEffect(() => {
     const changed = () => setDark(query.matches);
     query.addEventListener('change', changed);
