@@ -52,6 +52,31 @@ class QueuePageIT {
   }
 
   @Test
+  void failingFilterIsFoundFromTheOverviewAndItsEventsAreDelivered() throws Exception {
+    console.createTopic("sales");
+    console.post("/queue", "{'name':'large','topics':['sales'],'filter':'value.totl > 5'}", 201);
+    console.post("/events?topic=sales", "{'value':{'total':9}}", 201);
+    console.post("/queue/large/take", "{}", 200);
+    console.open("");
+
+    console.link("Queue \"large\" has a failing filter.").click();
+    assertThat(console.status()).hasText("Filter failing");
+    assertThat(console.stat("Filter errors")).hasText("1");
+    console.link("Settings").click();
+    assertThat(console.button("Deliver skipped events")).isVisible();
+    assertThat(console.axe().analyze().getViolations()).isEmpty();
+    console.click("Edit");
+    console.field("Filter").fill("value.total > 5");
+    console.click("Save");
+    assertThat(console.text("The settings were saved.")).isVisible();
+    console.click("Deliver skipped events");
+    console.click("Deliver now");
+
+    assertThat(console.text("Queued 1 skipped event.")).isVisible();
+    assertThat(console.stat("Backlog")).hasText("1");
+  }
+
+  @Test
   void createsEditsAndDeletesAQueue() throws Exception {
     console.allowFailedRequests();
     console.open("queues");
