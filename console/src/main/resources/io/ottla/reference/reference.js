@@ -7,6 +7,14 @@ const FIRST_SECTION = {
 
 const FIRST_OPERATIONS = ['createCluster', 'createTopic', 'publish', 'read', 'commitOffsets'];
 
+/** Adds Scalar's marker to each schema without a `type`. Scalar misses some of them, and then warns that the document is invalid. */
+function markUntyped(schema) {
+  if (!schema.type && !schema.$ref) {
+    schema.__scalar_ = '';
+  }
+  [...Object.values(schema.properties ?? {}), ...(schema.oneOf ?? []), ...(schema.anyOf ?? [])].forEach(markUntyped);
+}
+
 const api = await (await fetch('docs/openapi.json')).json();
 
 // The section is added here, because a generator would turn a second tag in the document into a duplicate class.
@@ -23,6 +31,7 @@ for (const operation of Object.values(api.paths).flatMap(Object.values)) {
     }
   }
 }
+Object.values(api.components.schemas).forEach(markUntyped);
 api.servers = [{ url: new URL('.', location.href).href.slice(0, -1) }];
 
 Scalar.createApiReference('#app', {

@@ -42,12 +42,40 @@ class ApiReferenceIT {
                 Pattern.DOTALL));
     assertThat(page.locator("body")).containsText("/events?topic=liked");
 
-    page.locator("button:has-text('Test Request'):has-text('post /cluster')").first().click();
-    page.locator("button:has-text('Send Request')").first().click();
+    tryExample("post /cluster", "201 Created");
+    tryExample("post /topic", "201 Created");
+    tryExample("post /events", "201 Created");
+    tryExample("get /events", "200 OK");
+    tryExample("post /offset", "200 OK");
 
-    assertThat(console.text("201 Created").first()).isVisible();
-    console.api().get("/cluster/c1").expect(200);
-    saveScreenshot("docs-request");
+    assertThat(
+            console.api().get("/offset?consumer_id=1").expect(200).findValuesAsString("committed"))
+        .contains("1");
+  }
+
+  private void tryExample(String request, String expectedStatus) {
+    page.locator("button:has-text('Test Request'):has-text('" + request + "')").first().click();
+    page.waitForResponse(
+        response -> response.url().contains(request.substring(request.indexOf('/'))),
+        () -> page.locator("button:has-text('Send Request')").first().click());
+    assertThat(console.dialog()).containsText(expectedStatus);
+    saveScreenshot("docs-" + request.replace(" /", "-"));
+    page.keyboard().press("Escape");
+    assertThat(console.dialog()).isHidden();
+  }
+
+  @Test
+  void examplesAreShownForCurlNodeAndPython() {
+    Locator body = page.locator("body");
+    String url = console.server().url().resolve("/cluster").toString();
+    assertThat(body).containsText("curl " + url);
+
+    page.locator("[role=tab]:has-text('Node.js')").click();
+    assertThat(body).containsText("('" + url + "'");
+
+    page.locator("[role=tab]:has-text('Python')").click();
+    assertThat(body).containsText("import ");
+    saveScreenshot("docs-python");
   }
 
   @Test

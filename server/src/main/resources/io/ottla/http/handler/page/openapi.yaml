@@ -2050,7 +2050,7 @@ paths:
             examples:
               position:
                 summary: All events delivered to the consumer
-                value: {consumer_id: 2}
+                value: {consumer_id: 1}
               offsets:
                 summary: Exact offsets
                 value: {consumer_id: 2, offsets: [{topic: liked, partition: 1, offset: 1, metadata: half}]}
@@ -2070,8 +2070,8 @@ paths:
                   group: {type: string}
                   committed: {type: array, items: {$ref: '#/components/schemas/PartitionOffset'}}
               example:
-                consumer_id: 2
-                group: g1
+                consumer_id: 1
+                group: consumer-1
                 committed: [{topic: liked, partition: 0, offset: 2}, {topic: liked, partition: 1, offset: 1}]
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
