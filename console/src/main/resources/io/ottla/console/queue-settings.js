@@ -178,8 +178,9 @@ export function pauseButton(commands, queue) {
 
 /** Returns the items for a `PropertyList` that say which events a queue receives, and in which order. */
 export function sourceProperties(queue) {
+  const topics = queue.topics.map((topic, index) => [index > 0 && ', ', h('a', { href: link(['topic', queue.cluster, topic]) }, topic)]);
   return [
-    ['Topics', queue.topics.map((topic, index) => [index > 0 && ', ', h('a', { href: link(['topic', queue.cluster, topic]) }, topic)])],
+    ['Topics', topics.length > 0 ? topics : 'None'],
     ['Filter', queue.filter ? h('code', null, queue.filter) : 'None'],
     ['Order', labelOf(ORDERINGS, String(queue.ordered))],
   ];

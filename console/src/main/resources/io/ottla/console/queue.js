@@ -82,7 +82,7 @@ export function QueueSummary({ queue, stats, properties }) {
 
 function FilterError({ error }) {
   const position = `offset ${error.offset} of ${error.topic}-${error.partition}`;
-  return h('p', { class: 'hint' }, 'The filter last failed ', h(RelativeTime, { at: error.at }), `, at ${position}: ${error.reason}.`);
+  return h('p', { class: 'hint' }, 'Last filter error (', h(RelativeTime, { at: error.at }), `, ${position}): ${error.reason}.`);
 }
 
 /** A tab for each job state and for the settings, after `firstTabs`, whose content is `children`. */

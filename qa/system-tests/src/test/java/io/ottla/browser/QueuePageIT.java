@@ -62,6 +62,7 @@ class QueuePageIT {
     console.link("Queue \"large\" has a failing filter.").click();
     assertThat(console.status()).hasText("Filter failing");
     assertThat(console.stat("Filter errors")).hasText("1");
+    assertThat(console.text("Last filter error")).containsText("the event has no value.totl");
     console.link("Settings").click();
     assertThat(console.button("Deliver skipped events")).isVisible();
     assertThat(console.axe().analyze().getViolations()).isEmpty();
