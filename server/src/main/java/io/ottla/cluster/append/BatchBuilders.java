@@ -1,5 +1,6 @@
 package io.ottla.cluster.append;
 
+import io.ottla.storage.record.BatchFormat;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatchBuilder;
 import java.nio.ByteBuffer;
@@ -45,12 +46,17 @@ final class BatchBuilders {
     }
   }
 
-  /** Builds a record batch from the events. */
-  ByteBuffer build(PartitionAppend.Events events) {
+  /**
+   * Builds a record batch from the events.
+   *
+   * @param maxUncompressedBytes the size above which compression is tried even if it may gain
+   *     little
+   */
+  ByteBuffer build(PartitionAppend.Events events, int maxUncompressedBytes) {
     RecordBatchBuilder builder = borrow(events.compression());
     append(builder, events);
     int usedBytes = builder.uncompressedSizeBytes();
-    ByteBuffer batch = builder.build();
+    ByteBuffer batch = builder.build(BatchFormat.HEADER_BYTES + usedBytes > maxUncompressedBytes);
     release(builder, events.compression(), usedBytes);
     return batch;
   }

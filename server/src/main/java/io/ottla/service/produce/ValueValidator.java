@@ -407,7 +407,7 @@ final class ValueValidator {
         }
         builder.append(record.timestampMs(), record.key(), value, record.headers());
       }
-      ByteBuffer rebuilt = builder.buildSparse(builder.recordCount());
+      ByteBuffer rebuilt = builder.build(true);
       BatchPatch.copyProducer(batch, rebuilt);
       return ServiceResult.ok(Optional.of(rebuilt));
     } finally {

@@ -14,9 +14,6 @@ public final class RecordBatchBuilder {
   /** A batch is compressed only if its records exceed this size; smaller ones gain too little. */
   public static final int COMPRESSION_THRESHOLD_BYTES = 4 * 1024;
 
-  /** A larger batch may have to be compressed to fit into a Raft entry. */
-  private static final int MAX_UNCOMPRESSED_BYTES = 3 << 20;
-
   /** gzip is tried if at least one in this many bytes is repeated. */
   private static final int BYTES_PER_REPEATED_BYTE = 8;
 
@@ -137,24 +134,33 @@ public final class RecordBatchBuilder {
    * @throws IllegalStateException if no record has been appended
    */
   public ByteBuffer build() {
+    return build(false);
+  }
+
+  /**
+   * Like {@link #build()}.
+   *
+   * @param mustBeSmall whether to try gzip in any case, because the batch is subject to a size
+   *     limit
+   */
+  public ByteBuffer build(boolean mustBeSmall) {
     if (recordCount == 0) {
       throw new IllegalStateException("cannot build a batch without records");
     }
-    return build(recordCount, compression != Compression.GZIP || isWorthGzip());
+    return build(recordCount, mustBeSmall || compression != Compression.GZIP || isWorthGzip());
   }
 
   private boolean isWorthGzip() {
     int recordsBytes = uncompressedSizeBytes();
-    return recordsBytes > MAX_UNCOMPRESSED_BYTES
-        || (recordsBytes > COMPRESSION_THRESHOLD_BYTES
-            && Repetitions.atLeast(
-                recordsBytes / BYTES_PER_REPEATED_BYTE,
-                ByteBuffer.wrap(uncompressed.array(), BatchFormat.HEADER_BYTES, recordsBytes)));
+    return recordsBytes > COMPRESSION_THRESHOLD_BYTES
+        && Repetitions.atLeast(
+            recordsBytes / BYTES_PER_REPEATED_BYTE,
+            ByteBuffer.wrap(uncompressed.array(), BatchFormat.HEADER_BYTES, recordsBytes));
   }
 
   /**
-   * Like {@link #build}, but the batch spans {@code offsetCount} offsets, some or all of which may
-   * have no record. The timestamps of an empty batch are -1. gzip is always tried, so that a
+   * Like {@link #build()}, but the batch spans {@code offsetCount} offsets, some or all of which
+   * may have no record. The timestamps of an empty batch are -1. gzip is always tried, so that a
    * rewritten batch does not grow.
    */
   public ByteBuffer buildSparse(int offsetCount) {

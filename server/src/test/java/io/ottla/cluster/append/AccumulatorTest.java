@@ -13,6 +13,7 @@ import io.ottla.state.datagroup.KafkaBatches;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.producer.DedupToken;
 import io.ottla.storage.record.Compression;
+import io.ottla.storage.record.DueTime;
 import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.Seeds;
 import java.nio.ByteBuffer;
@@ -123,6 +124,17 @@ class AccumulatorTest {
 
     assertThat(reasonOf(tooLarge)).isEqualTo(Reason.TOO_LARGE);
     assertThat(compressible.await()).isEqualTo(new Appended(0));
+  }
+
+  @Test
+  void appendWithoutRepetitionsIsCompressedOnlyIfItWouldNotFit() {
+    // The larger batch would fit by itself, but not together with its delays.
+    PendingAppend small = accumulator.prepare(delayedLetters(100, 600));
+    PendingAppend large = accumulator.prepare(delayedLetters(200, 616));
+
+    assertThat(small.sizeBytes()).isGreaterThan(100 * 600);
+    assertThat(large.isDone()).as("rejected").isFalse();
+    assertThat(large.sizeBytes()).isLessThan(200 * 616);
   }
 
   @Test
@@ -507,6 +519,30 @@ class AccumulatorTest {
         partition,
         Compression.NONE,
         List.of(event(value)),
+        1,
+        new PartitionAppend.Condition.None(),
+        System.nanoTime() + TIMEOUT_NANOS);
+  }
+
+  /** Returns an append for gzip, whose events have random letters and distinct due times. */
+  private static PartitionAppend delayedLetters(int count, int valueBytes) {
+    Random random = new Random(Seeds.current());
+    List<Event> events = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      String letters = new String(random.ints(valueBytes, 'a', 'z' + 1).toArray(), 0, valueBytes);
+      events.add(
+          new Event(
+              null,
+              null,
+              StandardCharsets.UTF_8.encode(letters),
+              DueTime.set(List.of(), 1_800_000_000_000L + i),
+              Event.NO_TIMESTAMP));
+    }
+    return new PartitionAppend(
+        TOPIC,
+        0,
+        Compression.GZIP,
+        events,
         1,
         new PartitionAppend.Condition.None(),
         System.nanoTime() + TIMEOUT_NANOS);

@@ -3,10 +3,13 @@ package io.ottla.http.api;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -321,6 +324,21 @@ class TransactionsTest {
     }
     assertThat(get("/topic/#-c").get("partitions"))
         .allMatch(partition -> partition.get("end_offset").asInt() == 10);
+  }
+
+  @Test
+  void transactionWithoutRepetitionsIsCompressedToFit() {
+    Random random = new Random(Seeds.current());
+    List<String> events = new ArrayList<>();
+    for (int i = 0; i < 8; i++) {
+      byte[] bytes = new byte[240_000];
+      random.nextBytes(bytes);
+      events.add(
+          "{'topic':'#-a','partition':%d,'value':'%s'}"
+              .formatted(i % 2, HexFormat.of().formatHex(bytes)));
+    }
+
+    assertThat(transact("'events':" + events).ok(201).get("count").asInt()).isEqualTo(8);
   }
 
   /** Polls the input topic and returns the consumer id and cursor as request fields. */

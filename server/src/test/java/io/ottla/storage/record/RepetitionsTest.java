@@ -34,10 +34,10 @@ class RepetitionsTest {
   }
 
   @Test
-  void batchThatMayNotFitIntoAnEntryIsCompressed() {
-    int sizeBytes = append((3 << 20) / VALUE_BYTES, _ -> letters());
+  void batchThatMustBeSmallIsCompressed() {
+    int sizeBytes = append(100, _ -> letters());
 
-    assertThat(builder.build().remaining()).isLessThan(sizeBytes);
+    assertThat(builder.build(true).remaining()).isLessThan(sizeBytes);
   }
 
   @Test
