@@ -107,10 +107,11 @@ public final class TakeEvents {
     private ServedQueue queue;
 
     /**
-     * The number of offsets to lease in the next attempt. Doubles while crossing a gap in the log,
-     * such as an aborted transaction. Events leased beyond the request's limits are released again.
+     * The minimum number of offsets to lease in the next attempt. Doubles while crossing a gap in
+     * the log, such as an aborted transaction. Events leased beyond the request's limits are
+     * released again.
      */
-    private int offsetsToLease;
+    private int minOffsetsToLease;
 
     /** Whether an acknowledgement of this attempt is known to have ended a lease. */
     private boolean hasEndedLease;
@@ -128,7 +129,6 @@ public final class TakeEvents {
       this.queue = queue;
       this.request = request;
       this.maxEvents = request.limits().maxEvents();
-      this.offsetsToLease = maxEvents;
       this.deadlineNanos = System.nanoTime() + request.limits().maxWait().toNanos();
     }
 
@@ -275,11 +275,15 @@ public final class TakeEvents {
     }
 
     private void takeFromPartition(QueuePartition partition, List<Ack> acks, TakeMode mode) {
+      ReadLimits limits =
+          request.isConcurrent() && partition.rules().ordered()
+              ? request.limits().withMaxEvents(1)
+              : request.limits();
       AckAndTake command =
           new AckAndTake(
               partition.rules(),
               request.lease(),
-              request.isConcurrent() && partition.rules().ordered() ? 1 : offsetsToLease,
+              Math.max(limits.maxEvents(), minOffsetsToLease),
               mode,
               request.prefersUntried(),
               acks,
@@ -288,7 +292,7 @@ public final class TakeEvents {
       if (result.isPresent()) {
         onAcknowledged(partition, result.get());
         events =
-            unwrapOrSaveError(reader.readLeased(partition, command, result.get(), request.limits()))
+            unwrapOrSaveError(reader.readLeased(partition, command, result.get(), limits))
                 .orElse(events);
         if (error != null
             && error.code() == ErrorCode.BUCKET_UNAVAILABLE
@@ -297,7 +301,7 @@ public final class TakeEvents {
           error = null;
         }
         if (events.isEmpty() && !result.get().delivered().isEmpty()) {
-          offsetsToLease = Math.max(maxEvents, Math.min(2 * offsetsToLease, Lease.MAX_EVENTS));
+          minOffsetsToLease = Math.min(2 * command.maxEvents(), Lease.MAX_EVENTS);
         }
       }
     }

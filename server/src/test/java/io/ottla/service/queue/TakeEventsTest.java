@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.api.PartitionWaiters;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.append.Accumulator;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.memory.Claimant;
@@ -28,6 +29,7 @@ import io.ottla.state.queue.RetryPolicy;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.DueTime;
 import io.ottla.storage.record.RecordBatchBuilder;
+import io.ottla.testkit.HangTimeout;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -38,6 +40,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -67,6 +70,37 @@ class TakeEventsTest {
       assertThat(take(services, ordered)).containsExactly(0L);
       assertThat(value(unordered.counts()).scheduled()).isOne();
       assertThat(value(ordered.counts()).ready()).isOne();
+    }
+  }
+
+  @Test
+  void concurrentTakeOfAnOrderedQueueCrossesAGapInFewProposals(@TempDir Path dataDir)
+      throws Exception {
+    try (var deployment = TestDeployment.open(dataDir);
+        var services = TestServices.start(deployment.deployment())) {
+      deployment.createCluster("c1", 1);
+      deployment.createTopic("t", 1);
+      ServedQueue queue = createQueue(services, true);
+      QueuePartition partition = queue.partitions().getFirst();
+      RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE);
+      batch.append(200, System.currentTimeMillis(), null, null, List.of());
+      batch.append(201, System.currentTimeMillis(), null, null, List.of());
+      var append =
+          new DataCommand.Append(
+              partition.topic().id(), 0, batch.buildSparse(202), Optional.empty(), List.of());
+      Accumulator accumulator = partition.group().accumulator();
+      accumulator.submitAndAwait(List.of(append));
+      var limits = new ReadLimits(2, 1 << 20, HangTimeout.DURATION);
+      var request =
+          new TakeRequest(
+              7, TakeMode.NEW, Map.of(), limits, WaitingClient.ALWAYS_CONNECTED, false, true);
+
+      List<QueueEvent> events = services.takeEvents().take(queue, request).events();
+
+      assertThat(events).extracting(QueueEvent::offset).containsExactly(200L);
+      assertThat(value(queue.counts()).ready()).isOne();
+      assertThat(LongStream.of(accumulator.histograms().requests().snapshot().counts()).sum())
+          .isLessThan(50);
     }
   }
 

@@ -50,6 +50,11 @@ public record ReadLimits(
     this(maxEvents, maxBytes, maxWait, MemoryReservation.unbounded());
   }
 
+  /** Returns a copy with another maximum number of events. */
+  public ReadLimits withMaxEvents(int count) {
+    return new ReadLimits(count, maxBytes, maxWait, memory, readerMemory, quota, raw);
+  }
+
   /** Returns a copy for a read that does or does not return the stored bytes. */
   public ReadLimits withRaw(boolean isRaw) {
     return new ReadLimits(maxEvents, maxBytes, maxWait, memory, readerMemory, quota, isRaw);
