@@ -22,14 +22,16 @@ final class PendingRecord {
   /** The hash of the key, or else of the id; null if the record has neither. */
   final @Nullable Integer hash;
 
+  final boolean hasExplicitPartition;
   final boolean hasKey;
   final boolean hasKeySchemaId;
 
   private final Callback callback;
 
   /**
-   * Null until assigned by the application or the sender. It stays the same across retries. The
-   * sender assigns none to a record with an id, or whose key the server may encode.
+   * Null until assigned by the application or the sender. It stays the same across retries, as long
+   * as it exists. The sender assigns none to a record with an id, or whose key the server may
+   * encode.
    */
   @Nullable Integer partition;
 
@@ -49,6 +51,7 @@ final class PendingRecord {
     this.id = record.id();
     byte[] partitionKey = record.key() == null ? Utf8.bytes(id) : record.key();
     this.hash = partitionKey == null ? null : Murmur2.hash(partitionKey);
+    this.hasExplicitPartition = record.partition() != null;
     this.hasKey = record.key() != null;
     this.hasKeySchemaId = record.keySchemaId() != null;
     this.partition = record.partition();

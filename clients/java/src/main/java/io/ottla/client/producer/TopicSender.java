@@ -212,7 +212,9 @@ final class TopicSender {
         if (record.partition == null && (hasIds || mayEncodeKey(record))) {
           continue;
         }
-        if (record.partition == null) {
+        // The partition of a waiting record is gone if the topic was re-created with fewer.
+        if (record.partition == null
+            || (!record.hasExplicitPartition && record.partition >= count)) {
           record.partition =
               Murmur2.partition(record.hash == null ? roundRobin : record.hash, count);
         } else if (record.partition < 0 || record.partition >= count) {

@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -135,6 +136,29 @@ class ConcurrentRequestsTest {
     }
   }
 
+  @Test
+  void keylessBacklogMovesToTheRemainingPartitionsOfARecreatedTopic() throws Exception {
+    server.stub(
+        "POST /events",
+        (request, number) -> {
+          buffered.await();
+          if (number > 1) {
+            server.topics.put("t", 1);
+          }
+          if (number == 1 || InMemoryServer.eventsByPartition(request).keySet().equals(Set.of(0))) {
+            return server.append(request);
+          }
+          return Reply.of(422, InMemoryServer.error("partition_out_of_range", false, false));
+        });
+
+    List<CompletableFuture<RecordMetadata>> futures =
+        sendAndFlush(i -> ProducerRecord.ofJson("t", null, "" + i));
+
+    assertThat(futures.stream().filter(CompletableFuture::isCompletedExceptionally).count())
+        .as("only the requests in flight fail, and each has fewer than 100 records")
+        .isLessThan(5 * 100);
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void theServerPartitionsKeysThatItEncodes(boolean isFramed) throws Exception {
@@ -179,6 +203,15 @@ class ConcurrentRequestsTest {
   }
 
   private List<RecordMetadata> sendAll(IntFunction<ProducerRecord> records) throws Exception {
+    List<RecordMetadata> results = new ArrayList<>();
+    for (CompletableFuture<RecordMetadata> future : sendAndFlush(records)) {
+      results.add(future.get(HangTimeout.SECONDS, TimeUnit.SECONDS));
+    }
+    return results;
+  }
+
+  private List<CompletableFuture<RecordMetadata>> sendAndFlush(
+      IntFunction<ProducerRecord> records) {
     ProducerConfig config =
         ProducerConfig.builder(server.url().toString())
             .maxRequestSize(6000)
@@ -194,11 +227,7 @@ class ConcurrentRequestsTest {
       producer.flush();
       assertThat(futures).allMatch(CompletableFuture::isDone);
     }
-    List<RecordMetadata> results = new ArrayList<>();
-    for (CompletableFuture<RecordMetadata> future : futures) {
-      results.add(future.get(HangTimeout.SECONDS, TimeUnit.SECONDS));
-    }
-    return results;
+    return futures;
   }
 
   private void injectFaults(Storage storage) {
