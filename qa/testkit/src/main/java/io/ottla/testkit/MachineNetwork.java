@@ -81,8 +81,7 @@ public final class MachineNetwork implements AutoCloseable {
         for (String line : run("ip netns list").lines().toList()) {
           String namespace = line.split(" ", 2)[0];
           if (namespace.startsWith(name + "-")) {
-            killProcesses(namespace);
-            runQuietly("ip netns del " + namespace);
+            removeNamespace(namespace);
             runQuietly("ip link del " + namespace);
           }
         }
@@ -91,10 +90,12 @@ public final class MachineNetwork implements AutoCloseable {
     }
   }
 
-  private static void killProcesses(String namespace) throws IOException, InterruptedException {
-    for (String pid : run("ip netns pids " + namespace).lines().toList()) {
+  /** Also kills its processes, such as a server that has outlived the script that started it. */
+  private static void removeNamespace(String namespace) {
+    for (String pid : runQuietly("ip netns pids " + namespace).lines().toList()) {
       ProcessHandle.of(Long.parseLong(pid.strip())).ifPresent(ProcessHandle::destroyForcibly);
     }
+    runQuietly("ip netns del " + namespace);
   }
 
   private void setUp() throws IOException, InterruptedException {
@@ -223,21 +224,24 @@ public final class MachineNetwork implements AutoCloseable {
 
   private void remove() {
     for (int machine = 1; machine <= count; machine++) {
-      runQuietly("ip netns del " + namespace(machine));
+      removeNamespace(namespace(machine));
     }
     runQuietly("ip link del " + name);
   }
 
-  private static void runQuietly(String command) {
+  /** Returns the command's output, which is empty if it fails. */
+  private static String runQuietly(String command) {
     try {
-      run(command);
+      return run(command);
     } catch (IOException e) {
       // The namespace or link does not exist.
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+    return "";
   }
 
+  /** Removes the machines, and kills the processes that still run on them. */
   @Override
   public void close() {
     remove();

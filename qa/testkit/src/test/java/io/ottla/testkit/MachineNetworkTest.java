@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests the cleanup of network namespaces left by a killed test process. Requires root. */
+/** Tests the cleanup of network namespaces and of their processes. Requires root. */
 @Tag("merge")
 class MachineNetworkTest {
 
@@ -83,5 +83,23 @@ class MachineNetworkTest {
       running.stop();
     }
     assertThat(running.namespaceExists()).isFalse();
+  }
+
+  @Test
+  void closeKillsTheProcessesThatAreLeftOnItsMachines() throws Exception {
+    assumeThat(MachineNetwork.isSupported()).as("requires root, ip, nft and tc").isTrue();
+    Process program;
+    try (MachineNetwork network = MachineNetwork.create(1)) {
+      List<String> command = new ArrayList<>(network.launcher(1));
+      command.addAll(List.of("sh", "-c", "echo; exec sleep 600"));
+      program = new ProcessBuilder(command).start();
+      assertThat(program.getInputStream().read()).isEqualTo('\n');
+    }
+
+    try {
+      assertThat(program.waitFor(HangTimeout.SECONDS, TimeUnit.SECONDS)).isTrue();
+    } finally {
+      program.destroyForcibly();
+    }
   }
 }
