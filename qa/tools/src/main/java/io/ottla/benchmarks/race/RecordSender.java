@@ -27,7 +27,6 @@ interface RecordSender extends AutoCloseable {
         new OttlaProducer(
             ProducerConfig.builder(url.toString())
                 .linger(Duration.ofMillis(load.lingerMs()))
-                .compression(ProducerConfig.Compression.NONE)
                 .build());
     return new RecordSender() {
       @Override

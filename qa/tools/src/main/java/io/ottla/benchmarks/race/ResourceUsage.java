@@ -28,7 +28,6 @@ record ResourceUsage(
     Map<String, Long> switchesByThread,
     long residentKibibytes) {
   private static final Pattern SWITCHES = Pattern.compile("ctxt_switches:\\s+(\\d+)");
-  private static final Pattern RESIDENT = Pattern.compile("VmRSS:\\s+(\\d+)");
   private static final Pattern PROPORTIONAL = Pattern.compile("(?m)^Pss:\\s+(\\d+)");
 
   static ResourceUsage read(List<ProcessHandle> servers) throws IOException {
@@ -41,11 +40,8 @@ record ResourceUsage(
         Path process = Path.of("/proc", Long.toString(member.pid()));
         try {
           cpu = cpu.plus(cpuTimeWithEndedChildren(process));
-          // The processes of PostgreSQL share their buffers, which must count only once.
-          residentKibibytes +=
-              family.size() == 1
-                  ? sumFields(process.resolve("status"), RESIDENT)
-                  : sumFields(process.resolve("smaps_rollup"), PROPORTIONAL);
+          // Shared pages, such as the buffers of PostgreSQL's processes, must count only once.
+          residentKibibytes += sumFields(process.resolve("smaps_rollup"), PROPORTIONAL);
           readSwitches(process, switches);
         } catch (IOException e) {
           if (member.equals(server) || member.isAlive()) {

@@ -2,9 +2,15 @@ package io.ottla.benchmarks.race;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 class ResourceUsageTest {
   @Test
@@ -27,5 +33,23 @@ class ResourceUsageTest {
                 1_000.0,
                 Metric.MEMORY,
                 2.0));
+  }
+
+  @Test
+  @EnabledOnOs(OS.LINUX)
+  void serverWithOneProcessCountsOnlyItsShareOfSharedPages() throws IOException {
+    Process server = new ProcessBuilder("sh", "-c", "echo; read line").start();
+    try {
+      assertThat(server.getInputStream().read()).isEqualTo('\n');
+      String status = Files.readString(Path.of("/proc/" + server.pid() + "/status"));
+      long resident = Long.parseLong(status.replaceFirst("(?s).*VmRSS:\\s+(\\d+).*", "$1"));
+
+      ResourceUsage usage = ResourceUsage.read(List.of(server.toHandle()));
+
+      // It shares the C library with this process.
+      assertThat(usage.residentKibibytes()).isPositive().isLessThan(resident);
+    } finally {
+      server.destroyForcibly();
+    }
   }
 }
