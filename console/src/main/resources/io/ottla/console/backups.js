@@ -21,6 +21,7 @@ const STATES = {
   active: ['good', 'Restore points are being written.'],
   failing: ['error', 'The backup is failing, and is being retried.'],
   fenced: ['error', 'The bucket does not match this cluster, so nothing is written.'],
+  unknown: ['warning', 'This node does not know the state of the backup.'],
   drill: ['idle', 'The cluster is a test restore, and is not backed up.'],
   detached: ['warning', 'The cluster runs elsewhere, or was lost.'],
   deleted: ['idle', 'The cluster was deleted.'],
@@ -115,6 +116,13 @@ function Backup({ backup, deletedTopics, commands }) {
     backup.error && h(Notice, { tone: 'error' }, `${capitalize(backup.error)}.`),
     backup.newest_restore_point && h(Stats, { stats: stats.filter(Boolean) }),
     backup.damage?.length > 0 && h(Damage, { backup }),
+    backup.damage === null &&
+      h(
+        'p',
+        { class: 'hint' },
+        'This server has not checked the backup for damage. To do that, run ',
+        h('code', null, 'ottla backup verify'),
+      ),
     hasPoints && h(RestorePoints, { backup, deletedTopics }),
     deletedTopics.length > 0 && h(DeletedTopics, { backup, deletedTopics, commands }),
     hasPoints && backup.state !== 'standalone' && h(Owners, { backup }),

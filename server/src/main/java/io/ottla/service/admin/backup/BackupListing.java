@@ -35,7 +35,7 @@ import java.util.stream.Collectors;
  * @param error why the bucket could not be read, in which case the list is incomplete
  */
 public record BackupListing(String bucket, List<Entry> clusters, Optional<String> error) {
-  /** The state of a backup. The first five apply to the clusters of this deployment. */
+  /** The state of a backup. The first six apply to the clusters of this deployment. */
   public enum State {
     /** The cluster is connecting to the bucket, or uploading its first restore point. */
     STARTING,
@@ -45,6 +45,8 @@ public record BackupListing(String bucket, List<Entry> clusters, Optional<String
     FAILING,
     /** The bucket does not match the cluster's history, so nothing is written. */
     FENCED,
+    /** This node has not heard from the one that writes the backup. */
+    UNKNOWN,
     /** The cluster was restored as a drill, and never writes. */
     DRILL,
     /** The cluster is not in this deployment. It may be running elsewhere, or have been lost. */
@@ -66,7 +68,7 @@ public record BackupListing(String bucket, List<Entry> clusters, Optional<String
    *
    * @param lagMs the age of the oldest change that no restore point has; empty unless this
    *     deployment writes the backup
-   * @param damage the known damage, which only the deployment that writes the backup has
+   * @param damage the known damage; empty unless this deployment writes, and so checks, the backup
    * @param checkedAt when that deployment last completed a scrub
    */
   public record Entry(
@@ -77,7 +79,7 @@ public record BackupListing(String bucket, List<Entry> clusters, Optional<String
       Optional<Instant> newestRestorePoint,
       OptionalLong lagMs,
       Optional<String> error,
-      List<Damage> damage,
+      Optional<List<Damage>> damage,
       Optional<Instant> checkedAt) {}
 
   /**
@@ -177,7 +179,7 @@ public record BackupListing(String bucket, List<Entry> clusters, Optional<String
           timeOf(newest.get()),
           OptionalLong.empty(),
           Optional.empty(),
-          List.of(),
+          Optional.empty(),
           Optional.empty());
     } catch (DamagedArchiveException e) {
       return unusableEntry(archive, State.DAMAGED, Optional.ofNullable(e.getMessage()));
@@ -199,7 +201,7 @@ public record BackupListing(String bucket, List<Entry> clusters, Optional<String
         Optional.empty(),
         OptionalLong.empty(),
         error,
-        List.of(),
+        Optional.empty(),
         Optional.empty());
   }
 
@@ -210,7 +212,9 @@ public record BackupListing(String bucket, List<Entry> clusters, Optional<String
 
   private static Entry localEntry(Cluster cluster, Optional<Entry> stored, boolean isGone) {
     BackupStatus status = cluster.backup().status();
-    BackupDamage damage = cluster.backup().damage();
+    // A drill has inherited the findings of its original, and never updates them.
+    boolean isChecked = status.state() != BackupStatus.State.DISABLED;
+    BackupDamage damage = isChecked ? cluster.backup().damage() : BackupDamage.NONE;
     if (isGone) {
       cluster.backup().reportDamage(ObjectKeys.manifest(status.restorePoint()));
     }
@@ -221,6 +225,7 @@ public record BackupListing(String bucket, List<Entry> clusters, Optional<String
           case ACTIVE -> isGone || !damage.isRestorable() ? State.DAMAGED : State.ACTIVE;
           case FAILING -> State.FAILING;
           case FENCED -> State.FENCED;
+          case UNKNOWN -> State.UNKNOWN;
         };
     Optional<String> error =
         status
@@ -240,14 +245,18 @@ public record BackupListing(String bucket, List<Entry> clusters, Optional<String
             .or(() -> status.restorePointTime().filter(_ -> !isGone)),
         state == State.DRILL ? OptionalLong.empty() : OptionalLong.of(status.lagMs()),
         error,
-        damage.objects().stream()
-            .map(
-                object ->
-                    new Damage(
-                        object.key(),
-                        object.reason(),
-                        object.unavailable().map(range -> EventRange.of(range, cluster.view()))))
-            .toList(),
+        isChecked ? Optional.of(listDamage(damage, cluster)) : Optional.empty(),
         damage.checkedAt());
+  }
+
+  private static List<Damage> listDamage(BackupDamage damage, Cluster cluster) {
+    return damage.objects().stream()
+        .map(
+            object ->
+                new Damage(
+                    object.key(),
+                    object.reason(),
+                    object.unavailable().map(range -> EventRange.of(range, cluster.view()))))
+        .toList();
   }
 }

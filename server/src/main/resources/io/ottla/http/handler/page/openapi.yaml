@@ -278,9 +278,28 @@ paths:
       description: |
         A server uses a directory only after this request, so that it never takes an empty mount point for its bucket. An `s3://` location
         does not need it, and is only tested. The request changes no backup, and can be repeated.
+
+        It fails with `bucket_unavailable` if the volume seems to be missing: `/etc/fstab` names a mount that is absent, or the directory
+        lacks the backup of a cluster that has had one.
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                force: {type: boolean, description: 'Whether to proceed although the volume seems to be missing. Default: false.'}
+            example: {force: false}
       responses:
-        '204':
+        '200':
           description: The server can use the bucket
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [warning]
+                properties:
+                  warning: {type: [string, 'null'], description: Why the directory may still be an empty mount point}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -698,7 +717,7 @@ paths:
         '409':
           description: |
             - `no_bucket`: the server has no `bucket` setting.
-            - `cluster_exists`: the deployment already has this cluster, or a backup in the bucket reserves the name of the cluster for the topics.
+            - `cluster_exists`: the deployment already has this cluster, or a backup in the bucket reserves the name of the cluster to be created.
             - `backup_fenced`: another server wrote the restore point into the backup of the cluster that is to receive the topics.
             - `topic_exists`: the cluster already has one of the topics.
             - `restore_failed`: `detail` gives the cause.
@@ -5552,19 +5571,22 @@ components:
               id: {type: string, format: uuid}
               state:
                 description: |
-                  The first five states apply to the clusters of this deployment. A `detached` cluster runs elsewhere or was lost,
+                  The first six states apply to the clusters of this deployment. A `detached` cluster runs elsewhere or was lost,
                   a `standalone` backup is a one-off backup or a copy, and an `incomplete` one has no restore point.
+                  The state is `unknown` while this node does not hear from the metadata leader.
                   An `unsupported` one has the format of an older or newer build. The newest restore point of a `damaged` one lacks objects.
                 type: string
-                enum: [starting, active, failing, fenced, drill, detached, deleted, standalone, incomplete, damaged, unsupported]
+                enum: [starting, active, failing, fenced, unknown, drill, detached, deleted, standalone, incomplete, damaged, unsupported]
               oldest_restore_point: {type: [string, 'null'], format: date-time}
               newest_restore_point: {type: [string, 'null'], format: date-time}
               lag_ms: {type: [integer, 'null'], format: int64, description: The age of the oldest change that no restore point has}
               error: {type: [string, 'null']}
               checked_at: {type: [string, 'null'], format: date-time, description: When this deployment last completed a scrub of the backup}
               damage:
-                description: Up to 1,000 objects that this deployment knows to be damaged. Those that held the only copy of events name their offsets.
-                type: array
+                description: |
+                  Up to 1,000 objects that this deployment knows to be damaged. Those that held the only copy of events name their offsets.
+                  Null if it does not write the backup, and so has not looked.
+                type: [array, 'null']
                 items:
                   type: object
                   required: [object, topic, partition, first_offset, last_offset, reason]
@@ -5770,7 +5792,7 @@ components:
           type: object
           required: [state, newest_restore_point, lag_ms, damaged_objects, checked_at, has_error]
           properties:
-            state: {type: string, enum: [starting, active, failing, fenced]}
+            state: {type: string, enum: [starting, active, failing, fenced, unknown]}
             newest_restore_point: {type: [string, 'null'], format: date-time}
             lag_ms: {type: integer, format: int64, description: The age of the oldest change that no restore point has}
             damaged_objects: {type: integer, description: The number of objects that were found missing or corrupt}
