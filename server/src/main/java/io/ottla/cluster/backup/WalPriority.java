@@ -22,6 +22,9 @@ final class WalPriority {
   /** The longest pause of one read. A store closes a connection that is silent for much longer. */
   private static final Duration MAX_PAUSE = Duration.ofSeconds(2);
 
+  /** The most that a read returns after such a pause, whatever the size of the store's buffer. */
+  private static final int TRICKLE_BYTES = 4096;
+
   private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
 
   private final GuardedClock clock;
@@ -95,7 +98,7 @@ final class WalPriority {
         Thread.currentThread().interrupt();
         throw new InterruptedIOException("interrupted while waiting for the WAL");
       }
-      return super.read(target, offset, length);
+      return super.read(target, offset, isLate() ? Math.min(length, TRICKLE_BYTES) : length);
     }
   }
 }

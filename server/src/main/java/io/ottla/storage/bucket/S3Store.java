@@ -24,6 +24,7 @@ import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.http.ContentStreamProvider;
+import software.amazon.awssdk.http.SdkHttpClient;
 import software.amazon.awssdk.http.apache5.Apache5HttpClient;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.regions.providers.AwsProfileRegionProvider;
@@ -39,6 +40,7 @@ import software.amazon.awssdk.services.s3.model.PutObjectRequest;
 import software.amazon.awssdk.services.s3.model.PutObjectResponse;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.model.ServerSideEncryption;
+import software.amazon.awssdk.utils.AttributeMap;
 
 /**
  * An object store in Amazon S3 or a compatible service. Thread-safe.
@@ -62,10 +64,8 @@ final class S3Store implements ObjectStore {
   /** The fewest keys that a listing requests, because a single key shows no order. */
   private static final int MIN_CHECKED_KEYS = 32;
 
-  /**
-   * Determines the additional time that an upload may take, since socket writes have no timeout.
-   */
-  private static final long MIN_UPLOAD_BYTES_PER_SECOND = 256 * 1024;
+  /** Disables the SDK's timeout for an upload, which an {@link UploadWatchdog} replaces. */
+  private static final Duration UNLIMITED = Duration.ofDays(365);
 
   private final BucketUrl.S3 url;
   private final Options options;
@@ -80,7 +80,8 @@ final class S3Store implements ObjectStore {
    *
    * @param credentials empty for the SDK's default provider chain
    * @param caBundle empty for the JVM's trust store; read when the client is created
-   * @param timeout the limit for a request including its retries, and for each read of a response
+   * @param timeout the limit for a request including its retries, and for each read of a response.
+   *     An upload may take any time, as long as it does not stop for this long
    */
   record Options(
       Optional<AwsCredentialsProvider> credentials, Optional<CaBundle> caBundle, Duration timeout) {
@@ -121,7 +122,8 @@ final class S3Store implements ObjectStore {
     S3ClientBuilder builder =
         S3Client.builder()
             .region(url.region().map(Region::of).orElseGet(this::defaultRegion))
-            .httpClientBuilder(http)
+            // With a builder, the SDK closes the client.
+            .httpClientBuilder(new WatchedBuilder(http))
             .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
             .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
             .serviceConfiguration(
@@ -132,6 +134,14 @@ final class S3Store implements ObjectStore {
             endpoint -> builder.endpointOverride(endpoint).forcePathStyle(!url.isVirtualHosted()));
     options.credentials().ifPresent(builder::credentialsProvider);
     return builder.build();
+  }
+
+  private record WatchedBuilder(Apache5HttpClient.Builder http)
+      implements SdkHttpClient.Builder<WatchedBuilder> {
+    @Override
+    public SdkHttpClient buildWithDefaults(AttributeMap defaults) {
+      return new UploadWatchdog.WatchedClient(http.buildWithDefaults(defaults));
+    }
   }
 
   private Region defaultRegion() {
@@ -159,8 +169,6 @@ final class S3Store implements ObjectStore {
 
   private boolean put(String key, Content content, @Nullable String ifNoneMatch)
       throws IOException {
-    Duration timeout =
-        options.timeout().plusSeconds(content.sizeBytes() / MIN_UPLOAD_BYTES_PER_SECOND);
     return call(
         "write " + key,
         () -> {
@@ -170,17 +178,17 @@ final class S3Store implements ObjectStore {
                   .key(fullKey(key))
                   .ifNoneMatch(ifNoneMatch)
                   .contentMD5(md5(content))
-                  .overrideConfiguration(call -> call.apiCallTimeout(timeout));
+                  .overrideConfiguration(call -> call.apiCallTimeout(UNLIMITED));
           url.kmsKey()
               .ifPresent(
                   id -> request.serverSideEncryption(ServerSideEncryption.AWS_KMS).ssekmsKeyId(id));
-          try (var body = new UploadBody(content)) {
-            PutObjectResponse response =
-                client()
-                    .putObject(
-                        request.build(),
-                        RequestBody.fromContentProvider(
-                            body, content.sizeBytes(), "application/octet-stream"));
+          S3Client s3 = client();
+          var watchdog = new UploadWatchdog(options.timeout());
+          try (var body = new UploadBody(content, watchdog)) {
+            RequestBody bytes =
+                RequestBody.fromContentProvider(
+                    body, content.sizeBytes(), "application/octet-stream");
+            PutObjectResponse response = watchdog.run(() -> s3.putObject(request.build(), bytes));
             if (url.kmsKey().isPresent()
                 && response.serverSideEncryption() != ServerSideEncryption.AWS_KMS) {
               throw new UnsuitableStoreException(
@@ -412,9 +420,11 @@ final class S3Store implements ObjectStore {
   /** Opens the content for each attempt. The SDK leaves it to the provider to close the streams. */
   private static final class UploadBody implements ContentStreamProvider, AutoCloseable {
     private final Content content;
+    private final UploadWatchdog watchdog;
     private InputStream current = InputStream.nullInputStream();
 
-    UploadBody(Content content) {
+    UploadBody(Content content, UploadWatchdog watchdog) {
+      this.watchdog = watchdog;
       this.content = content;
     }
 
@@ -422,7 +432,7 @@ final class S3Store implements ObjectStore {
     public InputStream newStream() {
       try {
         current.close();
-        current = content.open();
+        current = watchdog.watch(content.open());
         return current;
       } catch (IOException e) {
         throw new UncheckedIOException(e);

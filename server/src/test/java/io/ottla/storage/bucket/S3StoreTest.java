@@ -238,6 +238,18 @@ class S3StoreTest {
     assertThat(Thread.interrupted()).isFalse();
   }
 
+  /** The body exceeds the socket buffers, so the client blocks in a write. */
+  @Test
+  void uploadThatTheServiceStopsReadingTimesOut() {
+    server.createContext("/", exchange -> {});
+
+    try (S3Store shortTimeout = open("", Duration.ofMillis(500))) {
+      assertThatThrownBy(() -> shortTimeout.create("a", new byte[32 << 20]))
+          .isExactlyInstanceOf(BucketException.class)
+          .hasMessageContaining("no progress");
+    }
+  }
+
   @Test
   void interruptEndsTheWaitForAResponse() {
     Thread caller = Thread.currentThread();

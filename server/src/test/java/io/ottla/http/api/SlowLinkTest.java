@@ -1,0 +1,81 @@
+package io.ottla.http.api;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.cluster.backup.ClusterArchiver;
+import io.ottla.storage.bucket.BucketSettings;
+import io.ottla.storage.bucket.SlowLinkStore;
+import io.ottla.testkit.LoadPause;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests the backup on a connection that is 1.3 times as fast as a low rate of writes. */
+@Tag("soak")
+class SlowLinkTest {
+  private static final int EVENT_BYTES = 16 << 10;
+  private static final int EARLIER_EVENTS = 48;
+  private static final int EVENTS_PER_SECOND = 4;
+  private static final int LINK_BYTES_PER_SECOND = EVENT_BYTES * EVENTS_PER_SECOND * 13 / 10;
+
+  /** The upload of the segment takes several times as long. */
+  private static final Duration S3_TIMEOUT = Duration.ofSeconds(5);
+
+  private static void publish(Api api, int events) {
+    String event = "{\"topic\":\"t\",\"value\":\"%s\"}".formatted("x".repeat(EVENT_BYTES));
+    for (int i = 0; i < events; i++) {
+      api.post("/events", event).ok(201);
+    }
+  }
+
+  /** Keeps the rate even if some publishes are late. */
+  private static void publishUntil(Api api, AtomicBoolean isDone) throws InterruptedException {
+    for (long dueNanos = System.nanoTime(); !isDone.get(); ) {
+      publish(api, 1);
+      dueNanos += Duration.ofSeconds(1).dividedBy(EVENTS_PER_SECOND).toNanos();
+      LoadPause.pause(Duration.ofNanos(dueNanos - System.nanoTime()));
+    }
+  }
+
+  @Test
+  void snapshotAndWalAreUploadedWhileTheWritesContinue(@TempDir Path directory) throws Exception {
+    var isDone = new AtomicBoolean();
+    try (var store = new SlowLinkStore(S3_TIMEOUT);
+        var server = DamagedBucket.create(directory, BucketSettings.of(store));
+        var executor = Executors.newVirtualThreadPerTaskExecutor()) {
+      Api api = server.api();
+      api.post("/topic", "{\"name\":\"t\",\"partitions\":1,\"compression\":\"none\"}").ok(201);
+      publish(api, EARLIER_EVENTS);
+      DamagedBucket.backUp(api, "").ok(200);
+      store.limitTo(LINK_BYTES_PER_SECOND);
+      publish(api, 1);
+      Future<?> writes =
+          executor.submit(
+              () -> {
+                publishUntil(api, isDone);
+                return null;
+              });
+      try {
+        ClusterArchiver archiver = DamagedBucket.archiverOf(server);
+        archiver.requestSnapshot(1);
+
+        TieredTopic.eventually(
+            () ->
+                assertThat(
+                        archiver.committedSnapshot(1).orElseThrow().partitions().stream()
+                            .flatMap(partition -> partition.files().stream()))
+                    .anyMatch(file -> file.sizeBytes() > (EARLIER_EVENTS + 1) * EVENT_BYTES));
+        DamagedBucket.backUp(api, "").ok(200);
+        assertThat(DamagedBucket.status(api).required("state").asString()).isEqualTo("active");
+      } finally {
+        isDone.set(true);
+      }
+      writes.get();
+    }
+  }
+}
