@@ -12,6 +12,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
@@ -21,6 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
@@ -138,6 +141,54 @@ class ReusedOffsetsTest {
       publish(topic, "new", "last");
       pollUntil(consumer, "unread", "new", "last");
     }
+  }
+
+  /** The restored topic does not start at offset 0, to which a commit would be out of range. */
+  @ParameterizedTest
+  @CsvSource({"classic, true", "consumer, true", "classic, false", "consumer, false"})
+  @Tag("merge")
+  void kafkaMemberThatNoBackupKnowsSkipsNothing(String protocol, boolean isRestored)
+      throws Exception {
+    String topic = "later-" + protocol + "-" + isRestored;
+    create(topic);
+    publish(topic, "deleted", "kept");
+    deleteFirstEvent(topic);
+    String time = backUp();
+    try (var consumer =
+        consumer(
+            Map.of("group.id", topic, "group.protocol", protocol, "auto.offset.reset", "latest"))) {
+      subscribeAtEnd(consumer, topic);
+      consumer.pause(consumer.assignment()); // It fetches nothing until it has joined again.
+
+      if (isRestored) {
+        restore(topic, time);
+      } else {
+        server.api().delete("/topic/" + topic).expect(204);
+        create(topic);
+      }
+      publish(topic, "new", "next", "last");
+
+      pollUntil(consumer, "new", "next", "last");
+    }
+  }
+
+  private static void deleteFirstEvent(String topic) throws Exception {
+    try (Admin admin = Admin.create(Map.of("bootstrap.servers", server.bootstrap()))) {
+      admin
+          .deleteRecords(Map.of(new TopicPartition(topic, 0), RecordsToDelete.beforeOffset(1)))
+          .all()
+          .get();
+    }
+  }
+
+  private static void subscribeAtEnd(KafkaConsumer<String, String> consumer, String topic) {
+    consumer.subscribe(List.of(topic));
+    await()
+        .until(
+            () ->
+                consumer.poll(Duration.ofMillis(100)).isEmpty()
+                    && !consumer.assignment().isEmpty());
+    assertThat(consumer.position(new TopicPartition(topic, 0))).isPositive();
   }
 
   @Test

@@ -1,6 +1,5 @@
 package io.ottla.cluster.restore;
 
-import io.ottla.state.group.decision.LogBounds;
 import io.ottla.state.group.model.CommittedOffset;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.GroupHeader;
@@ -10,7 +9,6 @@ import io.ottla.state.group.model.TopicPartition;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -60,7 +58,7 @@ final class ConsumerFencing {
    * <p>The offset is the start of the log, because the member's {@code auto.offset.reset} is
    * unknown, and any later one would make a member with {@code earliest} skip events.
    */
-  static List<GroupRecord> missingCommits(Group group, LogBounds logs, long nowMs) {
+  static List<GroupRecord> missingCommits(Group group, long nowMs) {
     List<GroupRecord> records = new ArrayList<>();
     for (Member member : group.members().values()) {
       if (member.protocol().equals(GroupHeader.OTTLA)) {
@@ -68,10 +66,8 @@ final class ConsumerFencing {
       }
       for (Map.Entry<TopicPartition, Member.Ownership> owned : member.owned().entrySet()) {
         TopicPartition partition = owned.getKey();
-        Optional<LogBounds.Bounds> bounds = logs.of(partition);
-        if (bounds.isPresent() && group.offset(partition).isEmpty()) {
-          String topic = owned.getValue().topic();
-          var commit = CommittedOffset.of(topic, bounds.get().startOffset(), -1, "", nowMs);
+        if (group.offset(partition).isEmpty()) {
+          var commit = CommittedOffset.atLogStart(owned.getValue().topic(), nowMs);
           records.add(new GroupRecord.OffsetSet(group.name(), partition, commit));
         }
       }

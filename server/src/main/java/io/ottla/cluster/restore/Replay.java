@@ -256,34 +256,26 @@ final class Replay implements AutoCloseable {
     }
   }
 
-  /**
-   * Applies the records of {@link ConsumerFencing} to all consumer groups.
-   *
-   * @param hasAllGroups whether every node replays all groups, and so knows the same offsets
-   */
-  void fenceConsumers(boolean hasAllGroups) throws IOException {
+  /** Applies the records of {@link ConsumerFencing} to all consumer groups. */
+  void fenceConsumers() throws IOException {
     for (int group : dataGroups.keySet()) {
       for (PartitionReplica partition : dataGroup(group).partitions()) {
         if (partition.topicName().equals(Names.CONSUMER_OFFSETS)) {
-          fenceConsumers(group, partition, hasAllGroups);
+          fenceConsumers(group, partition);
         }
       }
     }
   }
 
-  private void fenceConsumers(int group, PartitionReplica offsets, boolean hasAllGroups)
-      throws IOException {
+  private void fenceConsumers(int group, PartitionReplica offsets) throws IOException {
     List<Group> consumerGroups =
         dataGroup(group).groups().groups().stream()
             .sorted(Comparator.comparing(Group::name))
             .toList();
     for (Group consumerGroup : consumerGroups) {
       List<GroupRecord> records = new ArrayList<>(ConsumerFencing.recordsFor(consumerGroup, term));
-      if (hasAllGroups) {
-        records.addAll(
-            ConsumerFencing.missingCommits(
-                consumerGroup, new ReplayedBounds(this), point.manifest().guardedTimeMs()));
-      }
+      records.addAll(
+          ConsumerFencing.missingCommits(consumerGroup, point.manifest().guardedTimeMs()));
       for (GroupRecord record : records) {
         var batch = new RecordBatchBuilder(Compression.NONE);
         batch.append(

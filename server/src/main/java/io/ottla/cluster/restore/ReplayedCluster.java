@@ -9,6 +9,7 @@ import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionRead;
+import io.ottla.state.partition.PartitionReader;
 import io.ottla.state.producer.IdWindow;
 import io.ottla.state.queue.QueueTable;
 import io.ottla.state.transaction.OpenTransactions.OpenTransaction;
@@ -135,8 +136,7 @@ public final class ReplayedCluster implements LogBounds, AutoCloseable {
         .filter(group -> !group.isImplicit())
         .map(
             group ->
-                group.with(
-                    ConsumerFencing.missingCommits(group, this, summary.time().toEpochMilli())))
+                group.with(ConsumerFencing.missingCommits(group, summary.time().toEpochMilli())))
         .toList();
   }
 
@@ -187,12 +187,25 @@ public final class ReplayedCluster implements LogBounds, AutoCloseable {
 
   @Override
   public Optional<Bounds> of(TopicPartition partition) {
-    return new ReplayedBounds(replay).of(partition);
+    return readerOf(partition)
+        .flatMap(reader -> reader.offsets(partition.topicId(), partition.partition()))
+        .map(offsets -> new Bounds(offsets.logStartOffset(), offsets.logEndOffset()));
   }
 
   @Override
   public OptionalLong endOffsetForEpoch(TopicPartition partition, int leaderEpoch) {
-    return new ReplayedBounds(replay).endOffsetForEpoch(partition, leaderEpoch);
+    return readerOf(partition)
+        .flatMap(
+            reader -> reader.endOfEpoch(partition.topicId(), partition.partition(), leaderEpoch))
+        .map(end -> OptionalLong.of(end.endOffset()))
+        .orElse(OptionalLong.empty());
+  }
+
+  private Optional<PartitionReader> readerOf(TopicPartition partition) {
+    return view()
+        .topic(partition.topicId())
+        .filter(topic -> topic.hasPartition(partition.partition()))
+        .map(topic -> groupOf(topic, partition.partition()).reader());
   }
 
   private DataGroupStateMachine groupOf(Topic topic, int partition) {

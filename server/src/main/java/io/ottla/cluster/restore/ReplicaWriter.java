@@ -73,7 +73,7 @@ final class ReplicaWriter {
       replay.load(
           groups.stream().map(GroupSpec::number).collect(Collectors.toSet()), scope, progress);
       replay.fenceTransactionalIds();
-      replay.fenceConsumers(!request.identity().usesCells());
+      replay.fenceConsumers();
       for (GroupSpec group : groups) {
         if (group.number() == 0) {
           writeMetadataGroup(group, replay);

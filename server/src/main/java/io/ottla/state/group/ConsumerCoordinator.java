@@ -87,7 +87,7 @@ public final class ConsumerCoordinator {
       return rejected(error.get());
     }
     if (request.epoch() < 0) {
-      return leave(draft, request, topics);
+      return leave(draft, request, topics, nowMs);
     }
     boolean isResolved =
         request.matches().pattern().equals(request.effectivePattern(draft.group()));
@@ -108,7 +108,7 @@ public final class ConsumerCoordinator {
     session.onHeartbeat(request, nowMs);
     boolean hasReleased = releaseRevoked(draft, member, session);
     if (isChanged || hasReleased || !rebalances.isUpToDate(request.group(), topics)) {
-      rebalances.rebalance(draft, topics);
+      rebalance(draft, topics, nowMs);
     }
     if ((isJoining || isChanged) && isTooLarge(draft)) {
       removeSession(request.group(), member.id());
@@ -122,6 +122,17 @@ public final class ConsumerCoordinator {
     }
     return grantAssignment(
         draft, rebalanced, session, isJoining || request.owned().isPresent(), nowMs);
+  }
+
+  /** Removes the members that own a replaced partition, and rebalances the others. */
+  private void rebalance(GroupDraft draft, ExistingTopics topics, long nowMs) {
+    for (Member member : List.copyOf(draft.group().members().values())) {
+      if (Memberships.ownsReplacedPartition(member, topics)) {
+        Memberships.commitStartOfReplacements(draft, member, topics, nowMs);
+        draft.add(new GroupRecord.MemberRemoved(draft.group().name(), member.id()));
+      }
+    }
+    rebalances.rebalance(draft, topics);
   }
 
   private Decision<KafkaGroupReply<ConsumerHeartbeatResult>> grantAssignment(
@@ -252,7 +263,7 @@ public final class ConsumerCoordinator {
   }
 
   private Decision<KafkaGroupReply<ConsumerHeartbeatResult>> leave(
-      GroupDraft draft, ConsumerRequest request, ExistingTopics topics) {
+      GroupDraft draft, ConsumerRequest request, ExistingTopics topics, long nowMs) {
     Member member = draft.group().member(request.memberId()).orElseThrow();
     boolean isTemporary =
         request.epoch() == ConsumerRequest.STATIC_LEAVE_EPOCH
@@ -263,7 +274,7 @@ public final class ConsumerCoordinator {
     } else {
       draft.add(new GroupRecord.MemberRemoved(request.group(), member.id()));
       removeSession(request.group(), member.id());
-      rebalances.rebalance(draft, topics);
+      rebalance(draft, topics, nowMs);
     }
     return grant(
         draft, new Ready<>(new ConsumerHeartbeatResult(request.epoch(), Optional.empty())));
@@ -348,7 +359,7 @@ public final class ConsumerCoordinator {
       }
       if (!draft.records().isEmpty()
           || (sweepDue && !rebalances.isUpToDate(group.name(), topics))) {
-        rebalances.rebalance(draft, topics);
+        rebalance(draft, topics, nowMs);
       }
       if (sweepDue) {
         GroupExpiration.expire(draft, draft.group().members().isEmpty(), topics, nowMs, ageMs);

@@ -73,13 +73,6 @@ final class Rebalance {
    */
   static void run(GroupDraft draft, ExistingTopics topics) {
     if (draft.group().header().isPresent()) {
-      draft.addAll(
-          draft.group().members().values().stream()
-              .filter(member -> member.protocol().equals(GroupHeader.CONSUMER))
-              .filter(member -> Memberships.ownsReplacedPartition(member, topics))
-              .<GroupRecord>map(
-                  member -> new GroupRecord.MemberRemoved(draft.group().name(), member.id()))
-              .toList());
       Set<String> previouslySubscribed = new HashSet<>();
       draft.original().members().values().stream()
           .map(member -> member.subscription().topics())

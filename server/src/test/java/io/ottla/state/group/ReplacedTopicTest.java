@@ -46,6 +46,7 @@ class ReplacedTopicTest {
 
     assertThat(commit(member, joined.generation(), NEW_PARTITION)).isEqualTo(REMOVED);
     assertThat(context.table.group(GROUP).orElseThrow().members()).isEmpty();
+    assertStartOfReplacementIsCommitted();
   }
 
   @Test
@@ -62,6 +63,7 @@ class ReplacedTopicTest {
     assertThat(commit(KafkaGroupTestContext.dynamicMember("m"), epoch, NEW_PARTITION))
         .isEqualTo(KafkaGroupReply.rejected(KafkaGroupError.STALE_EPOCH));
     assertThat(heartbeat(epoch, owned)).isEqualTo(REMOVED);
+    assertStartOfReplacementIsCommitted();
     assertThat(granted(heartbeat(ConsumerRequest.JOIN_EPOCH, Set.of())).assigned())
         .contains(Set.of(NEW_PARTITION));
   }
@@ -76,6 +78,11 @@ class ReplacedTopicTest {
     context.setTopics(REPLACEMENT);
 
     assertThat(granted(heartbeat(epoch, Set.of())).assigned()).contains(Set.of(NEW_PARTITION));
+  }
+
+  private void assertStartOfReplacementIsCommitted() {
+    assertThat(context.table.group(GROUP).orElseThrow().offset(NEW_PARTITION))
+        .hasValueSatisfying(commit -> assertThat(commit.followsLogStart()).isTrue());
   }
 
   private JoinResult joinClassicGroup(Optional<String> instanceId) {

@@ -369,8 +369,7 @@ public final class GroupOffsets {
           Optional<GroupView> groups = coordinators.runtimeFor(cluster, group).groups();
           return groups.isEmpty()
               ? ServiceResult.rejected(CoordinatorErrors.noCoordinator(cluster, group))
-              : ServiceResult.ok(
-                  visibleOffsets(cluster, groups.get().group(group).orElse(Group.empty(group))));
+              : visibleOffsets(cluster, groups.get().group(group).orElse(Group.empty(group)));
         });
   }
 
@@ -379,22 +378,48 @@ public final class GroupOffsets {
     return describeResolver.authorization().allowsTopicInGroup(cluster.name(), topic, group);
   }
 
-  private SortedMap<NamedTopicPartition, CommittedOffset> visibleOffsets(
+  private ServiceResult<SortedMap<NamedTopicPartition, CommittedOffset>> visibleOffsets(
       ServingCluster cluster, Group group) {
     SortedMap<NamedTopicPartition, CommittedOffset> offsets = new TreeMap<>();
     LogBounds bounds = LeaderOffsets.now(cluster);
     for (var entry : group.offsets().entrySet()) {
-      Optional<NamedTopicPartition> partition = withTopicName(cluster, entry.getKey());
-      if (partition.isPresent() && canDescribe(cluster, group.name(), partition.get().topic())) {
-        CommittedOffset offset = entry.getValue();
-        offsets.put(
-            partition.get(),
-            offset.isDivergent()
-                ? offset
-                : offset.withOffset(bounds.validatedOffset(entry.getKey(), offset)));
+      NamedTopicPartition partition = withTopicName(cluster, entry.getKey()).orElse(null);
+      if (partition != null && canDescribe(cluster, group.name(), partition.topic())) {
+        Optional<CommittedOffset> offset = resolve(bounds, entry.getKey(), entry.getValue());
+        if (offset.isEmpty()) {
+          String detail =
+              "partition %d of topic %s has no leader"
+                  .formatted(partition.partition(), partition.topic());
+          return ServiceResult.rejected(ServiceError.of(ErrorCode.NOT_READY, detail).retrySoon());
+        }
+        offsets.put(partition, offset.get());
       }
     }
-    return offsets;
+    return ServiceResult.ok(offsets);
+  }
+
+  /**
+   * Returns a commit as clients get it, or empty if it needs the log start offset, and that is
+   * unknown. A guess could be out of range, and make the client skip to the end.
+   */
+  private static Optional<CommittedOffset> resolve(
+      LogBounds bounds, TopicPartition partition, CommittedOffset commit) {
+    if (commit.followsLogStart()) {
+      return bounds
+          .of(partition)
+          .map(
+              log ->
+                  CommittedOffset.of(
+                      commit.topic(),
+                      log.startOffset(),
+                      LogBounds.UNKNOWN_EPOCH,
+                      "",
+                      commit.committedAtMs()));
+    }
+    return Optional.of(
+        commit.isDivergent()
+            ? commit
+            : commit.withOffset(bounds.validatedOffset(partition, commit)));
   }
 
   /**

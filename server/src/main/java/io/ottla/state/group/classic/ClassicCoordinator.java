@@ -20,6 +20,7 @@ import io.ottla.state.group.model.CommittedOffset;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.GroupRecord;
 import io.ottla.state.group.model.GroupSize;
+import io.ottla.state.group.model.Member;
 import io.ottla.state.group.model.TopicPartition;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -80,7 +81,7 @@ public final class ClassicCoordinator {
     if (isUsedByOtherProtocol(draft.group())) {
       return rejected(KafkaGroupError.INCONSISTENT_PROTOCOL);
     }
-    ClassicGroup group = loadAndExpire(draft.group(), topics, nowMs);
+    ClassicGroup group = loadAndExpire(draft, topics, nowMs);
     Optional<KafkaGroupError> error =
         ClassicLimits.validateJoin(request, group, draft).or(() -> group.validateJoin(request));
     KafkaGroupReply<JoinResult> reply =
@@ -92,7 +93,7 @@ public final class ClassicCoordinator {
   public Decision<KafkaGroupReply<JoinResult>> pollJoin(
       Ticket ticket, ExistingTopics topics, long nowMs) {
     GroupDraft draft = groups.draft(ticket.group());
-    ClassicGroup group = loadAndExpire(draft.group(), topics, nowMs);
+    ClassicGroup group = loadAndExpire(draft, topics, nowMs);
     return decide(draft, group, topics, nowMs, group.pollJoin(ticket));
   }
 
@@ -103,7 +104,7 @@ public final class ClassicCoordinator {
   public Decision<KafkaGroupReply<SyncResult>> sync(
       ClassicRequest.Sync request, ExistingTopics topics, long nowMs) {
     GroupDraft draft = groups.draft(request.group());
-    ClassicGroup group = loadAndExpire(draft.group(), topics, nowMs);
+    ClassicGroup group = loadAndExpire(draft, topics, nowMs);
     boolean isFirstSync = group.phase() == Phase.SYNCING;
     KafkaGroupReply<SyncResult> reply =
         ClassicLimits.trimToFit(request.assignments(), group)
@@ -139,7 +140,7 @@ public final class ClassicCoordinator {
   public Decision<KafkaGroupReply<SyncResult>> pollSync(
       Ticket ticket, ExistingTopics topics, long nowMs) {
     GroupDraft draft = groups.draft(ticket.group());
-    ClassicGroup group = loadAndExpire(draft.group(), topics, nowMs);
+    ClassicGroup group = loadAndExpire(draft, topics, nowMs);
     return decide(draft, group, topics, nowMs, group.pollSync(ticket));
   }
 
@@ -147,7 +148,7 @@ public final class ClassicCoordinator {
   public Decision<KafkaGroupReply<Acknowledged>> heartbeat(
       ClassicRequest.Heartbeat request, ExistingTopics topics, long nowMs) {
     GroupDraft draft = groups.draft(request.group());
-    ClassicGroup group = loadAndExpire(draft.group(), topics, nowMs);
+    ClassicGroup group = loadAndExpire(draft, topics, nowMs);
     return decide(draft, group, topics, nowMs, group.heartbeat(request, nowMs));
   }
 
@@ -155,7 +156,7 @@ public final class ClassicCoordinator {
   public Decision<KafkaGroupReply<LeaveResult>> leave(
       ClassicRequest.Leave request, ExistingTopics topics, long nowMs) {
     GroupDraft draft = groups.draft(request.group());
-    ClassicGroup group = loadAndExpire(draft.group(), topics, nowMs);
+    ClassicGroup group = loadAndExpire(draft, topics, nowMs);
     List<Optional<KafkaGroupError>> results = new ArrayList<>();
     request.members().forEach(requester -> results.add(group.leave(requester, nowMs)));
     return decide(draft, group, topics, nowMs, new Ready<>(new LeaveResult(results)));
@@ -169,7 +170,7 @@ public final class ClassicCoordinator {
   public Decision<KafkaGroupReply<Acknowledged>> commit(
       ClassicRequest.Commit request, ExistingTopics topics, long nowMs) {
     GroupDraft draft = groups.draft(request.group());
-    ClassicGroup group = loadAndExpire(draft.group(), topics, nowMs);
+    ClassicGroup group = loadAndExpire(draft, topics, nowMs);
     boolean isStandaloneCommit = request.generation() < 0 && !isActive(draft.group(), group);
     Optional<KafkaGroupError> error;
     if (isStandaloneCommit) {
@@ -331,7 +332,7 @@ public final class ClassicCoordinator {
     }
     for (String name : names) {
       GroupDraft draft = groups.draft(name);
-      ClassicGroup group = loadAndExpire(draft.group(), topics, nowMs);
+      ClassicGroup group = loadAndExpire(draft, topics, nowMs);
       if (sweepDue) {
         GroupExpiration.expire(draft, group.isUnused(), topics, nowMs, ageMs);
       }
@@ -369,13 +370,17 @@ public final class ClassicCoordinator {
   }
 
   /** Loads a group, and removes the members that have timed out or own a replaced partition. */
-  private ClassicGroup loadAndExpire(Group stored, ExistingTopics topics, long nowMs) {
+  private ClassicGroup loadAndExpire(GroupDraft draft, ExistingTopics topics, long nowMs) {
+    Group stored = draft.group();
     ClassicGroup group = loadGroup(stored, nowMs);
     if (group.updateTopicsVersion(topics.version())) {
-      stored.members().values().stream()
-          .filter(member -> group.member(member.id()).isPresent())
-          .filter(member -> Memberships.ownsReplacedPartition(member, topics))
-          .forEach(member -> group.remove(member.id(), nowMs));
+      for (Member member : stored.members().values()) {
+        if (group.member(member.id()).isPresent()
+            && Memberships.ownsReplacedPartition(member, topics)) {
+          Memberships.commitStartOfReplacements(draft, member, topics, nowMs);
+          group.remove(member.id(), nowMs);
+        }
+      }
     }
     group.processTimeouts(nowMs);
     return group;

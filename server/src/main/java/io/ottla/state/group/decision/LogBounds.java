@@ -54,10 +54,13 @@ public interface LogBounds {
 
   /**
    * Validates a committed offset against log truncation; see {@link
-   * #validatedOffset(TopicPartition, long, int)}.
+   * #validatedOffset(TopicPartition, long, int)}. Resolves {@link CommittedOffset#atLogStart},
+   * unless the partition has no leader.
    */
   default long validatedOffset(TopicPartition partition, CommittedOffset commit) {
-    return validatedOffset(partition, commit.offset(), commit.leaderEpoch());
+    return commit.followsLogStart()
+        ? of(partition).map(Bounds::startOffset).orElse(0L)
+        : validatedOffset(partition, commit.offset(), commit.leaderEpoch());
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.ottla.state.group.decision;
 
+import io.ottla.state.group.model.CommittedOffset;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.GroupHeader;
 import io.ottla.state.group.model.GroupRecord;
@@ -43,6 +44,34 @@ public final class Memberships {
                     .findByName(owned.getValue().topic())
                     .filter(topic -> !topic.id().equals(owned.getKey().topicId()))
                     .isPresent());
+  }
+
+  /**
+   * Commits the start of each partition that replaces one of the member's, unless the group has an
+   * offset there. A member that resets to the latest offset would otherwise skip the events that
+   * arrive before it notices its removal.
+   */
+  public static void commitStartOfReplacements(
+      GroupDraft draft, Member member, ExistingTopics topics, long nowMs) {
+    List<GroupRecord> records = new ArrayList<>();
+    for (Map.Entry<TopicPartition, Ownership> owned : member.owned().entrySet()) {
+      TopicPartition old = owned.getKey();
+      String name = owned.getValue().topic();
+      topics
+          .findByName(name)
+          .filter(topic -> !topic.id().equals(old.topicId()))
+          .filter(topic -> old.partition() < topic.partitions())
+          .map(topic -> new TopicPartition(topic.id(), old.partition()))
+          .filter(replacement -> draft.group().offset(replacement).isEmpty())
+          .ifPresent(
+              replacement ->
+                  records.add(
+                      new GroupRecord.OffsetSet(
+                          draft.group().name(),
+                          replacement,
+                          CommittedOffset.atLogStart(name, nowMs))));
+    }
+    draft.addAll(records);
   }
 
   /** Returns a copy of the member that does not own the given partitions. */

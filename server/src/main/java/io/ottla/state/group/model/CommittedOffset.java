@@ -24,6 +24,9 @@ public record CommittedOffset(
     String metadata,
     long committedAtMs,
     Map<String, String> unknownFields) {
+  /** Leader epochs start at 1, and a client's commit with epoch 0 is stored as unknown. */
+  private static final int BEFORE_FIRST_EPOCH = 0;
+
   public CommittedOffset {
     unknownFields = ImmutableSortedMaps.copyOf(unknownFields);
   }
@@ -38,6 +41,19 @@ public record CommittedOffset(
   public CommittedOffset asDivergent() {
     return new CommittedOffset(
         topic, offset, leaderEpoch, true, metadata, committedAtMs, unknownFields);
+  }
+
+  /**
+   * Returns a commit that stands for the log start offset at the time when it is read, so that its
+   * writer need not know the log. Kafka clients treat any lower offset as out of range.
+   */
+  public static CommittedOffset atLogStart(String topic, long nowMs) {
+    return of(topic, 0, BEFORE_FIRST_EPOCH, "", nowMs);
+  }
+
+  /** Returns whether this commit is one of {@link #atLogStart}. */
+  public boolean followsLogStart() {
+    return offset == 0 && leaderEpoch == BEFORE_FIRST_EPOCH;
   }
 
   public static CommittedOffset of(
