@@ -3,7 +3,8 @@ import type { JobDescription, JobSelector, JobState, Position } from './resource
 import { positionOf } from './resources.js';
 import { copyError, OttlaError, type Transport } from './transport.js';
 
-type JobPage<T> = { events: JobDescription<T>[]; cursor?: string | null };
+type Skipped = { unreadable?: { topic: string; partition: number; first_offset: number; last_offset: number; count: number }[] };
+type JobPage<T> = Skipped & { events: JobDescription<T>[]; cursor?: string | null };
 
 /** `dead` counts the new dead letters. If `complete` is false, the call must be repeated later. */
 export type ClearedKey = { dead: number; complete: boolean };
@@ -11,6 +12,7 @@ export type ClearedKey = { dead: number; complete: boolean };
 /**
  * Inspects and changes the jobs of queues and webhooks. See docs/queues.md. Unless a method says otherwise, it retries for `retryMs`.
  * A selector that matches nothing fails with `job_not_found`, and a change of a job in flight with `job_not_waiting`.
+ * Jobs whose events the server cannot read are skipped with a warning.
  */
 export class Jobs {
   readonly #transport: Transport;
@@ -25,6 +27,7 @@ export class Jobs {
     let cursor: string | null | undefined;
     do {
       const page: JobPage<T> = await this.#transport.get(['queue', queue, 'jobs'], { state, cursor });
+      this.#warnOfSkipped(queue, page);
       page.events.forEach(extractId);
       yield* page.events;
       cursor = page.cursor;
@@ -33,9 +36,10 @@ export class Jobs {
 
   /** Returns the selected jobs, with their histories. */
   async describe<T>(queue: string, job: JobSelector): Promise<JobDescription<T>[]> {
-    const { events } = await this.#transport.get<JobPage<T>>(['queue', queue, 'job'], selectorFields(job));
-    events.forEach(extractId);
-    return events;
+    const page = await this.#transport.get<JobPage<T>>(['queue', queue, 'job'], selectorFields(job));
+    this.#warnOfSkipped(queue, page);
+    page.events.forEach(extractId);
+    return page.events;
   }
 
   /** Cancels waiting jobs, or discards dead letters. Returns their positions. */
@@ -86,8 +90,16 @@ export class Jobs {
   }
 
   async #change(queue: string, action: string, fields: object): Promise<Position[]> {
-    const { jobs } = await this.#transport.sendIdempotent<{ jobs: Position[] }>('POST', ['queue', queue, action], fields);
-    return jobs;
+    const response = await this.#transport.sendIdempotent<Skipped & { jobs: Position[] }>('POST', ['queue', queue, action], fields);
+    this.#warnOfSkipped(queue, response);
+    return response.jobs;
+  }
+
+  #warnOfSkipped(queue: string, { unreadable = [] }: Skipped): void {
+    for (const { topic, partition, first_offset, last_offset, count } of unreadable) {
+      const range = `offsets ${first_offset} to ${last_offset} of ${topic}-${partition}`;
+      this.#transport.warn(`skipped ${count} unreadable jobs of queue ${queue} at ${range}`);
+    }
   }
 }
 

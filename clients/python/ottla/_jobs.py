@@ -8,7 +8,7 @@ from typing import Any, Literal, cast
 
 from ._events import Event, encode, epoch_ms, parse_event, position_of, selector_fields
 from ._json import parse_events
-from ._transport import OttlaError, Transport
+from ._transport import LOG, OttlaError, Transport
 from .models import ClearedKey, HistoryEntry, JobState, Position
 
 
@@ -32,7 +32,7 @@ class Jobs:
 
     The argument `job` is an event, a position, or an id, which selects all pending and dead jobs that were published with it. If nothing
     matches, the error is `job_not_found`. A change of a job in flight fails with `job_not_waiting`. Unless a method says otherwise, it
-    retries for `retry_for`.
+    retries for `retry_for`. Jobs whose events the server cannot read are skipped with a warning in the log.
     """
 
     def __init__(self, transport: Transport) -> None:
@@ -98,11 +98,20 @@ class Jobs:
 
     def _get(self, queue: str, resource: str, query: Mapping[str, object]) -> Any:
         path = self._transport.path("queue", queue, resource, **query)
-        return self._transport.retry(partial(self._transport.request, "GET", path, parse=parse_events))
+        response = self._transport.retry(partial(self._transport.request, "GET", path, parse=parse_events))
+        _warn_of_skipped(queue, response)
+        return response
 
     def _change(self, queue: str, action: str, fields: Mapping[str, object]) -> Sequence[Position]:
         response = self._transport.send_idempotent("POST", self._transport.path("queue", queue, action), fields)
+        _warn_of_skipped(queue, response)
         return cast(Sequence[Position], response["jobs"])
+
+
+def _warn_of_skipped(queue: str, response: Any) -> None:
+    for jobs in response.get("unreadable", []):
+        offsets = f"offsets {jobs['first_offset']} to {jobs['last_offset']} of {jobs['topic']}-{jobs['partition']}"
+        LOG.warning("skipped %s unreadable jobs of queue %s at %s", jobs["count"], queue, offsets)
 
 
 def _parse_job(fields: Any) -> JobDescription:

@@ -26,6 +26,20 @@ class QueueCommandsTest {
   }
 
   @Test
+  void changeOfAJobNamesTheJobsThatCouldNotBeRead() {
+    shell.server.stub(
+        "POST /queue/q/cancel",
+        200,
+        """
+        {"jobs":[{"topic":"t","partition":0,"offset":35}],
+        "unreadable":[{"topic":"t","partition":0,"first_offset":0,"last_offset":29,"count":30}]}
+        """);
+
+    assertThat(shell.run("job", "cancel", "q", "a").err())
+        .contains("offset 35 of t-0 is cancelled", "30 jobs at offsets 0 to 29 of t-0");
+  }
+
+  @Test
   void backfillContinuesUntilItIsCompleteAlsoWhileTheQueueIsFull() {
     String request = "POST /queue/q/backfill?cluster=c1";
     shell.server.stub(request, 200, "{\"count\":1000,\"complete\":false}");

@@ -108,6 +108,17 @@ public final class JobCommands {
                 "offset %s of %s-%s is %s"
                     .formatted(job.offset(), job.topic(), job.partition(), change));
       }
+      for (ChangedJobs.UnreadableJobs jobs : result.unreadable()) {
+        console()
+            .printMessage(
+                "could not read %s jobs at offsets %s to %s of %s-%s, which may have this id too"
+                    .formatted(
+                        jobs.count(),
+                        jobs.firstOffset(),
+                        jobs.lastOffset(),
+                        jobs.topic(),
+                        jobs.partition()));
+      }
       if (json()) {
         console().printLine(result.json());
       }

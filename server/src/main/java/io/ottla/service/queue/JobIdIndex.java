@@ -52,7 +52,7 @@ final class JobIdIndex {
   /**
    * Returns the offsets of the jobs with an id, in ascending order. Some may have finished. Corrupt
    * ones are left out, and so are those that the bucket cannot supply now; see {@link
-   * JobReader#trySkip}.
+   * JobReader#trySkip}. The reader counts both.
    *
    * @param id the id in UTF-8
    * @param limit the number of offsets at which the search may stop
@@ -96,11 +96,6 @@ final class JobIdIndex {
     private final PartitionIndex index;
     private final byte[] wantedId;
 
-    /**
-     * Whether an unreadable job was passed. It may be read later, so the index must end before it.
-     */
-    private boolean hasGap;
-
     Search(JobReader reader, PartitionIndex index, byte[] wantedId) {
       this.reader = reader;
       this.index = index;
@@ -109,25 +104,26 @@ final class JobIdIndex {
 
     void examine(long offset) throws IOException {
       if (reader.isSkipped(offset)) {
-        hasGap = true;
+        reader.noteUnreadable(offset);
         return;
       }
       try {
         StoredRecord record = reader.recordAt(offset);
         byte[] id = record == null ? null : idOf(record);
-        if (!hasGap) {
+        // An unreadable job may be read later, so the index must end before it.
+        if (reader.unreadable().isEmpty()) {
           index.add(offset, id);
         }
         if (Arrays.equals(id, wantedId)) {
           found.add(offset);
         }
       } catch (CorruptBatchException e) {
-        hasGap = true;
+        reader.noteUnreadable(offset);
       } catch (IOException e) {
         if (!reader.trySkip(e)) {
           throw e;
         }
-        hasGap = true;
+        reader.noteUnreadable(offset);
       }
     }
 

@@ -11,10 +11,14 @@ import io.ottla.service.fetch.reader.RecentBatches;
 import io.ottla.state.queue.JobPage;
 import io.ottla.state.queue.JobPage.JobRange;
 import io.ottla.state.queue.JobState;
+import io.ottla.state.queue.QueueState;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.storage.record.StoredRecord;
 import io.ottla.storage.segment.ReadTarget;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableSet;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +36,7 @@ final class JobReader {
   private Optional<ServiceError> bucketError = Optional.empty();
 
   private long skippedEndOffset;
+  private @Nullable UnreadableJobs unreadable;
 
   JobReader(QueuePartition partition, JobMatcher matcher, RecentBatches batchCache) {
     this.partition = partition;
@@ -65,6 +70,21 @@ final class JobReader {
   JobState stateAt(long offset) throws IOException {
     JobPage page = page(Optional.empty(), offset, offset + 1);
     return (page.jobs().isEmpty() ? page.finishedAt(offset) : page.jobs().getFirst()).state();
+  }
+
+  /** Returns those of the offsets that have an unfinished job, without reading any event. */
+  List<Long> unfinishedAmong(NavigableSet<Long> offsets) throws IOException {
+    List<Long> unfinished = new ArrayList<>();
+    for (Long first = offsets.first(); first != null; ) {
+      JobPage page = page(Optional.empty(), first, QueueState.NEVER);
+      for (JobRange job : page.jobs()) {
+        if (job.state().isUnfinished()) {
+          unfinished.addAll(offsets.subSet(job.range().first(), job.range().end()));
+        }
+      }
+      first = page.hasMore() ? offsets.ceiling(page.nextOffset()) : null;
+    }
+    return unfinished;
   }
 
   /** Reads one job of a range. Empty if it has no event, or one that the filter excludes. */
@@ -111,6 +131,19 @@ final class JobReader {
 
   boolean isSkipped(long offset) {
     return offset < skippedEndOffset;
+  }
+
+  /** Counts a job that the request passes over, because it is skipped or corrupt. */
+  void noteUnreadable(long offset) {
+    unreadable =
+        unreadable == null
+            ? new UnreadableJobs(
+                partition.topic().name(), partition.key().partition(), offset, offset, 1)
+            : unreadable.plus(offset);
+  }
+
+  Optional<UnreadableJobs> unreadable() {
+    return Optional.ofNullable(unreadable);
   }
 
   /** Returns the failure that made this reader skip events, if any. */

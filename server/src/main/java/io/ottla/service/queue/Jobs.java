@@ -32,9 +32,11 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeSet;
 
 /**
  * Lists, finds, cancels and reschedules the jobs of a queue on which the caller has been
@@ -68,15 +70,48 @@ public final class Jobs {
    * A page of a listing, which may be short or empty.
    *
    * @param next where to continue; empty after the last page
+   * @param unreadable the jobs that the page omits, because their events are damaged
    */
-  public record Listing(List<Job> jobs, Optional<Cursor> next) {}
+  public record Listing(List<Job> jobs, Optional<Cursor> next, List<UnreadableJobs> unreadable) {}
 
   /**
    * The jobs that a {@link Selector} has found.
    *
-   * @param bucketError why offloaded jobs were skipped, of which some may have the id too
+   * @param unreadable the jobs that were skipped, of which some may have the id too
+   * @param bucketError the reason, if it is an outage and not known damage
    */
-  public record Selection(List<Job> jobs, Optional<ServiceError> bucketError) {}
+  public record Selection(
+      List<Job> jobs, List<UnreadableJobs> unreadable, Optional<ServiceError> bucketError) {
+    /** Makes an error for an absent job say which jobs were skipped. */
+    private ServiceError explain(ServiceError error) {
+      if (error.code() != ErrorCode.JOB_NOT_FOUND || unreadable.isEmpty()) {
+        return error;
+      }
+      String text = "no readable job has this id, and " + UnreadableJobs.describe(unreadable);
+      return bucketError
+          .map(cause -> cause.withContext(text))
+          .orElseGet(() -> ServiceError.of(ErrorCode.JOB_NOT_FOUND, text));
+    }
+
+    private ServiceResult<Changes> toChanges(ServiceResult<List<Position>> changed) {
+      return changed.mapError(this::explain).map(positions -> new Changes(positions, unreadable));
+    }
+  }
+
+  /**
+   * The jobs that were cancelled or rescheduled.
+   *
+   * @param unreadable the jobs that were skipped, of which some may have the id too
+   */
+  public record Changes(List<Position> jobs, List<UnreadableJobs> unreadable) {}
+
+  /**
+   * The result of redriving or discarding dead letters.
+   *
+   * @param unfinished the selected jobs that a discard has left in the queue, because they are not
+   *     dead letters
+   */
+  public record Settled(long count, List<Position> unfinished) {}
 
   /** Identifies a job without its event. */
   public record Position(QueuePartition partition, long offset) {
@@ -89,7 +124,9 @@ public final class Jobs {
     T from(JobReader reader) throws IOException;
   }
 
-  /** Lists the jobs in a tracked state, by partition and offset. Corrupt events are left out. */
+  /**
+   * Lists the jobs in a tracked state, by partition and offset. Corrupt events are only counted.
+   */
   public ServiceResult<Listing> list(
       ServedQueue queue, JobState state, Cursor from, ReadLimits limits) {
     var matcher = new JobMatcher(queue.cluster());
@@ -105,19 +142,19 @@ public final class Jobs {
         case ServiceResult.Ok<Long>(Long next) when next != QueueState.NEVER -> {
           return lister.jobs.isEmpty() && !lister.isLimitReached
               ? ServiceResult.rejected(RecordCollector.memoryExhaustedError())
-              : ServiceResult.ok(new Listing(lister.jobs, Optional.of(new Cursor(i, next))));
+              : ServiceResult.ok(lister.toListing(Optional.of(new Cursor(i, next))));
         }
         case ServiceResult.Ok<Long> _ -> {}
       }
     }
-    return ServiceResult.ok(new Listing(lister.jobs, Optional.empty()));
+    return ServiceResult.ok(lister.toListing(Optional.empty()));
   }
 
   /**
    * Returns at least one job, or fails with {@code JOB_NOT_FOUND}. If the job could be behind an
    * open transaction, waits a few seconds for that to end, and then fails with {@code
-   * TRANSACTION_OPEN}. A search for an id skips the jobs that the bucket cannot supply now, and
-   * fails with {@code BUCKET_UNAVAILABLE} if it finds no other.
+   * TRANSACTION_OPEN}. A search for an id skips the jobs that it cannot read. If it finds no other
+   * while the bucket is unavailable, it fails with {@code BUCKET_UNAVAILABLE}.
    */
   public ServiceResult<Selection> find(ServedQueue queue, Selector selector, ReadLimits limits) {
     return selectAll(queue, selector, limits)
@@ -137,10 +174,7 @@ public final class Jobs {
         .then(
             found ->
                 found.jobs().isEmpty()
-                    ? found
-                        .bucketError()
-                        .map(ServiceResult::<Selection>rejected)
-                        .orElseGet(Jobs::notFound)
+                    ? Jobs.<Selection>notFound().mapError(found::explain)
                     : ServiceResult.ok(found));
   }
 
@@ -153,22 +187,25 @@ public final class Jobs {
             queue.cluster(),
             new ReadLimits(MAX_SELECTED, limits.maxBytes(), Duration.ZERO, limits.memory())
                 .withRaw(limits.raw()));
-    ServiceResult<Optional<ServiceError>> result = ServiceResult.ok(Optional.empty());
+    List<UnreadableJobs> unreadable = new ArrayList<>();
+    Optional<ServiceError> bucketError = Optional.empty();
     for (QueuePartition partition : queue.partitions()) {
-      result =
-          result.then(
-              earlier ->
-                  readAndCollect(
-                      partition,
-                      matcher,
-                      collector,
-                      reader -> select(reader, selector, collector, jobs).or(() -> earlier)));
+      switch (readAndCollect(
+          partition, matcher, collector, reader -> select(reader, selector, collector, jobs))) {
+        case ServiceResult.Rejected<JobReader>(ServiceError error) -> {
+          return ServiceResult.rejected(error);
+        }
+        case ServiceResult.Ok<JobReader>(JobReader reader) -> {
+          reader.unreadable().ifPresent(unreadable::add);
+          bucketError = bucketError.or(reader::bucketError);
+        }
+      }
     }
-    return result.map(bucketError -> new Selection(jobs, bucketError));
+    return ServiceResult.ok(new Selection(jobs, unreadable, bucketError));
   }
 
-  /** Adds the selected jobs of one partition to a list, and returns why it has skipped any. */
-  private Optional<ServiceError> select(
+  /** Adds the selected jobs of one partition to a list. The reader then knows what it skipped. */
+  private JobReader select(
       JobReader reader, Selector selector, RecordCollector collector, List<Job> jobs)
       throws IOException {
     Collection<Long> offsets =
@@ -195,7 +232,7 @@ public final class Jobs {
         }
       }
     }
-    return reader.bucketError();
+    return reader;
   }
 
   /** Adds a job with its decoded value to a list, and returns false if it does not fit. */
@@ -259,11 +296,10 @@ public final class Jobs {
    * cancelled. A job that is selected by its offset need not be readable.
    *
    * @return the jobs that had not finished, or {@code JOB_NOT_FOUND} if all had. If one is in
-   *     flight, the others are cancelled, and the result is {@code JOB_NOT_WAITING}. Likewise, it
-   *     is {@code BUCKET_UNAVAILABLE} if the search for an id has skipped jobs
+   *     flight, the others are cancelled, and the result is {@code JOB_NOT_WAITING}. See also
+   *     {@link #find}
    */
-  public ServiceResult<List<Position>> cancel(
-      ServedQueue queue, Selector selector, ReadLimits limits) {
+  public ServiceResult<Changes> cancel(ServedQueue queue, Selector selector, ReadLimits limits) {
     ServiceResult<Selection> selected = find(queue, selector, limits);
     if (selector instanceof Selector.ByOffset(long offset)
         && selected instanceof ServiceResult.Rejected<Selection>(ServiceError error)
@@ -271,31 +307,17 @@ public final class Jobs {
             || error.code() == ErrorCode.DAMAGED_RECORD)) {
       var position = new Position(queue.partitions().getFirst(), offset);
       return beginAudit(OperationType.JOB_CANCEL, List.of(position))
-          .end(change(position, new ChangeJob(offset, QueueState.NEVER, -1)).map(List::of));
+          .end(change(position, new ChangeJob(offset, QueueState.NEVER, -1)))
+          .map(job -> new Changes(List.of(job), List.of()));
     }
     return selected.then(
         found ->
             beginAudit(OperationType.JOB_CANCEL, positionsOf(found))
-                .end(requireComplete(found, changeAll(found.jobs(), QueueState.NEVER))));
+                .end(found.toChanges(changeAll(found.jobs(), QueueState.NEVER))));
   }
 
   private static List<Position> positionsOf(Selection selection) {
     return selection.jobs().stream().map(Position::of).toList();
-  }
-
-  /** A success promises that no job with the id is left, so the caller must repeat the change. */
-  private static ServiceResult<List<Position>> requireComplete(
-      Selection selection, ServiceResult<List<Position>> changed) {
-    ServiceError bucketError = selection.bucketError().orElse(null);
-    return bucketError == null
-        ? changed
-        : changed
-            .mapError(error -> error.code() == ErrorCode.JOB_NOT_FOUND ? bucketError : error)
-            .then(
-                _ ->
-                    ServiceResult.rejected(
-                        bucketError.withContext(
-                            "only the readable jobs with this id were changed")));
   }
 
   private static AuditedOperation beginAudit(OperationType type, List<Position> jobs) {
@@ -314,9 +336,8 @@ public final class Jobs {
    *
    * @param type {@code REDRIVE} or {@code DISCARD}
    * @param selected the offsets by partition, or empty for all dead letters
-   * @return the number of dead letters that were settled
    */
-  public ServiceResult<Long> settleDeadLetters(
+  public ServiceResult<Settled> settleDeadLetters(
       ServedQueue queue, AckType type, Optional<Map<QueueKey, List<Long>>> selected) {
     var audit =
         queue.beginAudit(
@@ -345,7 +366,33 @@ public final class Jobs {
     return audit
         .with("jobs", selected.isEmpty() ? "all" : positions)
         .with("count", count.toOptional())
-        .end(count);
+        .end(count)
+        .then(
+            settled ->
+                type == AckType.DISCARD && settled < positions.size()
+                    ? findUnfinished(queue, selected.orElseThrow())
+                        .map(unfinished -> new Settled(settled, unfinished))
+                    : ServiceResult.ok(new Settled(settled, List.of())));
+  }
+
+  private ServiceResult<List<Position>> findUnfinished(
+      ServedQueue queue, Map<QueueKey, List<Long>> selected) {
+    List<Position> jobs = new ArrayList<>();
+    var matcher = new JobMatcher(queue.cluster());
+    for (QueuePartition partition : queue.partitions()) {
+      var offsets = new TreeSet<>(selected.getOrDefault(partition.key(), List.of()));
+      if (offsets.isEmpty()) {
+        continue;
+      }
+      switch (read(partition, matcher, reader -> reader.unfinishedAmong(offsets))) {
+        case ServiceResult.Rejected<List<Long>>(ServiceError error) -> {
+          return ServiceResult.rejected(error.withContext("the dead letters were discarded"));
+        }
+        case ServiceResult.Ok<List<Long>>(List<Long> unfinished) ->
+            unfinished.forEach(offset -> jobs.add(new Position(partition, offset)));
+      }
+    }
+    return ServiceResult.ok(jobs);
   }
 
   /**
@@ -356,10 +403,10 @@ public final class Jobs {
    * @param dueMs in epoch milliseconds; a time in the past means now
    * @return the jobs that were rescheduled
    */
-  public ServiceResult<List<Position>> reschedule(Selection selected, long dueMs) {
+  public ServiceResult<Changes> reschedule(Selection selected, long dueMs) {
     var audit =
         beginAudit(OperationType.JOB_RESCHEDULE, positionsOf(selected)).with("due_at_ms", dueMs);
-    return audit.end(requireComplete(selected, checkAndReschedule(selected.jobs(), dueMs)));
+    return audit.end(selected.toChanges(checkAndReschedule(selected.jobs(), dueMs)));
   }
 
   private ServiceResult<List<Position>> checkAndReschedule(List<Job> selected, long dueMs) {
@@ -393,7 +440,7 @@ public final class Jobs {
   /** The state of one job does not keep the others from being changed. */
   private ServiceResult<List<Position>> changeAll(List<Job> jobs, long dueMs) {
     List<Position> changed = new ArrayList<>();
-    ServiceError conflict = null;
+    ServiceError failure = null;
     for (Job job : jobs) {
       var position = Position.of(job);
       var command =
@@ -402,16 +449,17 @@ public final class Jobs {
           instanceof ServiceResult.Rejected<Position>(ServiceError error))) {
         changed.add(position);
       } else if (error.code() == ErrorCode.JOB_NOT_WAITING) {
-        conflict = error;
+        failure = error;
       } else if (error.code() != ErrorCode.JOB_NOT_FOUND) {
-        return ServiceResult.rejected(error);
+        failure = error;
+        break;
       }
     }
-    if (conflict != null) {
+    if (failure != null) {
       return ServiceResult.rejected(
           changed.isEmpty()
-              ? conflict
-              : conflict.withContext("only some of the jobs with this id were changed"));
+              ? failure
+              : failure.withContext("only some of the jobs with this id were changed"));
     }
     return changed.isEmpty() ? notFound() : ServiceResult.ok(changed);
   }
@@ -503,6 +551,7 @@ public final class Jobs {
     /** Whether the page has ended because of the work done, and so may be empty. */
     boolean isLimitReached;
 
+    private final Map<QueueKey, UnreadableJobs> unreadable = new LinkedHashMap<>();
     private int examined;
     private final JobState state;
     private final RecordCollector collector;
@@ -510,6 +559,10 @@ public final class Jobs {
     Lister(JobState state, RecordCollector collector) {
       this.state = state;
       this.collector = collector;
+    }
+
+    Listing toListing(Optional<Cursor> next) {
+      return new Listing(jobs, next, List.copyOf(unreadable.values()));
     }
 
     /** Returns the offset at which the page became full, or {@link QueueState#NEVER}. */
@@ -537,6 +590,8 @@ public final class Jobs {
         Optional<Job> job = reader.read(page, range, offset);
         return job.isEmpty() || collect(job.get(), collector, jobs);
       } catch (CorruptBatchException e) {
+        reader.noteUnreadable(offset);
+        unreadable.put(reader.partition.key(), reader.unreadable().orElseThrow());
         return true;
       }
     }

@@ -10,9 +10,11 @@ import org.jspecify.annotations.Nullable;
  *
  * @param jobs their positions
  * @param dueAt their new due time; null if they were cancelled
+ * @param unreadable the jobs that a search for an id has skipped. Some of them may have the id too
  * @param json the JSON document that the server returned
  */
-public record ChangedJobs(List<Position> jobs, @Nullable Instant dueAt, String json) {
+public record ChangedJobs(
+    List<Position> jobs, @Nullable Instant dueAt, List<UnreadableJobs> unreadable, String json) {
 
   /**
    * The position of a job. Immutable.
@@ -28,8 +30,32 @@ public record ChangedJobs(List<Position> jobs, @Nullable Instant dueAt, String j
     }
   }
 
+  /**
+   * The jobs of one partition whose events could not be read. Immutable.
+   *
+   * @param topic the topic name
+   * @param partition the partition number
+   * @param firstOffset the offset of the first job
+   * @param lastOffset the offset of the last job
+   * @param count the number of jobs
+   */
+  public record UnreadableJobs(
+      String topic, int partition, long firstOffset, long lastOffset, long count) {
+    static UnreadableJobs of(Fields fields) {
+      return new UnreadableJobs(
+          fields.text("topic"),
+          fields.integer("partition"),
+          fields.number("first_offset"),
+          fields.number("last_offset"),
+          fields.number("count"));
+    }
+  }
+
   static ChangedJobs of(Fields fields) {
     return new ChangedJobs(
-        fields.objects("jobs", Position::of), fields.optionalInstant("due_at"), fields.json());
+        fields.objects("jobs", Position::of),
+        fields.optionalInstant("due_at"),
+        fields.objects("unreadable", UnreadableJobs::of),
+        fields.json());
   }
 }

@@ -3041,10 +3041,10 @@ paths:
             example: {events: [{topic: liked, partition: 0, offset: 0}]}
       responses:
         '200':
-          description: The number of discarded events
+          description: What was discarded, and what was not
           content:
             application/json:
-              schema: {$ref: '#/components/schemas/CountResponse'}
+              schema: {$ref: '#/components/schemas/DiscardedJobs'}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -7395,20 +7395,47 @@ components:
         delay_ms: {description: 'The new delay in milliseconds, or 0 to run the job now', type: integer, format: int64, minimum: 0, maximum: 2592000000}
         due_at_ms: {description: 'Alternative to `delay_ms`: milliseconds since the Unix epoch', type: integer, format: int64, minimum: 0}
 
+    JobPositions:
+      type: array
+      items:
+        type: object
+        required: [topic, partition, offset]
+        properties:
+          topic: {type: string}
+          partition: {type: integer}
+          offset: {type: integer, format: int64}
+
+    UnreadableJobs:
+      description: |
+        The jobs that the request has skipped because it could not read their events, by partition. Absent if there are none.
+        After a search for an id, some of them may have that id.
+      type: array
+      items:
+        type: object
+        required: [topic, partition, first_offset, last_offset, count]
+        properties:
+          topic: {type: string}
+          partition: {type: integer}
+          first_offset: {type: integer, format: int64}
+          last_offset: {description: Inclusive, type: integer, format: int64}
+          count: {description: The number of skipped jobs in this range, type: integer, format: int64}
+
     ChangedJobs:
       type: object
       required: [jobs]
       properties:
-        jobs:
-          type: array
-          items:
-            type: object
-            required: [topic, partition, offset]
-            properties:
-              topic: {type: string}
-              partition: {type: integer}
-              offset: {type: integer, format: int64}
+        jobs: {$ref: '#/components/schemas/JobPositions'}
         due_at: {description: The new due time of rescheduled jobs, type: string}
+        unreadable: {$ref: '#/components/schemas/UnreadableJobs'}
+
+    DiscardedJobs:
+      type: object
+      required: [count]
+      properties:
+        count: {description: The number of discarded events, type: integer, format: int64}
+        unfinished:
+          description: The listed jobs that remain in the queue because they are not dead letters. Cancel them instead. Absent if there are none.
+          $ref: '#/components/schemas/JobPositions'
 
     Jobs:
       type: object
@@ -7416,6 +7443,7 @@ components:
       properties:
         cursor: {description: 'In a listing: where to continue, or null after the last page', type: [string, 'null']}
         events: {type: array, items: {$ref: '#/components/schemas/Event'}}
+        unreadable: {$ref: '#/components/schemas/UnreadableJobs'}
 
     JobHistory:
       description: 'For a single job: its recent failures and changes, oldest first'
