@@ -428,7 +428,7 @@ groups:
           severity: critical
         annotations:
           summary: Events were removed from their topic before queue {{ $labels.queue }} finished them.
-          description: Check that its workers are running, and raise the topic's retention. The server log names the topic.
+          description: Check that its workers are running, and raise the topic's retention. The server log names the topic, and any damaged events that were given up.
 
       - alert: OttlaQueueEventsDropped
         expr: increase(ottla_queue_outcomes_total{outcome="dropped"}[1h]) > 0

@@ -29,7 +29,7 @@ export const CONDITIONS = [
     singular: 'is losing events',
     plural: 'are losing events',
     explanation:
-      'Unfinished events expired or were dropped in the last hour. Check for deleted topics, short retention and cluster limits.',
+      'Unfinished events expired or were dropped in the last hour. Check for deleted topics, retention, lost segments and cluster limits.',
   },
   {
     name: 'filter_failing',

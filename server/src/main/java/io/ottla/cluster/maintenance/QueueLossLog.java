@@ -48,8 +48,8 @@ final class QueueLossLog {
     for (QueueSource source : queue.sources()) {
       if (source.id() == sourceId) {
         LOG.warn(
-            "queue has lost unfinished events to retention or deletion (expired), or at the"
-                + " queue_state limit (dropped): cluster={} queue={} topic={} group={}"
+            "queue has lost unfinished events to retention, deletion or damage (expired), or at"
+                + " the queue_state limit (dropped): cluster={} queue={} topic={} group={}"
                 + " expiredTotal={} droppedTotal={}",
             cluster,
             queue.name(),

@@ -23,6 +23,7 @@ import io.ottla.state.datagroup.PartitionReplica;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.GroupRecord;
 import io.ottla.state.group.model.GroupRecordJson;
+import io.ottla.state.metadata.BackupDamage.OffsetRange;
 import io.ottla.state.metadata.MetadataCodec;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataResult;
@@ -30,6 +31,8 @@ import io.ottla.state.metadata.MetadataStateMachine;
 import io.ottla.state.metadata.Names;
 import io.ottla.state.partition.PartitionListener;
 import io.ottla.state.producer.CorruptEntryException;
+import io.ottla.state.queue.GiveUp;
+import io.ottla.state.queue.QueueTable;
 import io.ottla.state.transaction.TransactionCommand;
 import io.ottla.state.transaction.TransactionStep;
 import io.ottla.state.transaction.TransactionTable;
@@ -47,6 +50,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -74,6 +78,10 @@ final class Replay implements AutoCloseable {
   private final ReplayMemory memory;
   private final MetadataReplay metadata;
   private final SortedMap<Integer, DataGroupStateMachine> dataGroups = new TreeMap<>();
+
+  /** By data group, the events that its snapshot lacks because of damage. */
+  private final SortedMap<Integer, List<OffsetRange>> lost = new TreeMap<>();
+
   private final long[] lastIndexes;
   private long uncheckedWalBytes;
 
@@ -224,8 +232,37 @@ final class Replay implements AutoCloseable {
     if (scope.equals(RestoreScope.ALL) || checkpoint.files().isEmpty()) {
       return checkpoint.stateBytes();
     }
-    return CheckpointedLog.replaceAll(
-        group, checkpoint, log -> files.writeReplacements(log, scratch.disk(), directory));
+    byte[] state =
+        CheckpointedLog.replaceAll(
+            group, checkpoint, log -> files.writeReplacements(log, scratch.disk(), directory));
+    lost.put(group, files.lost());
+    return state;
+  }
+
+  /**
+   * Has the queues give up the jobs whose events are damaged. This follows the WAL, which may have
+   * finished some of them.
+   *
+   * @param timeMs the time of the restore, in epoch milliseconds
+   * @return the number of lost jobs, by the source id of each queue that has any
+   */
+  Map<Long, Long> giveUpLostJobs(long timeMs) throws IOException {
+    Map<Long, Long> counts = new TreeMap<>();
+    for (var entry : lost.entrySet()) {
+      int group = entry.getKey();
+      QueueTable queues = dataGroup(group).queues();
+      queues.lossesBySource().forEach((id, sum) -> counts.merge(id, -sum.expired(), Long::sum));
+      for (OffsetRange range : entry.getValue()) {
+        var command =
+            new DataCommand.OfQueue(
+                new QueueTable.QueueKey(range.topicId(), range.partition(), 0),
+                new GiveUp(range.firstOffset(), range.nextOffset(), timeMs));
+        applyToDataGroup(group, closingEntry(group, DataEntryCodec.encode(List.of(command))));
+      }
+      queues.lossesBySource().forEach((id, sum) -> counts.merge(id, sum.expired(), Long::sum));
+    }
+    counts.values().removeIf(count -> count == 0);
+    return counts;
   }
 
   /**

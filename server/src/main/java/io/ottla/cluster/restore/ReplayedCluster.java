@@ -21,6 +21,7 @@ import io.ottla.storage.segment.SegmentSummary;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
@@ -178,6 +179,17 @@ public final class ReplayedCluster implements LogBounds, AutoCloseable {
   /** Returns the ids with which a partition deduplicates events. */
   public List<IdWindow.Snapshot> eventIds(Topic topic, int partition) {
     return groupOf(topic, partition).eventIds(new PartitionId(topic.id(), partition));
+  }
+
+  /**
+   * Has the queues give up the jobs whose events the scope leaves out. Called once, before any
+   * queue state or due time is read.
+   *
+   * @param timeMs the time of the restore, in epoch milliseconds
+   * @return the number of lost jobs, by the source id of each queue that has any
+   */
+  public Map<Long, Long> giveUpLostJobs(long timeMs) throws IOException {
+    return replay.giveUpLostJobs(timeMs);
   }
 
   /** Returns the table that has a partition's queue states and due times. */

@@ -26,12 +26,16 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Writes the directories of one node's brokers for a restored cluster. Each group is replayed once,
  * and then copied to its local members. Single use; not thread-safe.
  */
 final class ReplicaWriter {
+  private static final Logger LOG = LoggerFactory.getLogger(ReplicaWriter.class);
+
   private final StageRestore request;
   private final RestorePoint point;
   private final ScratchDirectory scratch;
@@ -72,6 +76,7 @@ final class ReplicaWriter {
       var scope = RestoreScope.ofDamagedBits(request.damagedBits(), point);
       replay.load(
           groups.stream().map(GroupSpec::number).collect(Collectors.toSet()), scope, progress);
+      giveUpLostJobs(replay);
       replay.fenceTransactionalIds();
       replay.fenceConsumers();
       for (GroupSpec group : groups) {
@@ -81,6 +86,19 @@ final class ReplicaWriter {
           writeDataGroup(group, replay);
         }
       }
+    }
+  }
+
+  /** Only the nodes of the first cell replay the metadata, and so know the names of queues. */
+  private void giveUpLostJobs(Replay replay) throws IOException {
+    long timeMs = request.identity().backupPeriods().getLast().toMs();
+    for (var lost : replay.giveUpLostJobs(timeMs).entrySet()) {
+      LOG.warn(
+          "queue has lost unfinished events whose only copy is damaged: cluster={} queue={}"
+              + " expired={}",
+          request.identity().name(),
+          replay.metadata().view().queueOfSource(lost.getKey()).map(Queue::name).orElse("unknown"),
+          lost.getValue());
     }
   }
 

@@ -10,6 +10,8 @@ import io.ottla.platform.disk.DiskFile;
 import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.api.ReplicatedState.PinnedFile;
 import io.ottla.state.datagroup.CheckpointedLog;
+import io.ottla.state.datagroup.PartitionMetadata;
+import io.ottla.state.metadata.BackupDamage.OffsetRange;
 import io.ottla.storage.log.LogCheckpoint;
 import io.ottla.storage.segment.LeaderEpochCache;
 import io.ottla.storage.segment.RemoteSegment;
@@ -31,12 +33,14 @@ import java.util.stream.Collectors;
 /**
  * The files of a data group's snapshot, as a {@link RestoreScope} needs them. A damaged segment is
  * replaced with its intact batches, and a segment of another topic with batches that have no
- * records. Each log keeps its offsets and leader epochs, so the WAL applies as it did. Immutable.
+ * records. Each log keeps its offsets and leader epochs, so the WAL applies as it did. Not
+ * thread-safe.
  */
 final class SnapshotFiles {
   private final ClusterArchive archive;
   private final RestoreScope scope;
   private final Map<Path, StoredPartition> byDirectory = new HashMap<>();
+  private final List<OffsetRange> lost = new ArrayList<>();
 
   /** A segment that is not empty, and its object. */
   record StoredSegment(LogCheckpoint log, int index, ObjectRef object, boolean isOffloaded) {
@@ -134,8 +138,13 @@ final class SnapshotFiles {
                 ? new DamagedObject(
                     archive::openForSalvage, key, archive.sizeBytesOf(key).orElse(0L))
                 : DamagedObject.EMPTY;
+        SegmentSalvage salvage = segment.salvage(source);
+        List<SegmentSalvage.Part> parts = salvage.findParts();
         SegmentSummary written =
-            write(segment, source, disk, brokerDirectory.resolve(checkpointed.directory()));
+            write(segment, salvage, parts, disk, brokerDirectory.resolve(checkpointed.directory()));
+        if (isIncluded) {
+          noteLost(checkpointed.metadata(), parts);
+        }
         summaries.set(segment.index(), written);
         offloaded.remove(written.baseOffset());
       }
@@ -150,18 +159,36 @@ final class SnapshotFiles {
         offloaded);
   }
 
+  private void noteLost(PartitionMetadata log, List<SegmentSalvage.Part> parts) {
+    for (SegmentSalvage.Part part : parts) {
+      if (part.isLost() && part.firstOffset() < part.nextOffset()) {
+        lost.add(
+            new OffsetRange(log.topicId(), log.partition(), part.firstOffset(), part.nextOffset()));
+      }
+    }
+  }
+
+  /** Returns the offsets in the scope whose events {@link #writeReplacements} has left out. */
+  List<OffsetRange> lost() {
+    return List.copyOf(lost);
+  }
+
   /**
    * A closed segment counts as compacted, so that no entry of the WAL offloads it to its object.
    */
   private static SegmentSummary write(
-      StoredSegment segment, DamagedObject source, Disk disk, Path directory) throws IOException {
+      StoredSegment segment,
+      SegmentSalvage salvage,
+      List<SegmentSalvage.Part> parts,
+      Disk disk,
+      Path directory)
+      throws IOException {
     SegmentSummary old = segment.log().segments().get(segment.index());
     int compactions = segment.isActive() ? old.compactions() : old.compactions() + 1;
     String name = SegmentNames.stem(old.baseOffset(), compactions) + SegmentNames.LOG_SUFFIX;
-    SegmentSalvage salvage = segment.salvage(source);
     long sizeBytes = 0;
     try (DiskFile file = disk.open(directory.resolve(name), Disk.OpenMode.CREATE)) {
-      for (SegmentSalvage.Part part : salvage.findParts()) {
+      for (SegmentSalvage.Part part : parts) {
         ByteBuffer batches = salvage.read(part);
         int count = batches.remaining();
         file.write(batches, sizeBytes);

@@ -4,6 +4,7 @@ import io.ottla.state.datagroup.DataCommand.OfQueue;
 import io.ottla.state.limit.LimitExceeded;
 import io.ottla.state.limit.UsageReport;
 import io.ottla.state.partition.PartitionId;
+import io.ottla.state.queue.GiveUp;
 import io.ottla.state.queue.QueueCommand;
 import io.ottla.state.queue.QueueTable;
 import io.ottla.state.queue.QueueTable.QueueKey;
@@ -43,7 +44,8 @@ record DataGroupQueues(QueueTable table) implements StateComponent {
     if (queueCommand instanceof QueueCommand.Close) {
       group.webhookAttempts().remove(key);
     }
-    if (queueCommand instanceof QueueCommand.Open) {
+    // A lost event may have blocked any ordered queue of the partition.
+    if (queueCommand instanceof QueueCommand.Open || queueCommand instanceof GiveUp) {
       group.listener().onAppend(key.topicId(), key.partition(), replica.endOffset());
     }
     if (queueCommand instanceof QueueCommand.Open
@@ -51,7 +53,7 @@ record DataGroupQueues(QueueTable table) implements StateComponent {
         || queueCommand instanceof RestoreState) {
       group.changes().afterDefinitionChange();
     }
-    if (!(queueCommand instanceof Scan)) {
+    if (!(queueCommand instanceof Scan || queueCommand instanceof GiveUp)) {
       group.listener().onQueueChange(key);
     }
     return result.<CommandResult>map(CommandResult.QueueOutcome::new).orElse(CommandResult.DONE);

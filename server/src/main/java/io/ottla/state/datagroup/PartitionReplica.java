@@ -6,6 +6,8 @@ import io.ottla.state.partition.PartitionConfig;
 import io.ottla.state.producer.KafkaProducerStates;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.producer.SequenceProgress;
+import io.ottla.state.queue.GiveUp;
+import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.storage.log.LogCapture;
 import io.ottla.storage.log.LogRepair;
 import io.ottla.storage.log.LogTiering;
@@ -171,7 +173,12 @@ public final class PartitionReplica {
         .map(recall -> new DataCommand.RecallBatches(topicId(), partition(), recall));
   }
 
-  /** Replaces an offloaded segment with what is left of it; see {@link LogTiering#salvage}. */
+  /**
+   * Replaces an offloaded segment with what is left of it; see {@link LogTiering#salvage}. The
+   * queues give up their lost jobs first, because they would pass over batches without records.
+   *
+   * @param onLost receives each part whose records are lost, once it has been replaced
+   */
   public void salvage(
       SegmentSalvage.DamagedObject object,
       ParallelIo.IoConsumer<DataCommand> apply,
@@ -180,8 +187,18 @@ public final class PartitionReplica {
     log.tiering()
         .salvage(
             object,
-            recall -> apply.accept(new DataCommand.RecallBatches(topicId(), partition(), recall)),
-            onLost);
+            step -> {
+              SegmentSalvage.Part part = step.part();
+              if (part.isLost()) {
+                var lost = new GiveUp(part.firstOffset(), part.nextOffset(), 0);
+                apply.accept(
+                    new DataCommand.OfQueue(new QueueKey(topicId(), partition(), 0), lost));
+              }
+              apply.accept(new DataCommand.RecallBatches(topicId(), partition(), step.recall()));
+              if (part.isLost()) {
+                onLost.accept(part);
+              }
+            });
   }
 
   /**

@@ -118,6 +118,19 @@ final class DeliveryCursor {
     return !event.isEmpty();
   }
 
+  /**
+   * Takes all events in {@code [first, end)} out of turn, and returns how many were untaken. The
+   * caller must then remove their entries from the index, so that one excluded range suffices.
+   */
+  long excludeAll(DueIndex index, long first, long end) {
+    long count = countBelow(index, end) - countBelow(index, first);
+    excluded.remove(first, end);
+    if (nextOffset < end) {
+      excluded.add(DeliveryRange.unleased(Math.max(first, nextOffset), end, 0, 0));
+    }
+    return count;
+  }
+
   /** Frees the excluded events that have no untaken event below them. */
   void passLeadingExclusions(DueIndex index) {
     if (excluded.eventCount() > 0) {

@@ -181,6 +181,13 @@ final class DueIndex {
     uncommitted.removeIf(batch -> batch.endOffset() <= offset);
   }
 
+  /** Removes the entries in {@code [first, end)}. */
+  void removeWithin(long first, long end) {
+    if (lowestAfter(Position.START, first, end) != null) {
+      removeIf(MAX_DUE_MS, entry -> first <= entry.offset() && entry.offset() < end);
+    }
+  }
+
   /** Assigns the entries in {@code [baseOffset, endOffset)} to a producer's open transaction. */
   void markUncommitted(long producerId, long baseOffset, long endOffset) {
     if (lowestAfter(Position.START, baseOffset, endOffset) != null) {

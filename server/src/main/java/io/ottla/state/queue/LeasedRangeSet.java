@@ -75,10 +75,10 @@ final class LeasedRangeSet {
     }
   }
 
-  /** Removes the events below an offset, and returns how many were removed. */
-  long removeBelow(long offset) {
+  /** Removes the events in {@code [first, end)}, and returns how many were removed. */
+  long removeWithin(long first, long end) {
     long countBefore = eventCount;
-    within(0, offset).forEach(this::remove);
+    within(first, end).forEach(this::remove);
     return countBefore - eventCount;
   }
 

@@ -118,7 +118,8 @@ final class QueueScan {
 
   /** Counts the events that scans have passed over. For queries only. */
   long passedOver() {
-    return filtered + examinedOffset() - state.cursor.nextOffset();
+    long excluded = state.cursor.excluded.countBelow(examinedOffset(), Long.MIN_VALUE);
+    return filtered + examinedOffset() - state.cursor.nextOffset() - excluded;
   }
 
   boolean needsOwnScan() {
@@ -311,13 +312,13 @@ final class QueueScan {
     state.dead.addAll(dead);
   }
 
-  /** Removes the blocked and redriven events below an offset, and returns their number. */
-  long removeBelow(long offset) {
+  /** Removes the blocked and redriven events in {@code [first, end)}, and returns their number. */
+  long removeWithin(long first, long end) {
     passTo(nextOffset());
     if (keys != null) {
-      keys.finish(0, offset);
+      keys.finish(first, end);
     }
-    return blocked.remove(0, offset) + rescan.remove(0, offset);
+    return blocked.remove(first, end) + rescan.remove(first, end);
   }
 
   /** Counts the events that are admitted and unfinished. */

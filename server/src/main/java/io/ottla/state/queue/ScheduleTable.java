@@ -342,6 +342,11 @@ public final class ScheduleTable {
     updateIndex(partitionKey, index -> index.removeBelow(startOffset));
   }
 
+  /** Removes a partition's entries in {@code [first, end)}. */
+  void removeWithin(QueueKey partitionKey, long first, long end) {
+    updateIndex(partitionKey, index -> index.removeWithin(first, end));
+  }
+
   /** Moves the matching indexes to a child's table, which is only serialized. */
   void transferTo(ScheduleTable child, Predicate<QueueKey> isTransferred) {
     for (QueueKey key : indexes.keySet().stream().filter(isTransferred).toList()) {

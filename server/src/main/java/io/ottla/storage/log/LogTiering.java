@@ -17,7 +17,6 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Consumer;
 
 /**
  * Moves the closed segments of a log between the disk and the bucket. Only the log's writer calls
@@ -52,6 +51,9 @@ public final class LogTiering {
    * @param batches at least one batch; those of aborted transactions have no records
    */
   public record Recall(long baseOffset, long nextOffset, long positionBytes, ByteBuffer batches) {}
+
+  /** A part of a damaged segment, and the recall of what takes its place. Immutable. */
+  public record SalvageStep(SegmentSalvage.Part part, Recall recall) {}
 
   /**
    * An offloaded segment. Immutable.
@@ -183,12 +185,8 @@ public final class LogTiering {
    * and does nothing if the log no longer has that object.
    *
    * @param apply has all replicas {@link #recall} a step, or throws
-   * @param onLost receives each part whose records are lost, once its step has been applied
    */
-  public void salvage(
-      SegmentSalvage.DamagedObject object,
-      ParallelIo.IoConsumer<Recall> apply,
-      Consumer<SegmentSalvage.Part> onLost)
+  public void salvage(SegmentSalvage.DamagedObject object, ParallelIo.IoConsumer<SalvageStep> apply)
       throws IOException {
     List<AbortIndex> abortIndexes = log.transactions().indexes();
     for (Segment segment : log.currentSegments()) {
@@ -199,11 +197,9 @@ public final class LogTiering {
       for (SegmentSalvage.Part part : salvage.findParts().reversed()) {
         if (part.nextOffset() > log.startOffset()) {
           ByteBuffer batches = log.reader().stripAborted(salvage.read(part), abortIndexes);
-          apply.accept(
-              new Recall(segment.baseOffset(), part.nextOffset(), part.positionBytes(), batches));
-          if (part.isLost()) {
-            onLost.accept(part);
-          }
+          var recall =
+              new Recall(segment.baseOffset(), part.nextOffset(), part.positionBytes(), batches);
+          apply.accept(new SalvageStep(part, recall));
         }
       }
     }

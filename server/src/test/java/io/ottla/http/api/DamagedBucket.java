@@ -65,6 +65,14 @@ final class DamagedBucket {
     return api.get("/backup").ok(200).required("clusters").required(0);
   }
 
+  /** Checks that a queue or webhook counts these jobs as lost, and none as skipped or waiting. */
+  static void assertLostJobs(JsonNode queue, int count) {
+    assertThat(queue.required("expired").asInt()).as("%s", queue).isEqualTo(count);
+    assertThat(List.of("aborted", "filtered", "scheduled", "dead"))
+        .allSatisfy(field -> assertThat(queue.required(field).asInt()).as(field).isZero());
+    assertThat(queue.required("status").asString()).isEqualTo("losing_events");
+  }
+
   /** Waits for a committed snapshot in which a topic has this many local segments. */
   static Snapshot awaitSnapshot(EmbeddedDeployment server, TieredTopic topic, int segments)
       throws IOException {

@@ -86,6 +86,50 @@ class PartialRestoreTest {
     }
   }
 
+  /** The damaged segment is the active one, and has two delayed jobs and a finished one. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void restoreCountsTheUnfinishedJobsThatItLeavesOutAsLost(boolean isUndo) throws IOException {
+    try (var server = DamagedBucket.create(lost, bucket.settings())) {
+      Api api = server.api();
+      api.post("/topic", "{\"name\":\"t\",\"partitions\":1}").ok(201);
+      api.post("/queue", "{\"name\":\"q\",\"topics\":[\"t\"]}").ok(201);
+      api.post("/queue", "{\"name\":\"f\",\"topics\":[\"t\"],\"filter\":\"value > 0\"}").ok(201);
+      for (int delayMs : List.of(3_600_000, 0, 3_600_000)) {
+        api.post("/events", "{\"topic\":\"t\",\"value\":1,\"delay_ms\":%s}".formatted(delayMs))
+            .ok(201);
+      }
+      var topic = new TieredTopic(api, "t");
+      awaitSnapshot(server, topic, 1);
+      JsonNode taken = api.post("/queue/q/take", "{\"wait_ms\":50000}").ok(200);
+      api.post("/queue/q/ack", "{\"accept\":%s}".formatted(taken.required("lease"))).ok(200);
+      DamagedBucket.backUp(api, "").ok(200);
+      // A repair would upload the segment again.
+      bucket.store.inject(
+          Fault.UNAVAILABLE,
+          request ->
+              request.operation() == Operation.CREATE && request.key().contains("/segment/"));
+      bucket.damageSegment(Damage.REMOVED, topic, 0);
+      if (isUndo) {
+        api.send("DELETE", "/topic/t?force=true", "").ok(204);
+        api.post("/restore?topics=t&accept_loss=true", "{}").ok(201);
+        assertDelayedJobsAreLost(api);
+        return;
+      }
+    }
+    bucket.store.heal();
+    try (var server = DamagedBucket.open(replacement, bucket.settings())) {
+      server.api().post("/restore?take_over=true&accept_loss=true", "{}").ok(201);
+      assertDelayedJobsAreLost(server.api());
+    }
+  }
+
+  private static void assertDelayedJobsAreLost(Api api) {
+    eventually(() -> api.get("/queue/q").ok(200));
+    DamagedBucket.assertLostJobs(api.get("/queue/q").ok(200), 2);
+    DamagedBucket.assertLostJobs(api.get("/queue/f").ok(200), 3);
+  }
+
   @Test
   void missingOffloadedSegmentIsNeverRestoredSilently() throws IOException {
     try (var server = DamagedBucket.create(lost, TieredTopic.eagerSettings(bucket.store))) {

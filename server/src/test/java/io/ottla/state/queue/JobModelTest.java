@@ -23,9 +23,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Cancels, reschedules, resends and restores random jobs, and compares deliveries, listings and
- * counts with a model. A third of the runs is ordered by key. The others switch a filter and
- * ordering on and off.
+ * Cancels, reschedules, resends, restores and gives up random jobs, and compares deliveries,
+ * listings and counts with a model. A third of the runs is ordered by key. The others switch a
+ * filter and ordering on and off.
  */
 class JobModelTest {
   private static final List<AckType> ACK_TYPES =
@@ -78,7 +78,7 @@ class JobModelTest {
 
     void run() {
       for (int step = 0; step < 400; step++) {
-        switch (random.nextInt(16)) {
+        switch (random.nextInt(17)) {
           case 0, 1, 2 -> publish();
           case 3 -> queue.advance(random.nextInt(random.nextInt(20) == 0 ? 2_000_000 : 2000));
           case 4, 5 -> take();
@@ -89,6 +89,7 @@ class JobModelTest {
           case 12 -> checkListing();
           case 13 -> resend();
           case 14 -> restoreTopic();
+          case 15 -> giveUp();
           default -> reconfigure();
         }
       }
@@ -135,6 +136,18 @@ class JobModelTest {
         if (wasFinished) {
           resent.add(offset);
         }
+      }
+    }
+
+    private void giveUp() {
+      if (queue.endOffset() > 0) {
+        long first = Math.max(0, queue.endOffset() - 1 - random.nextInt(1 << random.nextInt(8)));
+        long end = Math.min(queue.endOffset(), first + random.nextInt(1, 6));
+        expired += dueTimes.subMap(first, end).size();
+        dueTimes.subMap(first, end).clear();
+        leases.keySet().retainAll(dueTimes.keySet());
+        queue.apply(queue.key.withSource(0), new GiveUp(first, end, 0));
+        checkListing();
       }
     }
 

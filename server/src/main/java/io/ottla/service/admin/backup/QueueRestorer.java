@@ -12,15 +12,19 @@ import io.ottla.state.queue.RestoreState;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Restores the progress of queues and webhooks in a topic whose events have been copied. Like a
  * consumer group, a queue is identified by its name. Not thread-safe.
  */
 final class QueueRestorer {
+  private static final Logger LOG = LoggerFactory.getLogger(QueueRestorer.class);
   private static final int MAX_COMMANDS_PER_ENTRY = 500;
 
   private final ReplayedCluster backup;
@@ -57,10 +61,24 @@ final class QueueRestorer {
                     .map(source -> new Match(saved, source, sourceId)));
   }
 
-  /** Blocks until the states are replicated, and returns the names of their queues. */
-  Set<String> restore() throws IOException {
+  /**
+   * Blocks until the states are replicated, and returns the names of their queues.
+   *
+   * @param lostJobs the result of {@link ReplayedCluster#giveUpLostJobs}
+   */
+  Set<String> restore(Map<Long, Long> lostJobs) throws IOException {
     for (int partition = 0; partition < copy.ranges().size(); partition++) {
       restore(partition);
+    }
+    for (Match match : matches) {
+      if (lostJobs.containsKey(match.savedSource().id())) {
+        LOG.warn(
+            "queue has lost unfinished events whose only copy is damaged: queue={} topic={}"
+                + " expired={}",
+            match.saved().name(),
+            copy.target().name(),
+            lostJobs.get(match.savedSource().id()));
+      }
     }
     return matches.stream().map(match -> match.saved().name()).collect(Collectors.toSet());
   }

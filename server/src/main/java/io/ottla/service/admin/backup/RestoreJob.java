@@ -109,6 +109,7 @@ final class RestoreJob {
     boolean includesAllTopics = request.topics().isEmpty() && request.newName().isEmpty();
     var schemas = new SchemaRestorer(cluster, backup.view().schemas(), plan, includesAllTopics);
     schemas.check();
+    Map<Long, Long> lostJobs = backup.giveUpLostJobs(cluster.clock().millis());
     cluster.setRestoreRunning(true);
     try {
       var _ =
@@ -123,7 +124,7 @@ final class RestoreJob {
       }
       schemas.restore();
       for (RestorePlan.TopicCopy copy : plan.topics()) {
-        restoreQueues(copy);
+        restoreQueues(copy, lostJobs);
       }
       OffsetRestorer offsets = new OffsetRestorer(cluster, coordinators, plan);
       if (request.restoresCommits()) {
@@ -180,12 +181,13 @@ final class RestoreJob {
     }
   }
 
-  private void restoreQueues(RestorePlan.TopicCopy copy) throws IOException {
+  private void restoreQueues(RestorePlan.TopicCopy copy, Map<Long, Long> lostJobs)
+      throws IOException {
     ClusterView view = cluster.view();
     Set<String> restored =
         request.replaysQueues()
             ? Set.of()
-            : new QueueRestorer(view, backup, writer, copy).restore();
+            : new QueueRestorer(view, backup, writer, copy).restore(lostJobs);
     for (Queue queue : view.queuesOf(copy.target().name())) {
       (restored.contains(queue.name()) ? restoredQueues : otherQueues).add(queue.name());
     }

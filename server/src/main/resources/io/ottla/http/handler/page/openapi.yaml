@@ -7168,7 +7168,7 @@ components:
         accepted: {description: Total number of accepted events, type: integer, format: int64}
         cancelled: {description: Total number of cancelled jobs, type: integer, format: int64}
         discarded: {description: Unfinished events and dead letters that a request has given up, type: integer, format: int64}
-        expired: {description: Unfinished events and dead letters removed by retention or deletion, type: integer, format: int64}
+        expired: {description: 'Unfinished events and dead letters lost to retention, deletion or damage', type: integer, format: int64}
         aborted: {description: Skipped records of aborted transactions, type: integer, format: int64}
         dropped: {description: Unfinished events and dead letters evicted at the `queue_state` limit, type: integer, format: int64}
         blocked: {description: Events that wait for an earlier event of their key, type: integer, format: int64}
@@ -7205,7 +7205,7 @@ components:
         accepted: {description: Total number of accepted events, type: integer, format: int64}
         cancelled: {description: Total number of cancelled jobs, type: integer, format: int64}
         discarded: {description: Unfinished events and dead letters that a request has given up, type: integer, format: int64}
-        expired: {description: Unfinished events and dead letters removed by retention or deletion, type: integer, format: int64}
+        expired: {description: 'Unfinished events and dead letters lost to retention, deletion or damage', type: integer, format: int64}
         aborted: {description: Skipped records of aborted transactions, type: integer, format: int64}
         dropped: {description: Unfinished events and dead letters evicted at the `queue_state` limit, type: integer, format: int64}
         blocked: {description: Events that wait for an earlier event of their key, type: integer, format: int64}
@@ -7598,7 +7598,7 @@ components:
         accepted: {description: Total number of accepted events, type: integer, format: int64}
         cancelled: {description: Total number of cancelled jobs, type: integer, format: int64}
         discarded: {description: Unfinished events and dead letters that a request has given up, type: integer, format: int64}
-        expired: {description: Unfinished events and dead letters removed by retention or deletion, type: integer, format: int64}
+        expired: {description: 'Unfinished events and dead letters lost to retention, deletion or damage', type: integer, format: int64}
         aborted: {description: Skipped records of aborted transactions, type: integer, format: int64}
         dropped: {description: Unfinished events and dead letters evicted at the `queue_state` limit, type: integer, format: int64}
         blocked: {description: Events that wait for an earlier event of their key, type: integer, format: int64}
