@@ -1,5 +1,6 @@
 package io.ottla.http.api;
 
+import static io.ottla.http.api.DamagedBucket.assertLostJobs;
 import static io.ottla.http.api.DamagedBucket.backUp;
 import static io.ottla.http.api.DamagedBucket.status;
 import static io.ottla.http.api.TieredTopic.CLOSED_EVENTS;
@@ -9,13 +10,18 @@ import static io.ottla.http.api.TieredTopic.range;
 import static io.ottla.http.api.TieredTopic.valuesOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.cluster.restore.BackupCopier;
 import io.ottla.http.api.DamagedBucket.Damage;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.storage.bucket.DirectoryStore;
 import io.ottla.storage.bucket.FaultyStore.Fault;
 import io.ottla.storage.bucket.Operation;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -127,21 +133,74 @@ class UnavailableRangeTest {
     awaitDelivered(range(1, EVENTS));
   }
 
-  @Test
-  void selectionByIdStepsOverUnreadableJobsButDoesNotDenyThatTheyExist() {
+  private static void assertUnreadable(JsonNode response, int first, int end) {
+    assertThat(response.path("unreadable").toString())
+        .isEqualTo(
+            "[{\"topic\":\"t\",\"partition\":0,\"first_offset\":%s,\"last_offset\":%s,\"count\":%s}]",
+            first, end - 1, end - first);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void selectionByIdChangesTheReadableJobsAndListsTheOthers(boolean isOutage) throws IOException {
     createQueue("");
     api.post("/events", "{\"topic\":\"t\",\"id\":\"local\",\"value\":35}").ok(201);
-    bucket.store.inject(Fault.UNAVAILABLE);
+    if (isOutage) {
+      bucket.store.inject(Fault.UNAVAILABLE);
+    } else {
+      makeUnavailable(10);
+    }
 
-    assertThat(valuesOf(api.get("/queue/q/job?id=local"))).containsExactly(35);
-    api.get("/queue/q/job?id=other").problem(503, "bucket_unavailable");
-    Api.Response cancelled = api.post("/queue/q/cancel", "{\"id\":\"local\"}");
+    JsonNode found = api.get("/queue/q/job?id=local").ok(200);
+    JsonNode moved = api.post("/queue/q/reschedule", "{\"id\":\"local\",\"delay_ms\":0}").ok(200);
+    JsonNode cancelled = api.post("/queue/q/cancel", "{\"id\":\"local\"}").ok(200);
+    Api.Response absent = api.post("/queue/q/cancel", "{\"id\":\"other\"}");
 
-    cancelled.problem(503, "bucket_unavailable");
-    assertThat(cancelled.text()).contains("the readable jobs with this id were changed");
+    for (JsonNode response : List.of(found, moved, cancelled)) {
+      assertThat(response.findValuesAsString("offset")).containsExactly("35");
+      assertUnreadable(response, isOutage ? 0 : 10, isOutage ? CLOSED_EVENTS : 20);
+    }
+    absent.problem(isOutage ? 503 : 404, isOutage ? "bucket_unavailable" : "job_not_found");
+    assertThat(absent.text())
+        .contains("no readable job has this id", isOutage ? "30 jobs" : "10 jobs")
+        .contains(isOutage ? "offsets 0 to 29 of t-0" : "offsets 10 to 19 of t-0");
     assertThat(api.get("/queue/q").ok(200).required("cancelled").asInt()).isOne();
     bucket.store.heal();
-    awaitDelivered(range(0, EVENTS));
+    awaitDelivered(isOutage ? range(0, EVENTS) : allEventsExcept(10, 20));
+  }
+
+  @Test
+  void discardListsTheJobsThatItLeavesInTheQueue() {
+    createQueue("");
+    bucket.store.inject(Fault.UNAVAILABLE);
+    String position = "{\"topic\":\"t\",\"partition\":0,\"offset\":0}";
+    String request = "{\"events\":[" + position + "]}";
+
+    assertThat(api.send("DELETE", "/queue/q/dead", request).ok(200).toString())
+        .isEqualTo("{\"count\":0,\"unfinished\":[%s]}", position);
+
+    api.post("/queue/q/cancel", position).ok(200);
+    assertThat(api.send("DELETE", "/queue/q/dead", request).ok(200).toString())
+        .isEqualTo("{\"count\":0}");
+  }
+
+  private void makeUnavailable(int baseOffset) throws IOException {
+    bucket.damageSegment(Damage.REMOVED, topic, baseOffset);
+    topic.read("offset=" + baseOffset).problem(503, "bucket_unavailable");
+    eventually(() -> assertThat(unavailableRanges()).hasSize(1));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", ",\"ordered\":\"key\"", ",\"filter\":\"value >= 0\""})
+  void jobsThatAreGivenUpCountAsLost(String moreSettings) throws IOException {
+    makeUnavailable(10);
+    createQueue(moreSettings);
+    eventually(() -> assertThat(api.get("/queue/q").ok(200).path("unscanned").asInt()).isZero());
+
+    backUp(api, "\"accept_loss\":true").ok(200);
+
+    awaitDelivered(allEventsExcept(10, 20));
+    assertLostJobs(api.get("/queue/q").ok(200), 10);
   }
 
   @ParameterizedTest
@@ -169,6 +228,7 @@ class UnavailableRangeTest {
         () ->
             assertThat(valuesOf(api.get("/queue/q/jobs?state=ready")))
                 .isEqualTo(allEventsExcept(10, 20)));
+    assertUnreadable(api.get("/queue/q/jobs?state=ready").ok(200), 10, 20);
   }
 
   @ParameterizedTest
@@ -206,6 +266,35 @@ class UnavailableRangeTest {
     api.post(restore + "&accept_loss=true", "{}").ok(201);
     assertThat(valuesOf(new TieredTopic(api, "copy").read("offset=0")))
         .isEqualTo(allEventsExcept(10, endOfLoss));
+  }
+
+  /** A store with checksums of its own fails the requests for a corrupt object. */
+  @Test
+  void copyStepsOverASegmentThatTheStoreCannotRead(@TempDir Path copy) {
+    backUp(api, "").ok(200);
+    String segment = "%s/0/%020d.log".formatted(topic.id(), 10);
+    bucket.store.inject(
+        Fault.UNAVAILABLE,
+        request -> request.operation() == Operation.GET && request.key().contains(segment));
+
+    var result =
+        BackupCopier.copy(
+            bucket.store,
+            new DirectoryStore(copy),
+            Optional.empty(),
+            Optional.empty(),
+            (_, _, _) -> {});
+
+    assertThat(result)
+        .isInstanceOfSatisfying(
+            ServiceResult.Rejected.class,
+            rejected -> {
+              assertThat(rejected.error().code()).isEqualTo(ErrorCode.DAMAGED_BACKUP);
+              assertThat(rejected.error().detail()).contains("incomplete", "offsets 10 to 19");
+            });
+    api.post("/restore?topics=t&as=copy&accept_loss=true&from=" + copy, "{}").ok(201);
+    assertThat(valuesOf(new TieredTopic(api, "copy").read("offset=0")))
+        .isEqualTo(allEventsExcept(10, 20));
   }
 
   @Test
