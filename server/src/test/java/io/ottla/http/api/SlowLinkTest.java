@@ -67,7 +67,8 @@ class SlowLinkTest {
         TieredTopic.eventually(
             () ->
                 assertThat(
-                        archiver.committedSnapshot(1).orElseThrow().partitions().stream()
+                        archiver.committedSnapshot(1).stream()
+                            .flatMap(snapshot -> snapshot.partitions().stream())
                             .flatMap(partition -> partition.files().stream()))
                     .anyMatch(file -> file.sizeBytes() > (EARLIER_EVENTS + 1) * EVENT_BYTES));
         DamagedBucket.backUp(api, "").ok(200);
