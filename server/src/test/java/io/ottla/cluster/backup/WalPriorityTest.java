@@ -19,12 +19,12 @@ class WalPriorityTest {
 
     @Override
     public Instant instant() {
-      nowMs += 10_000;
       return Instant.ofEpochMilli(nowMs);
     }
 
     @Override
     public long nanoTime() {
+      nowMs += 10_000;
       return TimeUnit.MILLISECONDS.toNanos(nowMs);
     }
   }

@@ -1,8 +1,9 @@
 package io.ottla.http.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
-import io.ottla.cluster.backup.ClusterArchiver;
+import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.SlowLinkStore;
 import io.ottla.testkit.LoadPause;
@@ -61,16 +62,24 @@ class SlowLinkTest {
                 return null;
               });
       try {
-        ClusterArchiver archiver = DamagedBucket.archiverOf(server);
-        archiver.requestSnapshot(1);
+        var identity = server.deployment().onlineClusters().getFirst().identity();
+        ClusterArchive archive = ClusterArchive.of(store, identity);
+        DamagedBucket.archiverOf(server).requestSnapshot(1);
 
-        TieredTopic.eventually(
-            () ->
-                assertThat(
-                        archiver.committedSnapshot(1).stream()
-                            .flatMap(snapshot -> snapshot.partitions().stream())
-                            .flatMap(partition -> partition.files().stream()))
-                    .anyMatch(file -> file.sizeBytes() > (EARLIER_EVENTS + 1) * EVENT_BYTES));
+        await()
+            .pollInterval(Duration.ofSeconds(1))
+            .untilAsserted(
+                () ->
+                    assertThat(
+                            archive
+                                .newest()
+                                .orElseThrow()
+                                .groups()
+                                .get(1)
+                                .snapshot()
+                                .mutableBytes())
+                        .as("%s", DamagedBucket.status(api))
+                        .isGreaterThan((EARLIER_EVENTS + 1) * EVENT_BYTES));
         DamagedBucket.backUp(api, "").ok(200);
         assertThat(DamagedBucket.status(api).required("state").asString()).isEqualTo("active");
       } finally {

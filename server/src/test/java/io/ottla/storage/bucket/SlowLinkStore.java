@@ -19,6 +19,9 @@ import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
  * connection would hide it. Thread-safe.
  */
 public final class SlowLinkStore implements ObjectStore {
+  /** Lets a sender that was scheduled late catch up, so that a busy machine lowers no rate. */
+  private static final long BURST_NANOS = Duration.ofSeconds(1).toNanos();
+
   private final MemoryStore objects = new MemoryStore();
   private final HttpServer server;
   private final S3Store client;
@@ -57,7 +60,8 @@ public final class SlowLinkStore implements ObjectStore {
   /** Returns how long it takes until these bytes and all earlier ones are sent. */
   private synchronized Duration enqueue(int bytes) {
     long nowNanos = System.nanoTime();
-    idleAtNanos = Math.max(idleAtNanos, nowNanos) + bytes * 1_000_000_000L / bytesPerSecond;
+    idleAtNanos = Math.max(idleAtNanos, nowNanos - BURST_NANOS);
+    idleAtNanos += bytes * 1_000_000_000L / bytesPerSecond;
     return Duration.ofNanos(idleAtNanos - nowNanos);
   }
 
