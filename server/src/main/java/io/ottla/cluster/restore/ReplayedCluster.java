@@ -9,6 +9,7 @@ import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionRead;
+import io.ottla.state.partition.PartitionReader;
 import io.ottla.state.producer.IdWindow;
 import io.ottla.state.queue.QueueTable;
 import io.ottla.state.transaction.OpenTransactions.OpenTransaction;
@@ -20,6 +21,7 @@ import io.ottla.storage.segment.SegmentSummary;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
@@ -135,8 +137,7 @@ public final class ReplayedCluster implements LogBounds, AutoCloseable {
         .filter(group -> !group.isImplicit())
         .map(
             group ->
-                group.with(
-                    ConsumerFencing.missingCommits(group, this, summary.time().toEpochMilli())))
+                group.with(ConsumerFencing.missingCommits(group, summary.time().toEpochMilli())))
         .toList();
   }
 
@@ -180,6 +181,17 @@ public final class ReplayedCluster implements LogBounds, AutoCloseable {
     return groupOf(topic, partition).eventIds(new PartitionId(topic.id(), partition));
   }
 
+  /**
+   * Has the queues give up the jobs whose events the scope leaves out. Called once, before any
+   * queue state or due time is read.
+   *
+   * @param timeMs the time of the restore, in epoch milliseconds
+   * @return the number of lost jobs, by the source id of each queue that has any
+   */
+  public Map<Long, Long> giveUpLostJobs(long timeMs) throws IOException {
+    return replay.giveUpLostJobs(timeMs);
+  }
+
   /** Returns the table that has a partition's queue states and due times. */
   public QueueTable queues(Topic topic, int partition) {
     return groupOf(topic, partition).queues();
@@ -187,12 +199,25 @@ public final class ReplayedCluster implements LogBounds, AutoCloseable {
 
   @Override
   public Optional<Bounds> of(TopicPartition partition) {
-    return new ReplayedBounds(replay).of(partition);
+    return readerOf(partition)
+        .flatMap(reader -> reader.offsets(partition.topicId(), partition.partition()))
+        .map(offsets -> new Bounds(offsets.logStartOffset(), offsets.logEndOffset()));
   }
 
   @Override
   public OptionalLong endOffsetForEpoch(TopicPartition partition, int leaderEpoch) {
-    return new ReplayedBounds(replay).endOffsetForEpoch(partition, leaderEpoch);
+    return readerOf(partition)
+        .flatMap(
+            reader -> reader.endOfEpoch(partition.topicId(), partition.partition(), leaderEpoch))
+        .map(end -> OptionalLong.of(end.endOffset()))
+        .orElse(OptionalLong.empty());
+  }
+
+  private Optional<PartitionReader> readerOf(TopicPartition partition) {
+    return view()
+        .topic(partition.topicId())
+        .filter(topic -> topic.hasPartition(partition.partition()))
+        .map(topic -> groupOf(topic, partition.partition()).reader());
   }
 
   private DataGroupStateMachine groupOf(Topic topic, int partition) {

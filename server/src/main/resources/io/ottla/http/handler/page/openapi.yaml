@@ -3060,10 +3060,10 @@ paths:
             example: {events: [{topic: liked, partition: 0, offset: 0}]}
       responses:
         '200':
-          description: The number of discarded events
+          description: What was discarded, and what was not
           content:
             application/json:
-              schema: {$ref: '#/components/schemas/CountResponse'}
+              schema: {$ref: '#/components/schemas/DiscardedJobs'}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -7190,7 +7190,7 @@ components:
         accepted: {description: Total number of accepted events, type: integer, format: int64}
         cancelled: {description: Total number of cancelled jobs, type: integer, format: int64}
         discarded: {description: Unfinished events and dead letters that a request has given up, type: integer, format: int64}
-        expired: {description: Unfinished events and dead letters removed by retention or deletion, type: integer, format: int64}
+        expired: {description: 'Unfinished events and dead letters lost to retention, deletion or damage', type: integer, format: int64}
         aborted: {description: Skipped records of aborted transactions, type: integer, format: int64}
         dropped: {description: Unfinished events and dead letters evicted at the `queue_state` limit, type: integer, format: int64}
         blocked: {description: Events that wait for an earlier event of their key, type: integer, format: int64}
@@ -7227,7 +7227,7 @@ components:
         accepted: {description: Total number of accepted events, type: integer, format: int64}
         cancelled: {description: Total number of cancelled jobs, type: integer, format: int64}
         discarded: {description: Unfinished events and dead letters that a request has given up, type: integer, format: int64}
-        expired: {description: Unfinished events and dead letters removed by retention or deletion, type: integer, format: int64}
+        expired: {description: 'Unfinished events and dead letters lost to retention, deletion or damage', type: integer, format: int64}
         aborted: {description: Skipped records of aborted transactions, type: integer, format: int64}
         dropped: {description: Unfinished events and dead letters evicted at the `queue_state` limit, type: integer, format: int64}
         blocked: {description: Events that wait for an earlier event of their key, type: integer, format: int64}
@@ -7417,20 +7417,47 @@ components:
         delay_ms: {description: 'The new delay in milliseconds, or 0 to run the job now', type: integer, format: int64, minimum: 0, maximum: 2592000000}
         due_at_ms: {description: 'Alternative to `delay_ms`: milliseconds since the Unix epoch', type: integer, format: int64, minimum: 0}
 
+    JobPositions:
+      type: array
+      items:
+        type: object
+        required: [topic, partition, offset]
+        properties:
+          topic: {type: string}
+          partition: {type: integer}
+          offset: {type: integer, format: int64}
+
+    UnreadableJobs:
+      description: |
+        The jobs that the request has skipped because it could not read their events, by partition. Absent if there are none.
+        After a search for an id, some of them may have that id.
+      type: array
+      items:
+        type: object
+        required: [topic, partition, first_offset, last_offset, count]
+        properties:
+          topic: {type: string}
+          partition: {type: integer}
+          first_offset: {type: integer, format: int64}
+          last_offset: {description: Inclusive, type: integer, format: int64}
+          count: {description: The number of skipped jobs in this range, type: integer, format: int64}
+
     ChangedJobs:
       type: object
       required: [jobs]
       properties:
-        jobs:
-          type: array
-          items:
-            type: object
-            required: [topic, partition, offset]
-            properties:
-              topic: {type: string}
-              partition: {type: integer}
-              offset: {type: integer, format: int64}
+        jobs: {$ref: '#/components/schemas/JobPositions'}
         due_at: {description: The new due time of rescheduled jobs, type: string}
+        unreadable: {$ref: '#/components/schemas/UnreadableJobs'}
+
+    DiscardedJobs:
+      type: object
+      required: [count]
+      properties:
+        count: {description: The number of discarded events, type: integer, format: int64}
+        unfinished:
+          description: The listed jobs that remain in the queue because they are not dead letters. Cancel them instead. Absent if there are none.
+          $ref: '#/components/schemas/JobPositions'
 
     Jobs:
       type: object
@@ -7438,6 +7465,7 @@ components:
       properties:
         cursor: {description: 'In a listing: where to continue, or null after the last page', type: [string, 'null']}
         events: {type: array, items: {$ref: '#/components/schemas/Event'}}
+        unreadable: {$ref: '#/components/schemas/UnreadableJobs'}
 
     JobHistory:
       description: 'For a single job: its recent failures and changes, oldest first'
@@ -7592,7 +7620,7 @@ components:
         accepted: {description: Total number of accepted events, type: integer, format: int64}
         cancelled: {description: Total number of cancelled jobs, type: integer, format: int64}
         discarded: {description: Unfinished events and dead letters that a request has given up, type: integer, format: int64}
-        expired: {description: Unfinished events and dead letters removed by retention or deletion, type: integer, format: int64}
+        expired: {description: 'Unfinished events and dead letters lost to retention, deletion or damage', type: integer, format: int64}
         aborted: {description: Skipped records of aborted transactions, type: integer, format: int64}
         dropped: {description: Unfinished events and dead letters evicted at the `queue_state` limit, type: integer, format: int64}
         blocked: {description: Events that wait for an earlier event of their key, type: integer, format: int64}
