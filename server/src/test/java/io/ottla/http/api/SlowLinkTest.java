@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.archive.ClusterArchive;
+import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.SlowLinkStore;
 import io.ottla.testkit.LoadPause;
@@ -47,9 +48,12 @@ class SlowLinkTest {
   void snapshotAndWalAreUploadedWhileTheWritesContinue(@TempDir Path directory) throws Exception {
     var isDone = new AtomicBoolean();
     try (var store = new SlowLinkStore(S3_TIMEOUT);
-        var server = DamagedBucket.create(directory, BucketSettings.of(store));
+        var server =
+            EmbeddedDeployment.open(
+                directory, BrokerSettings.production().withBucket(BucketSettings.of(store)));
         var executor = Executors.newVirtualThreadPerTaskExecutor()) {
       Api api = server.api();
+      api.post("/cluster", "{\"name\":\"c1\",\"num_brokers\":1}").ok(201);
       api.post("/topic", "{\"name\":\"t\",\"partitions\":1,\"compression\":\"none\"}").ok(201);
       publish(api, EARLIER_EVENTS);
       DamagedBucket.backUp(api, "").ok(200);
