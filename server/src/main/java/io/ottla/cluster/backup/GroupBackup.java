@@ -163,13 +163,19 @@ final class GroupBackup {
       running = Optional.of(upload);
       return;
     }
-    SnapshotRef snapshot = result.get().snapshot();
-    Participants.requireVisible(archive, upload.node(), snapshot.object());
+    Participants.requireVisible(archive, upload.node(), result.get().snapshot().object());
+    onSnapshotUploaded(result.get());
+  }
+
+  /** Accepts a snapshot, unless a gap has opened behind it during its upload. */
+  void onSnapshotUploaded(UploadedSnapshot upload) {
+    long index = upload.snapshot().index();
     backoff.onSuccess();
     // A deposed leader's snapshot may be older than the current one.
     long minIndex =
         Math.max(minSnapshotIndex, previous.map(cut -> cut.snapshot().index()).orElse(0L));
-    uploaded = result.filter(_ -> snapshot.index() >= minIndex);
+    uploaded = Optional.of(upload).filter(_ -> index >= minIndex);
+    hasLostUploads |= index < minSnapshotIndex;
   }
 
   /** Discards an uncommitted snapshot whose objects a garbage collection may delete. */
