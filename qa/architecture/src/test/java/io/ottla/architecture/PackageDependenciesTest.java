@@ -61,7 +61,7 @@ class PackageDependenciesTest {
               "platform.concurrent platform.disk platform.memory storage.record storage.segment"),
           allow("storage.topic"),
           allow("storage.catalog"),
-          allow("storage.bucket", "platform.disk"),
+          allow("storage.bucket", "platform.concurrent platform.disk"),
           allow("replication", "platform.concurrent platform.disk platform.metrics"),
           allow("replication.rpc", "platform.json security"),
           allow("content.filter", "platform.memory platform.result storage.record content.schema"),

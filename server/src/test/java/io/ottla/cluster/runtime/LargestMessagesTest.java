@@ -96,19 +96,7 @@ class LargestMessagesTest {
         MessageShape.of(NODES, ClusterIdentity.MAX_BROKERS, 3).withText(1024),
         "fetch_deployment_view submit_deployment_command fence_quorum bootstrap_voter");
     add(MessageShape.of(NODES), "inspect_quorum");
-    add(MessageShape.of(BackupDamage.MAX_OBJECTS).withText(1024), "stage_restore cancel_restore");
-    add(
-        MessageShape.of(ClusterIdentity.MAX_BROKERS + 1),
-        "backup_inspect backup_hold backup_release backup_announce backup_upload_snapshot"
-            + " backup_locations backup_latest_announcement");
-    // Each group's full journal in objects of 4 MiB, few of which span two groups.
-    add(MessageShape.of(128L * ClusterIdentity.MAX_BROKERS, 2), "backup_upload_wal backup_now");
-    add(MessageShape.of(1), "backup_progress");
-    add(
-        MessageShape.of(BackupDamage.MAX_OBJECTS),
-        "backup_report_damage backup_check backup_find_offloaded backup_repair_offloaded"
-            + " backup_give_up");
-    add(MessageShape.of(), "end_term check_restore_space");
+    addBackupMessages();
     // The pools for metadata are a ninth of the heap. The cached entries have 1 MiB in all.
     long metadataBytes = HEAP_BYTES / 9 + LIMITS.of(StateKind.SCHEMAS);
     add(MessageShape.of(256).withText(4096).withBuffers(metadataBytes), "metadata_changes");
@@ -122,6 +110,22 @@ class LargestMessagesTest {
     add(MessageShape.of(transactions, 3), "describe_transactions");
     // A queue's partitions in one of three data groups, each with its recent failures.
     add(MessageShape.of(LIMITS.of(StateKind.QUEUE_PARTITIONS) / 3, 5), "query_queue");
+  }
+
+  private void addBackupMessages() {
+    add(MessageShape.of(BackupDamage.MAX_OBJECTS).withText(1024), "stage_restore cancel_restore");
+    add(
+        MessageShape.of(ClusterIdentity.MAX_BROKERS + 1),
+        "backup_inspect backup_hold backup_release backup_announce backup_upload_snapshot"
+            + " backup_locations backup_latest_announcement");
+    // Each group's full journal in objects of 4 MiB, few of which span two groups.
+    add(MessageShape.of(128L * ClusterIdentity.MAX_BROKERS, 2), "backup_upload_wal backup_now");
+    add(MessageShape.of(1), "backup_progress");
+    add(
+        MessageShape.of(BackupDamage.MAX_OBJECTS),
+        "backup_report_damage backup_check backup_find_offloaded backup_repair_offloaded"
+            + " backup_give_up");
+    add(MessageShape.of(), "end_term check_restore_space");
   }
 
   private void add(MessageShape shape, String typeIds) {
