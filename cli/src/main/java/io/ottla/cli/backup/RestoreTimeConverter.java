@@ -1,5 +1,6 @@
 package io.ottla.cli.backup;
 
+import io.ottla.cli.terminal.Durations;
 import io.ottla.cli.terminal.TimestampConverter;
 import java.time.Instant;
 import java.util.regex.Pattern;
@@ -7,12 +8,14 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
 /**
- * Parses the time that selects a restore point, in the formats of {@link TimestampConverter}. A
- * date alone is rejected, because it leaves both the time of day and the zone to a default.
+ * Parses the time that selects a restore point, in the formats of {@link TimestampConverter}, or as
+ * one of the {@link Durations} before now. A date alone is rejected, because it leaves both the
+ * time of day and the zone to a default.
  */
 final class RestoreTimeConverter implements ITypeConverter<Instant> {
   static final String DESCRIPTION =
-      "Use the last restore point at or before this time, such as 2026-01-31T12:00+02:00.";
+      "Use the last restore point at or before this time, such as 2026-01-31T12:00+02:00, or 10m"
+          + " for ten minutes ago.";
 
   private static final Pattern DATE = Pattern.compile("[0-9]{4}-[0-9]{2}-[0-9]{2}");
 
@@ -22,6 +25,9 @@ final class RestoreTimeConverter implements ITypeConverter<Instant> {
       throw new TypeConversionException(
           "'%1$s' needs a time of day and a zone offset, such as '%1$sT12:00Z'".formatted(text));
     }
-    return Instant.ofEpochMilli(TimestampConverter.parseMillis(text));
+    return Instant.ofEpochMilli(
+        Durations.parse(text)
+            .map(age -> Instant.now().minus(age).toEpochMilli())
+            .orElseGet(() -> TimestampConverter.parseMillis(text)));
   }
 }

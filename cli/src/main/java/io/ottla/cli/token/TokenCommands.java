@@ -1,6 +1,7 @@
 package io.ottla.cli.token;
 
 import io.ottla.cli.terminal.CommandFailure;
+import io.ottla.cli.terminal.Durations;
 import io.ottla.cli.terminal.Table;
 import io.ottla.client.admin.NewToken;
 import io.ottla.client.admin.TokenDescription;
@@ -8,8 +9,6 @@ import io.ottla.client.admin.TokenLimits;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -32,7 +31,6 @@ public final class TokenCommands {
       name = "create",
       description = "Creates a token and prints it. Save it: it cannot be shown again.")
   static final class TokenCreate extends TokenSubcommand {
-    private static final Pattern LIFETIME = Pattern.compile("([0-9]{1,9})([smhd])");
 
     @Parameters(
         paramLabel = "NAME",
@@ -112,18 +110,13 @@ public final class TokenCommands {
       if (lifetime == null) {
         return null;
       }
-      Matcher matcher = LIFETIME.matcher(lifetime);
-      if (!matcher.matches()) {
-        throw CommandFailure.usage(
-            "--lifetime must be a number followed by s, m, h or d, such as 90d, not " + lifetime);
-      }
-      long count = Long.parseLong(matcher.group(1));
-      return switch (matcher.group(2)) {
-        case "s" -> Duration.ofSeconds(count);
-        case "m" -> Duration.ofMinutes(count);
-        case "h" -> Duration.ofHours(count);
-        default -> Duration.ofDays(count);
-      };
+      String text = lifetime;
+      return Durations.parse(text)
+          .orElseThrow(
+              () ->
+                  CommandFailure.usage(
+                      "--lifetime must be a number followed by s, m, h or d, such as 90d, not "
+                          + text));
     }
   }
 
