@@ -74,13 +74,7 @@ class DumpCommandTest {
   }
 
   @ParameterizedTest
-  @ValueSource(
-      ints = {
-        BatchFormat.BASE_OFFSET,
-        BatchFormat.LENGTH,
-        BatchFormat.MAGIC,
-        BatchFormat.HEADER_BYTES
-      })
+  @ValueSource(ints = {BatchFormat.LENGTH, BatchFormat.MAGIC, BatchFormat.HEADER_BYTES})
   void reportsACorruptBatchAndContinues(int corruptByte) throws IOException {
     byte[] log = threeBatches();
     int batchBytes = log.length / 3;
@@ -95,6 +89,30 @@ class DumpCommandTest {
         .contains(
             SEGMENT, "position " + batchBytes, batchBytes + " corrupt bytes", "offsets 41 to 41");
     assertThat(result.exitCode()).isOne();
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {7, 50, 1L << 56})
+  void printsAndReportsAnIntactBatchWithAnUnexpectedOffset(long offset) throws IOException {
+    byte[] log = threeBatches();
+    ByteBuffer.wrap(log).putLong(log.length / 3 + BatchFormat.BASE_OFFSET, offset);
+
+    Result result = dump(SEGMENT, log);
+
+    assertThat(result.out()).hasLineCount(3).contains("\"offset\":" + offset + ",");
+    assertThat(result.err()).contains("starts at offset " + offset + " instead of 41");
+    assertThat(result.exitCode()).isOne();
+  }
+
+  @Test
+  void printsAnIntactBatchBetweenACorruptAndATornOne() throws IOException {
+    byte[] log = threeBatches();
+    log[BatchFormat.LENGTH] ^= 1;
+
+    Result result = dump(SEGMENT, Arrays.copyOf(log, log.length / 3 * 2 + 5));
+
+    assertThat(result.out()).hasLineCount(1).contains("\"offset\":41,");
+    assertThat(result.err()).contains("offsets 40 to 40", "offsets from 42");
   }
 
   @Test

@@ -61,6 +61,9 @@ public final class DumpCommand extends ConsoleCommand {
         reportCorruption(path, batches, batches.corruptRange().reason());
         continue;
       }
+      if (batches.batch().baseOffset() != batches.offset()) {
+        reportUnexpectedOffset(path, batches);
+      }
       try {
         RecordScanner records = batches.batch().scanner();
         while (records.next()) {
@@ -70,6 +73,16 @@ public final class DumpCommand extends ConsoleCommand {
         reportCorruption(path, batches, String.valueOf(e.getMessage()));
       }
     }
+  }
+
+  private void reportUnexpectedOffset(Path path, SegmentVerifier batches) {
+    foundCorruption = true;
+    console().flush();
+    console()
+        .printMessage(
+            "%s: the batch at position %s starts at offset %s instead of %s"
+                .formatted(
+                    path, batches.positionBytes(), batches.batch().baseOffset(), batches.offset()));
   }
 
   private void reportCorruption(Path path, SegmentVerifier range, String reason) {
@@ -82,7 +95,7 @@ public final class DumpCommand extends ConsoleCommand {
       return;
     }
     String offsets =
-        range.nextOffset() == SegmentVerifier.UNKNOWN_END
+        range.nextOffset() == SegmentVerifier.UNKNOWN_END || range.nextOffset() <= range.offset()
             ? "offsets from " + range.offset()
             : "offsets " + range.offset() + " to " + (range.nextOffset() - 1);
     console()

@@ -27,6 +27,9 @@ public final class SegmentVerifier {
   /** The maximum total size of the candidate batches that one search verifies. */
   private static final long MAX_CANDIDATE_BYTES = 256L << 20;
 
+  /** Larger base offsets are taken for other data in a search that has no end offset. */
+  private static final long MAX_PLAUSIBLE_OFFSET = 1L << 48;
+
   private final DiskFile file;
   private final Path path;
   private final Bounds bounds;
@@ -70,7 +73,9 @@ public final class SegmentVerifier {
   /**
    * Returns a verifier for a file that is read without its log, up to its current size. Leader
    * epochs are not checked, and a corrupt range at the end extends to {@link #UNKNOWN_END}. The
-   * base offset is taken from the name, or from the first batch if the file was renamed.
+   * base offset is taken from the name, or from the first batch if the file was renamed. Every
+   * batch with the right checksum is intact, even if its base offset is not the expected {@link
+   * #offset}.
    */
   public static SegmentVerifier ofFile(DiskFile file, Path path) throws IOException {
     ByteBuffer firstOffset = ByteBuffer.allocate(Long.BYTES);
@@ -146,7 +151,10 @@ public final class SegmentVerifier {
     if (size == 0 || size > bounds.sizeBytes() - position) {
       throw new CorruptBatchException("the batch is truncated");
     }
-    RecordBatch candidate = batchVerifier.verify(bytesAt(position, size), baseOffset);
+    ByteBuffer bytes = bytesAt(position, size);
+    RecordBatch candidate =
+        batchVerifier.verify(
+            bytes, isWithoutLog() ? bytes.getLong(BatchFormat.BASE_OFFSET) : baseOffset);
     if (candidate.nextOffset() > bounds.nextOffset()) {
       throw new CorruptBatchException(
           "the batch extends past segment end offset " + bounds.nextOffset());
@@ -176,7 +184,7 @@ public final class SegmentVerifier {
             && isPlausibleBaseOffset(window.getLong(start + BatchFormat.BASE_OFFSET))
             && candidateBytes < MAX_CANDIDATE_BYTES) {
           candidateBytes += candidateSizeBytes(window, start);
-          if (tryResumeAt(windowStart + start, true)) {
+          if (tryResumeAt(windowStart + start, !isWithoutLog())) {
             return;
           }
         }
@@ -200,7 +208,13 @@ public final class SegmentVerifier {
   }
 
   private boolean isPlausibleBaseOffset(long baseOffset) {
-    return baseOffset > offset && baseOffset < bounds.nextOffset();
+    return isWithoutLog()
+        ? baseOffset >= 0 && baseOffset < MAX_PLAUSIBLE_OFFSET
+        : baseOffset > offset && baseOffset < bounds.nextOffset();
+  }
+
+  private boolean isWithoutLog() {
+    return bounds.nextOffset() == UNKNOWN_END;
   }
 
   /**
@@ -230,7 +244,7 @@ public final class SegmentVerifier {
   private boolean tryResumeAt(long position, boolean requireSuccessor) throws IOException {
     try {
       long baseOffset = bytesAt(position, BatchFormat.HEADER_BYTES).getLong(0);
-      if (!isPlausibleBaseOffset(baseOffset)) {
+      if (!isWithoutLog() && !isPlausibleBaseOffset(baseOffset)) {
         return false;
       }
       RecordBatch candidate = readVerifiedBatch(position, baseOffset);
@@ -248,7 +262,7 @@ public final class SegmentVerifier {
 
   private boolean hasSuccessor(long position, long expectedOffset) throws IOException {
     return position == bounds.sizeBytes()
-        ? expectedOffset == bounds.nextOffset() || bounds.nextOffset() == UNKNOWN_END
+        ? expectedOffset == bounds.nextOffset()
         : bytesAt(position, BatchFormat.HEADER_BYTES).getLong(0) == expectedOffset;
   }
 
