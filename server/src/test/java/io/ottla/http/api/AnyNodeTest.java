@@ -198,6 +198,30 @@ class AnyNodeTest {
   }
 
   @Test
+  void streamOfADeletedConsumerContinuesOnEveryNode() throws IOException {
+    String path = "/events?from=latest&topic=" + name;
+    for (int node : nodes.ids()) {
+      URI url = URI.create("http://127.0.0.1:" + nodes.port(node));
+      String lastId;
+      String consumer;
+      try (var stream = EventSource.open(url, path, "")) {
+        lastId = stream.readBlock(HangTimeout.DURATION).orElseThrow().id();
+        consumer = stream.header("Ottla-Consumer-Id").orElseThrow();
+      }
+      send("DELETE", "/consumer/" + consumer, null).ok(204);
+      publish(6 * node);
+
+      try (var stream = EventSource.open(url, path, lastId)) {
+        assertThat(stream.readEvent(HangTimeout.DURATION).orElseThrow().type())
+            .isEqualTo("skipped");
+        publish(6 * node + 3);
+        JsonNode event = stream.readEvent(HangTimeout.DURATION).orElseThrow().json();
+        assertThat(event.required("value").asInt()).isEqualTo(6 * node + 3);
+      }
+    }
+  }
+
+  @Test
   void reducedRetentionIsCheckedAtTheLeaderOfEachPartition() {
     for (int partition = 0; partition < 3; partition++) {
       int hours = partition + 1;
