@@ -74,6 +74,14 @@ final class PartitionScanner {
    * @param recordsProgress whether to return a command even if no attached queue has a match
    */
   Result scan(ScanTable table, PartitionReader reader, boolean recordsProgress) throws IOException {
+    Result result = runPasses(table, reader, recordsProgress);
+    filters.missingFields().removeExpired(nanoClock.getAsLong());
+    table.markFailing(partitionKey, filters.missingFields().failingFilters());
+    return result;
+  }
+
+  private Result runPasses(ScanTable table, PartitionReader reader, boolean recordsProgress)
+      throws IOException {
     long endOffset =
         reader
             .offsets(partition.topicId(), partition.partition())

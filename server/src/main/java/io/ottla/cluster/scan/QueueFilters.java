@@ -14,6 +14,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -25,7 +26,7 @@ final class QueueFilters {
 
   /**
    * How many queues count an error if an event lacks the field by which they are indexed. Thousands
-   * may share one, whereas a misspelled field has few.
+   * may share one, whereas a misspelled field has few. {@link MissingFields} covers the others.
    */
   private static final int MAX_QUEUES_PER_MISSING_FIELD = 50;
 
@@ -33,6 +34,7 @@ final class QueueFilters {
   private final FilterIndex<CompiledRules> index = new FilterIndex<>();
   private final Set<CompiledRules> unfiltered = new HashSet<>();
   private final Map<Long, Integer> queueCountByOwner = new HashMap<>();
+  private final MissingFields missingFields = new MissingFields();
   private int keyFilterCount;
   private int valueFilterCount;
 
@@ -106,17 +108,26 @@ final class QueueFilters {
     return queueCountByOwner.size() > 1;
   }
 
+  MissingFields missingFields() {
+    return missingFields;
+  }
+
   int size() {
     return bySourceId.size();
   }
 
-  /** Returns the queues that the event may match or fail, or all queues if it could not be read. */
-  Collection<CompiledRules> candidates(@Nullable EventContent event) {
+  /**
+   * Returns the queues that the event may match or fail, or all queues if it could not be read.
+   *
+   * @param onExcess gets each missing field whose queues are not all included, with its queues
+   */
+  Collection<CompiledRules> candidates(
+      @Nullable EventContent event, BiConsumer<String, Collection<CompiledRules>> onExcess) {
     if (event == null || index.isEmpty()) {
       return bySourceId.values();
     }
     List<CompiledRules> candidates =
-        new ArrayList<>(index.candidates(event, MAX_QUEUES_PER_MISSING_FIELD));
+        new ArrayList<>(index.candidates(event, MAX_QUEUES_PER_MISSING_FIELD, onExcess));
     candidates.addAll(unfiltered);
     return candidates;
   }

@@ -23,6 +23,7 @@ import io.ottla.storage.segment.BucketUnavailableException;
 import io.ottla.storage.segment.ReadTarget;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -205,7 +206,7 @@ final class ScanPass {
     EventContent event = record == null ? null : new EventContent(topic, record);
     boolean isUndecodable = event != null && event.isUndecodable();
     int openBefore = openRequests.size();
-    for (CompiledRules queue : filters.candidates(isUndecodable ? null : event)) {
+    for (CompiledRules queue : candidates(offset, isUndecodable ? null : event)) {
       if (!takesPart(queue.sourceId(), offset)) {
         continue;
       }
@@ -228,6 +229,21 @@ final class ScanPass {
     if (openRequests.size() < openBefore && !openRequests.isEmpty()) {
       skipToNextQueue();
     }
+  }
+
+  private Collection<CompiledRules> candidates(long offset, @Nullable EventContent event) {
+    MissingFields missing = filters.missingFields();
+    if (event == null || !missing.advanceTo(offset)) {
+      return filters.candidates(event, (_, _) -> {});
+    }
+    return filters.candidates(
+        event,
+        (field, queues) -> missing.onMissing(field, queues, filter -> fails(filter, event), quota));
+  }
+
+  private boolean fails(Filter filter, EventContent event) {
+    throttle.beforeEvaluating(event);
+    return filter.evaluate(event) == Filter.Verdict.ERROR;
   }
 
   private void skipToNextQueue() {

@@ -1,6 +1,7 @@
 package io.ottla.content.filter;
 
 import io.ottla.content.filter.RequiredEqualities.Equality;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -8,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedSet;
 import java.util.Set;
+import java.util.function.BiConsumer;
 
 /**
  * Finds the filters that may match an event, without evaluating them. A lookup costs one hash
@@ -54,8 +56,9 @@ public final class FilterIndex<T> {
   }
 
   /**
-   * Like {@link #put}, for a subscriber that {@link #candidates(EventContent, int)} may return if
-   * its indexed field is missing. Newer ones take precedence, unless they test for that field.
+   * Like {@link #put}, for a subscriber that {@link #candidates(EventContent, int, BiConsumer)} may
+   * return if its indexed field is missing. Newer ones take precedence, unless they test for that
+   * field.
    */
   public void putReportingErrors(T subscriber, Filter filter) {
     put(subscriber, filter);
@@ -115,7 +118,7 @@ public final class FilterIndex<T> {
 
   /** Returns a new set with the subscribers whose filters still have to be evaluated. */
   public Set<T> candidates(EventContent event) {
-    return candidates(event, 0);
+    return candidates(event, 0, (_, _) -> {});
   }
 
   /**
@@ -123,8 +126,11 @@ public final class FilterIndex<T> {
    * and probably fail, because the event lacks their indexed field.
    *
    * @param maxPerMissingField how many of them to add for each such field
+   * @param onExcess gets each such field that has more of them, with all its subscribers. It must
+   *     neither modify nor retain that collection
    */
-  public Set<T> candidates(EventContent event, int maxPerMissingField) {
+  public Set<T> candidates(
+      EventContent event, int maxPerMissingField, BiConsumer<String, Collection<T>> onExcess) {
     Set<T> candidates = new LinkedHashSet<>(unindexed);
     Optional<Object> value = indexedValue(event);
     subscribersByField.forEach(
@@ -139,6 +145,9 @@ public final class FilterIndex<T> {
           Set<T> reporters = field.isEmpty() ? reportersByField.get(path) : null;
           if (reporters != null) {
             reporters.stream().limit(maxPerMissingField).forEach(candidates::add);
+            if (reporters.size() > maxPerMissingField) {
+              onExcess.accept(path.text(), reporters);
+            }
           }
           field
               .flatMap(RequiredEqualities::normalize)

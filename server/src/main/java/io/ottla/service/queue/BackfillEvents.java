@@ -10,6 +10,7 @@ import io.ottla.state.queue.FilterHistory.Span;
 import io.ottla.state.queue.Resend;
 import io.ottla.storage.record.StoredRecord;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -58,23 +59,28 @@ public final class BackfillEvents {
     long fromOffset = plan.history().backfillFrom(plan.filter());
     long endOffset = plan.history().currentFrom();
     if (fromOffset >= endOffset) {
-      return ServiceResult.ok(true);
+      return plan.unmatchedJobs() == 0
+          ? ServiceResult.ok(true)
+          : add(partition, plan, endOffset, List.of());
     }
     return search
         .find(partition, fromOffset, endOffset, (record, test) -> wasSkipped(plan, record, test))
         .then(
             matches ->
-                partition
-                    .backfill(
-                        new Backfill(
-                            plan.filter(),
-                            matches.nextOffset().orElse(endOffset),
-                            new Resend(matches.offsets())))
-                    .map(
-                        result -> {
-                          count += result.returned();
-                          return matches.nextOffset().isEmpty();
-                        }));
+                add(partition, plan, matches.nextOffset().orElse(endOffset), matches.offsets()));
+  }
+
+  /** Adds the skipped events below an offset, and returns whether the partition is complete. */
+  private ServiceResult<Boolean> add(
+      QueuePartition partition, Backfill.Plan plan, long endOffset, List<Long> offsets) {
+    return partition
+        .backfill(new Backfill(plan.filter(), endOffset, new Resend(offsets)))
+        .map(
+            result -> {
+              count += result.returned();
+              return endOffset >= plan.history().currentFrom()
+                  && plan.unmatchedJobs() <= Resend.MAX_OFFSETS;
+            });
   }
 
   private boolean wasSkipped(Backfill.Plan plan, StoredRecord record, LogSearch.FilterTest test)

@@ -5,29 +5,66 @@ import java.io.DataInput;
 import java.io.DataOutput;
 import java.io.IOException;
 import java.util.List;
+import java.util.stream.LongStream;
 
 /**
  * Adds the events that earlier filters have skipped, and records that in the {@link FilterHistory}.
- * It has no effect if it is repeated, or if the queue has another filter by now. Kind 9.
+ * Once that is complete, it also returns up to {@value Resend#MAX_OFFSETS} of the {@link
+ * QueueState#unmatched} jobs, to be scanned again. It adds no event twice if it is repeated, and
+ * has no effect if the queue has another filter by now. Kind 9.
  *
  * @param filter the queue's current filter, or the empty string if it has none
  * @param endOffset the offset below which the events are complete
  * @param events those that match the filter, and none that was applied to them before
  */
 public record Backfill(String filter, long endOffset, Resend events) implements QueueCommand {
-  /** What a request needs to know to compute this command. */
-  public record Plan(String filter, FilterHistory history) {}
+  /**
+   * What a request needs to know to compute this command.
+   *
+   * @param unmatchedJobs the number of {@link QueueState#unmatched} jobs that await a backfill
+   */
+  public record Plan(String filter, FilterHistory history, long unmatchedJobs) {}
 
   ResendResult applyTo(QueueState state, DueIndex index, long startOffset, long nowMs) {
-    long from = state.filters.backfillFrom(filter);
-    long end = Math.min(endOffset, state.filters.currentFrom());
-    if (!filter.equals(state.scanRules().filter()) || end <= from) {
+    if (!filter.equals(state.scanRules().filter())) {
       return new ResendResult(0, 0);
     }
+    ResendResult skipped = new Resend(takeSkipped(state)).applyTo(state, index, startOffset, nowMs);
+    if (endOffset < state.filters.currentFrom()) {
+      // A later part may contain an unmatched job, which would then be added twice.
+      return skipped;
+    }
+    ResendResult jobs = new Resend(takeUnmatched(state)).applyTo(state, index, startOffset, nowMs);
+    return new ResendResult(
+        skipped.returned() + jobs.returned(), skipped.unfinished() + jobs.unfinished());
+  }
+
+  private List<Long> takeSkipped(QueueState state) {
+    long from = state.filters.backfillFrom(filter);
+    long end = Math.min(endOffset, state.filters.currentFrom());
+    if (end <= from) {
+      return List.of();
+    }
     state.filters = state.filters.afterBackfill(filter, end);
+    return events.offsets().stream().filter(offset -> offset >= from && offset < end).toList();
+  }
+
+  private static List<Long> takeUnmatched(QueueState state) {
+    if (state.backfillUnmatchedFrom == QueueState.NEVER) {
+      return List.of();
+    }
     List<Long> offsets =
-        events.offsets().stream().filter(offset -> offset >= from && offset < end).toList();
-    return new Resend(offsets).applyTo(state, index, startOffset, nowMs);
+        state
+            .unmatched
+            .within(state.backfillUnmatchedFrom, QueueState.NEVER, Resend.MAX_OFFSETS)
+            .stream()
+            .flatMapToLong(range -> LongStream.range(range.first(), range.end()))
+            .limit(Resend.MAX_OFFSETS)
+            .boxed()
+            .toList();
+    state.backfillUnmatchedFrom =
+        offsets.size() < Resend.MAX_OFFSETS ? QueueState.NEVER : offsets.getLast() + 1;
+    return offsets;
   }
 
   void writeTo(DataOutput out) throws IOException {

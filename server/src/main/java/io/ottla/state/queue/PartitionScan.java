@@ -2,6 +2,7 @@ package io.ottla.state.queue;
 
 import java.util.HashSet;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.NavigableMap;
 import java.util.SequencedSet;
 import java.util.Set;
@@ -27,10 +28,13 @@ final class PartitionScan {
   /** The attached queues, by the revision at which each attached. */
   final NavigableMap<Long, QueueScan> attached = new TreeMap<>();
 
-  // The remaining fields only schedule scans. They are not replicated, and never affect apply.
+  // The remaining fields only serve the leader. They are not replicated, and never affect apply.
 
   /** The leader has found no match for any attached queue below this offset. */
   long examinedOffset;
+
+  /** See {@link ScanTable#markFailing}. */
+  List<Set<String>> failingFilters = List.of();
 
   /** The queues that need a scan of their own, in the order of their turns. */
   final SequencedSet<QueueScan> runnable = new LinkedHashSet<>();

@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * <h2>Checkpoint format</h2>
  *
  * <pre>{@code
- * ScanRules | long revision, filtered, filterErrors, lastErrorMs | ErrorRun
+ * ScanRules | long revision, errorsSinceMatch, lastErrorMs | ErrorRun
  * | boolean isAttached, hasUnadmittedEvents | blocked | rescan
  * | int count | count × (long keyHash, endOffset) | KeyChains, if ordered by key
  * }</pre>
@@ -82,11 +82,8 @@ final class QueueScan {
   /** For each cleared key, the offset below which its unscanned events become dead letters. */
   private SortedMap<Long, Long> clearedKeys = Collections.emptySortedMap();
 
-  /** The events that did not match, up to the cursor. Includes {@link #filterErrors}. */
-  private long filtered;
-
-  /** The events on which the filter failed. */
-  long filterErrors;
+  /** The new events on which the current filter has failed since it last matched one. */
+  long errorsSinceMatch;
 
   /** The latest run of errors of the current filter. */
   ErrorRun lastErrors = ErrorRun.NONE;
@@ -118,7 +115,7 @@ final class QueueScan {
 
   /** Counts the events that scans have passed over. For queries only. */
   long passedOver() {
-    return filtered + examinedOffset() - state.cursor.nextOffset();
+    return state.filtered + examinedOffset() - state.cursor.nextOffset();
   }
 
   boolean needsOwnScan() {
@@ -128,7 +125,8 @@ final class QueueScan {
   /** Moves the cursor past events that do not match. */
   void passTo(long offset) {
     if (offset > state.cursor.nextOffset()) {
-      filtered += offset - state.cursor.nextOffset() - state.cursor.excluded.remove(0, offset);
+      state.filtered +=
+          offset - state.cursor.nextOffset() - state.cursor.excluded.remove(0, offset);
       if (!rescan.overlaps(state.cursor.nextOffset(), offset)) {
         state.rescheduled.remove(state.cursor.nextOffset(), offset);
       }
@@ -160,30 +158,33 @@ final class QueueScan {
     }
     admit(admitted, nowMs);
     deadLetterCleared(cleared);
-    countErrors(found.errors(), endOffset, nowMs);
+    long lastMatch = -1;
+    if (!admitted.isEmpty()) {
+      lastMatch = admitted.getLast().offset();
+      errorsSinceMatch = 0;
+    }
+    countErrors(found.errors(), endOffset, lastMatch, nowMs);
     passTo(endOffset);
-    filtered -= admitted.size() + cleared.size();
+    state.filtered -= admitted.size() + cleared.size();
     forgetScannedClears();
   }
 
   /** Counts the errors from the queue's position up to an offset. */
-  private void countErrors(List<ErrorRun> errors, long endOffset, long nowMs) {
+  private void countErrors(List<ErrorRun> errors, long endOffset, long lastMatch, long nowMs) {
     long fromOffset = state.cursor.nextOffset();
     for (ErrorRun found : errors) {
       ErrorRun run =
           found.withBounds(Math.max(found.first(), fromOffset), Math.min(found.end(), endOffset));
       if (run.count() > 0) {
-        filterErrors += run.count();
+        state.filterErrors += run.count();
+        errorsSinceMatch += run.lastOffset() > lastMatch ? run.count() : 0;
         lastErrorMs = nowMs;
         lastErrors = lastErrors.precedes(run) ? lastErrors.plus(run) : run;
       }
     }
   }
 
-  /**
-   * Counts the errors among the redriven events below an offset, and dead-letters those events. A
-   * {@link Backfill} would not find them, because they have entered the queue before.
-   */
+  /** Counts the errors among the redriven events below an offset, and dead-letters those events. */
   private void deadLetterRescanErrors(List<ErrorRun> errors, long endOffset, long nowMs) {
     for (ErrorRun run : errors) {
       if (run.end() <= endOffset && rescan.overlaps(run.first(), run.end())) {
@@ -191,8 +192,8 @@ final class QueueScan {
           state.deadLetter(events, "the filter failed on it");
         }
         long count = rescan.remove(run.first(), run.end());
-        filtered += count;
-        filterErrors += count;
+        state.filtered += count;
+        state.filterErrors += count;
         lastErrorMs = nowMs;
         lastErrors =
             new ErrorRun(
@@ -228,7 +229,9 @@ final class QueueScan {
       }
     }
     deadLetterRescanErrors(found.errors(), endOffset, nowMs);
-    filtered += rescan.remove(fromOffset, endOffset) - admitted.size();
+    rescan.extract(admitted.stream().mapToLong(Match::offset).toArray());
+    state.unmatched.addAll(rescan.within(fromOffset, endOffset, Integer.MAX_VALUE));
+    state.filtered += rescan.remove(fromOffset, endOffset);
     admit(admitted, nowMs);
     state.rescheduled.remove(fromOffset, Math.min(endOffset, nextOffset()));
   }
@@ -383,8 +386,7 @@ final class QueueScan {
   void writeTo(DataOutput out) throws IOException {
     rules.writeTo(out);
     out.writeLong(revision);
-    out.writeLong(filtered);
-    out.writeLong(filterErrors);
+    out.writeLong(errorsSinceMatch);
     out.writeLong(lastErrorMs);
     lastErrors.writeTo(out);
     out.writeBoolean(isAttached);
@@ -405,8 +407,7 @@ final class QueueScan {
       throws IOException {
     QueueScan scan = new QueueScan(state, partition, sourceId, ScanRules.readFrom(in));
     scan.revision = in.readLong();
-    scan.filtered = in.readLong();
-    scan.filterErrors = in.readLong();
+    scan.errorsSinceMatch = in.readLong();
     scan.lastErrorMs = in.readLong();
     scan.lastErrors = ErrorRun.readFrom(in);
     scan.isAttached = in.readBoolean();

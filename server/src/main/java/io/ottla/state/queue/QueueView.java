@@ -60,7 +60,9 @@ public final class QueueView {
   }
 
   public Backfill.Plan backfillPlan() {
-    return new Backfill.Plan(state.scanRules().filter(), state.filters);
+    long examined = state.unmatched.countBelow(state.backfillUnmatchedFrom, Long.MIN_VALUE);
+    return new Backfill.Plan(
+        state.scanRules().filter(), state.filters, state.unmatched.eventCount() - examined);
   }
 
   /** Returns whether the lease holds any event. */
@@ -289,7 +291,7 @@ public final class QueueView {
         state.dropped,
         state.cancelled,
         state.discarded,
-        scan().map(ScanView::counts));
+        scan().map(ScanView::counts).or(() -> ScanView.countsOfEarlierFilters(state)));
   }
 
   @Nullable DeliveryRange ifDue(@Nullable DeliveryRange range) {

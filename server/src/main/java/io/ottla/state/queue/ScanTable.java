@@ -238,6 +238,20 @@ public final class ScanTable {
   }
 
   /**
+   * Records, only on this replica, the filters that fail because the latest events lack a field.
+   *
+   * @param filters a thread-safe set of filter texts for each such field
+   */
+  public void markFailing(QueueKey partitionKey, List<Set<String>> filters) {
+    synchronized (lock) {
+      PartitionScan partition = partitions.get(partitionKey);
+      if (partition != null) {
+        partition.failingFilters = filters;
+      }
+    }
+  }
+
+  /**
    * Returns what {@link #markExamined} has recorded beyond the replicated position, if anything.
    */
   public Optional<ScanProgress> unreplicatedProgress(QueueKey partitionKey) {
@@ -320,6 +334,7 @@ public final class ScanTable {
     }
     if (!queue.rules.equals(rules)) {
       queue.lastErrors = ErrorRun.NONE;
+      queue.errorsSinceMatch = 0;
     }
     queue.rules = rules;
     queue.partition.detach(queue);

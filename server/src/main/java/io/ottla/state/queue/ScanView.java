@@ -12,6 +12,9 @@ public final class ScanView {
   /** The maximum number of keys that {@link #blockedKeys} returns. */
   public static final int MAX_BLOCKED_KEYS = 5;
 
+  /** On how many events in a row a filter that has worked before must fail to count as failing. */
+  public static final int FAILING_EVENTS = 10;
+
   private static final long RECENT_ERROR_MS = 3_600_000;
 
   private final QueueScan scan;
@@ -28,7 +31,8 @@ public final class ScanView {
    *     ready, because events that cannot be delivered now fill the queue's share of memory
    * @param filterErrors the cumulative number of events on which the filter failed. They are not
    *     included in {@code filtered}
-   * @param consecutiveErrors on how many of a partition's latest events it has failed, at most
+   * @param consecutiveErrors on how many of a partition's latest events it has failed, at most. If
+   *     it keeps failing without a match, the mismatches between the errors are disregarded
    * @param hasEvaluatedAny whether the current filter has handled any event without an error
    * @param keepsFailing whether the current filter has failed in the last hour, and that run of
    *     errors was not the queue's first
@@ -43,8 +47,6 @@ public final class ScanView {
       boolean hasEvaluatedAny,
       boolean keepsFailing) {
     public static final ScanCounts NONE = new ScanCounts(0, 0, 0, 0, 0, 0, false, false);
-
-    private static final int FAILING_EVENTS = 10;
 
     /** See {@link QueueState.QueueCounts#filterFails}. */
     boolean filterFails(boolean hasMatchedAny) {
@@ -121,14 +123,38 @@ public final class ScanView {
     return new ScanCounts(
         scan.blocked.eventCount(),
         unscanned,
-        Math.max(0, scan.passedOver() - scan.filterErrors),
+        Math.max(0, scan.passedOver() - scan.state.filterErrors),
         isStalled ? 1 : 0,
-        scan.filterErrors,
-        endsWithErrors ? errors.count() : 0,
+        scan.state.filterErrors,
+        Math.max(endsWithErrors ? errors.count() : 0, errorsOutsideLastRun()),
         evaluatedEnd > scan.state.filters.currentFrom(),
-        errors.lastOffset() >= 0
-            && scan.filterErrors > errors.count()
-            && nowMs - scan.lastErrorMs < RECENT_ERROR_MS);
+        errors.lastOffset() >= 0 && scan.state.filterErrors > errors.count() && hasRecentError());
+  }
+
+  private boolean hasRecentError() {
+    return nowMs - scan.lastErrorMs < RECENT_ERROR_MS;
+  }
+
+  /** Returns the errors of a failing filter that its last run does not show, or else 0. */
+  private long errorsOutsideLastRun() {
+    if (scan.errorsSinceMatch >= FAILING_EVENTS
+        && scan.errorsSinceMatch > scan.lastErrors.count()
+        && hasRecentError()) {
+      return scan.errorsSinceMatch;
+    }
+    boolean lacksField =
+        scan.examinedOffset() > scan.state.filters.currentFrom()
+            && scan.partition.failingFilters.stream()
+                .anyMatch(filters -> filters.contains(scan.rules.filter()));
+    return lacksField ? FAILING_EVENTS : 0;
+  }
+
+  /** Returns the totals of a queue that no longer has a filter, unless they are zero. */
+  static Optional<ScanCounts> countsOfEarlierFilters(QueueState state) {
+    long filtered = Math.max(0, state.filtered - state.filterErrors);
+    return filtered + state.filterErrors == 0
+        ? Optional.empty()
+        : Optional.of(new ScanCounts(0, 0, filtered, 0, state.filterErrors, 0, true, false));
   }
 
   /** Returns the latest error of the current filter, if it has had any. */

@@ -160,6 +160,56 @@ class PartitionScannerTest {
   }
 
   @Test
+  void everyQueueThatFailsOnAMissingFieldReportsItWithoutAnEntryOfItsOwn() throws IOException {
+    partition.open(1, "has(value.id) && value.id == 1", false);
+    for (int queue = 2; queue <= 200; queue++) {
+      partition.open(queue, "value.id == " + queue, false);
+    }
+    partition.scan();
+    partition.value = "{}";
+
+    for (int event = 1; event <= 12; event++) {
+      partition.publish("a");
+      Scan scan = partition.planScans(false).getFirst();
+      partition.apply(0, scan);
+
+      assertThat(scan.queues()).hasSize(50);
+      assertThat(partition.counts(2).filterFails()).isEqualTo(event >= 10);
+    }
+    assertThat(IntStream.rangeClosed(1, 200).filter(id -> !partition.counts(id).filterFails()))
+        .containsExactly(1);
+
+    partition.value = "{\"id\":0}";
+    partition.publish("a");
+    partition.scan();
+    assertThat(partition.counts(2).filterFails()).isFalse();
+  }
+
+  @Test
+  void jobThatARescanSkippedIsBackfilledOnce() throws IOException {
+    partition.open(1, "key == 'a'", false);
+    partition.publish("a", "a");
+    partition.scan();
+    for (long offset : partition.take(1, 2)) {
+      partition.ack(1, AckType.REJECT, offset);
+    }
+    partition.open(1, "key == 'typo'", false);
+    partition.ack(1, AckType.REDRIVE, 0);
+    partition.ack(1, AckType.REDRIVE, 1);
+    assertThat(partition.drain(1)).isEmpty();
+    partition.open(1, "key != 'b'", false);
+    partition.failOver(false);
+    partition.apply(1, new Resend(List.of(0L)));
+    assertThat(partition.drain(1)).containsExactly(0L);
+    var backfill = new Backfill("key != 'b'", 2, new Resend(List.of()));
+
+    partition.apply(1, backfill);
+    assertThat(partition.drain(1)).containsExactly(1L);
+    partition.apply(1, backfill);
+    assertThat(partition.drain(1)).isEmpty();
+  }
+
+  @Test
   void longListsAndFiltersThatTestAFieldDoNotHideTheErrorsOfOthers() throws IOException {
     partition.open(1, "value.id in " + IntStream.range(0, 100).boxed().toList(), false);
     partition.open(2, "value.id == 1000", false);

@@ -72,6 +72,54 @@ class FailingFiltersTest {
   }
 
   @Test
+  void filterThatHasMatchedFailsOnARenamedFieldAlthoughItRulesOutOtherKeys() {
+    createQueue("key == \\'a\\' && value.mag > 0").ok(201);
+    String pair = "{'key':'a','value':{'size':1}},{'key':'b','value':{'size':1}}";
+    String match = "{'key':'a','value':{'mag':1}}";
+
+    queue.publish(pair + "," + match + ("," + pair).repeat(9));
+    queue.settleNext("accept");
+    queue.awaitFields("status=ok filter_errors=10 filtered=10");
+    queue.publish(pair);
+    queue.awaitFields("status=filter_failing filter_errors=11 filtered=11");
+    queue.publish(match);
+    queue.settleNext("accept");
+    queue.awaitFields("status=ok");
+  }
+
+  @Test
+  void countsOutliveTheFilter() {
+    createQueue("value.mag > 1").ok(201);
+    queue.publish("{'value':{'mag':1}},{'value':{'mag':0}},{'value':{'size':1}}");
+    queue.awaitFields("filter_errors=1 filtered=2");
+
+    changeFilter("");
+    queue.publish("{'value':1}");
+    queue.settleNext("accept");
+    queue.awaitFields("status=ok filter_errors=1 filtered=2");
+
+    changeFilter("value > 1");
+    queue.publish("{'value':1}");
+    queue.awaitFields("filter_errors=1 filtered=3");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"value > 0", ""})
+  void scheduledJobThatAFirstFilterDoesNotMatchCanBeBackfilled(String corrected) {
+    queue.send("POST", "/queue", "{'name':'$','topics':['$']}").ok(201);
+    queue.publish("{'value':1,'delay_ms':3600000},{'value':2}");
+    queue.settleNext("accept");
+    changeFilter("value < 0");
+    queue.awaitFields("filtered=1 scheduled=0");
+    changeFilter(corrected);
+
+    assertThat(backfill()).isOne();
+
+    queue.awaitFields("new=0 scheduled=1");
+    assertThat(backfill()).isZero();
+  }
+
+  @Test
   void scheduledJobOnWhichAFirstFilterFailsBecomesADeadLetter() {
     queue.send("POST", "/queue", "{'name':'$','topics':['$']}").ok(201);
     queue.publish("{'value':{'mag':1},'delay_ms':3600000},{'value':{'mag':2}}");
