@@ -266,7 +266,8 @@ class PeerServerTest {
       assertThat(response.kind()).isEqualTo(Frame.ERROR_KIND);
       assertThat(response.text()).contains("upgrade the older node");
     }
-    assertThat(new Hello(1, 9, "").negotiateVersion()).isEqualTo(Hello.MAX_VERSION);
+    assertThat(new Hello(1, Hello.MAX_VERSION + 1, "").negotiateVersion())
+        .isEqualTo(Hello.MAX_VERSION);
   }
 
   /** Sends random bytes, with or without a valid handshake and a plausible length prefix. */
