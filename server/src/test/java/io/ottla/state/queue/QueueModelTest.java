@@ -81,7 +81,7 @@ class QueueModelTest {
           progress     ~ DeliveryCursor ~ return nextDue(index, endOffset, nowMs, maxEvents) ~ return null
           fairness     ~ QueueUpdate ~ !state.lastTakeBeganWithRetry ~ true
           fairness     ~ QueueUpdate ~ !state.lastTakeBeganWithRetry ~ false
-          bounds       ~ QueueTable ~ memory.enforceLimit(); ~ ;
+          bounds       ~ QueueMemory ~ void enforceLimit() { ~ void enforceLimit() { if (true) return;
           replicas     ~ QueueState ~ state.failed = in.readLong(); ~ in.readLong();
           order        ~ QueueUpdate ~ = deliverLowest() ~ = delivered.isEmpty() ? deliverLowest() : deliverUntried()
           """)
