@@ -32,6 +32,7 @@ import io.ottla.state.producer.SequenceDedupToken.Mark;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.queue.Backfill;
 import io.ottla.state.queue.ErrorRun;
+import io.ottla.state.queue.GiveUp;
 import io.ottla.state.queue.QueueCommand;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckAndTake;
@@ -167,6 +168,10 @@ class DataGroupFormatsTest {
 
   @Test
   void queueScansMatchGoldenFile() throws IOException {
+    verify(Golden.named("queue-scans"), commandsWithScans());
+  }
+
+  private static List<DataCommand> commandsWithScans() {
     QueueKey key = new QueueKey(ORDERS, 0, 9);
     long keyHash = Scan.hashKey(ByteBuffer.wrap(new byte[] {'k'}));
     var open = new QueueCommand.Open(0, false, Long.MAX_VALUE, 1, new ScanRules("value > 1", true));
@@ -174,18 +179,30 @@ class DataGroupFormatsTest {
     var found = new Scan.QueueMatches(9, 3, matches, List.of(ErrorRun.of(1, 1, -1)));
     var scan = new Scan(1, Scan.Scope.SHARED, 0, 3, List.of(found));
 
-    verify(
-        Golden.named("queue-scans"),
-        List.of(
-            new CreatePartition(ORDERS, "orders", 0, WITH_RETENTION),
-            new Append(
-                ORDERS, 0, KafkaBatches.batch(8, 0, 0, "a", "b", "c", "d"), Optional.empty()),
-            new DataCommand.OfQueue(key, open),
-            new DataCommand.OfQueue(key.withSource(0), scan),
-            new DataCommand.OfQueue(key, new QueueCommand.ClearKey(5)),
-            new DataCommand.OfQueue(
-                key, new QueueCommand.Open(0, false, Long.MAX_VALUE, 1, new ScanRules("", true))),
-            new DataCommand.OfQueue(key, new Backfill("", 2, new Resend(List.of(1L))))));
+    return List.of(
+        new CreatePartition(ORDERS, "orders", 0, WITH_RETENTION),
+        new Append(ORDERS, 0, KafkaBatches.batch(8, 0, 0, "a", "b", "c", "d"), Optional.empty()),
+        new DataCommand.OfQueue(key, open),
+        new DataCommand.OfQueue(key.withSource(0), scan),
+        new DataCommand.OfQueue(key, new QueueCommand.ClearKey(5)),
+        new DataCommand.OfQueue(
+            key, new QueueCommand.Open(0, false, Long.MAX_VALUE, 1, new ScanRules("", true))),
+        new DataCommand.OfQueue(key, new Backfill("", 2, new Resend(List.of(1L)))));
+  }
+
+  @Test
+  void lostJobsMatchGoldenFile() throws IOException {
+    verify(Golden.named("lost-jobs"), commandsWithLostJobs());
+  }
+
+  private static List<DataCommand> commandsWithLostJobs() {
+    QueueKey key = new QueueKey(ORDERS, 0, 9);
+
+    return List.of(
+        new CreatePartition(ORDERS, "orders", 0, WITH_RETENTION),
+        new Append(ORDERS, 0, KafkaBatches.batch(8, 0, 0, "a", "b", "c"), Optional.empty()),
+        new DataCommand.OfQueue(key, new QueueCommand.Open(0, false, 1)),
+        new DataCommand.OfQueue(key.withSource(0), new GiveUp(0, 2, 7_000)));
   }
 
   @Test
@@ -211,6 +228,10 @@ class DataGroupFormatsTest {
   /** One state is complete, and the checkpoint has the first chunk of another. */
   @Test
   void restoredQueuesMatchGoldenFile() throws IOException {
+    verify(Golden.named("restored-queues"), commandsWithRestoredQueues());
+  }
+
+  private static List<DataCommand> commandsWithRestoredQueues() throws IOException {
     QueueKey key = new QueueKey(ORDERS, 0, 9);
     List<RestoreState> chunks =
         new QueueTable(() -> StateLimits.UNLIMITED, () -> 1)
@@ -220,7 +241,7 @@ class DataGroupFormatsTest {
     chunks.forEach(chunk -> commands.add(new DataCommand.OfQueue(key, chunk)));
     commands.add(new DataCommand.OfQueue(key.withSource(10), chunks.getFirst()));
 
-    verify(Golden.named("restored-queues"), commands);
+    return commands;
   }
 
   @Test
@@ -344,6 +365,10 @@ class DataGroupFormatsTest {
 
   @Test
   void jobFormatsMatchTheGoldenFile() throws IOException {
+    verify(Golden.named("jobs"), commandsWithJobChanges());
+  }
+
+  private static List<DataCommand> commandsWithJobChanges() {
     QueueKey key = new QueueKey(ORDERS, 0, 9);
     var rules = new QueueRules(30_000, RetryPolicy.DEFAULT, false, 60_000);
     List<Ack> acks =
@@ -359,7 +384,7 @@ class DataGroupFormatsTest {
             new QueueCommand.ChangeJob(6, 0, 60_000))
         .forEach(command -> commands.add(new DataCommand.OfQueue(key, command)));
 
-    verify(Golden.named("jobs"), commands);
+    return commands;
   }
 
   @Test
@@ -418,20 +443,33 @@ class DataGroupFormatsTest {
   }
 
   @Test
-  void samplesCoverEveryCommandType() {
-    assertThat(
-            Stream.of(
-                    commands(),
-                    commandsWithIds(),
-                    commandsWithQueues(),
-                    commandsWithSplit(),
-                    commandsWithErasure(),
-                    commandsWithAttempts(),
-                    commandsWithTiering(),
-                    commandsWithTransactions())
-                .flatMap(List::stream)
-                .<Class<?>>map(Object::getClass))
+  void samplesCoverEveryCommandType() throws IOException {
+    List<DataCommand> samples =
+        Stream.of(
+                commands(),
+                commandsWithIds(),
+                commandsWithQueues(),
+                commandsWithScans(),
+                commandsWithLostJobs(),
+                commandsWithRestoredQueues(),
+                commandsWithJobChanges(),
+                commandsWithSplit(),
+                commandsWithErasure(),
+                commandsWithAttempts(),
+                commandsWithTiering(),
+                commandsWithTransactions())
+            .flatMap(List::stream)
+            .toList();
+
+    assertThat(samples.stream().<Class<?>>map(Object::getClass))
         .hasSameElementsAs(concreteSubtypes(DataCommand.class).toList());
+    List<Class<?>> queueTypes = new ArrayList<>();
+    for (DataCommand sample : samples) {
+      if (sample instanceof DataCommand.OfQueue ofQueue) {
+        queueTypes.add(QueueCommand.read(ofQueue.payload()).getClass());
+      }
+    }
+    assertThat(queueTypes).hasSameElementsAs(concreteSubtypes(QueueCommand.class).toList());
   }
 
   private static Stream<Class<?>> concreteSubtypes(Class<?> type) {
