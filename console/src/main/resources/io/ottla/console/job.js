@@ -3,12 +3,12 @@
 import { getEvents, pathOf, sendJson } from './api.js';
 import { useCommands } from './commands.js';
 import { eventRef, isTombstone, Key, Value } from './event.js';
-import { number, parseTime, timeToSecond, timeZoneHint } from './format.js';
+import { number, parseTime, pluralize, timeToSecond, timeZoneHint } from './format.js';
 import { NO_POLLING, useLive } from './live.js';
 import { canManageQueue } from './permissions.js';
 import { h } from './preact.js';
 import { link, updateQuery } from './route.js';
-import { Badge, Dialog, Loaded, PropertyList } from './ui.js';
+import { Badge, Dialog, Loaded, Notice, PropertyList } from './ui.js';
 
 /** The states of a job by their API names. Those that can be listed have a `counter`, a field of the queue's description. */
 export const JOB_STATES = [
@@ -47,6 +47,15 @@ export function JobLink({ job }) {
 /** Fetches jobs from a resource of the queue, keeping their values as raw JSON text. */
 export function fetchJobs(queue, resource, query, signal) {
   return getEvents(pathOf('queue', queue.name, resource), { cluster: queue.cluster, ...query }, signal);
+}
+
+/** Warns of the jobs that a response has left out. `ranges` is its field `unreadable`. */
+export function UnreadableJobs({ ranges }) {
+  const describe = ({ count, first_offset, last_offset, topic, partition }) =>
+    `${pluralize(count, 'job')} at offsets ${first_offset} to ${last_offset} of ${topic}-${partition}`;
+  return (
+    ranges.length > 0 && h(Notice, { tone: 'warning' }, `Skipped, because their events cannot be read: ${ranges.map(describe).join(', ')}.`)
+  );
 }
 
 /** Returns the buttons for the commands that the job's state and the user's permissions allow. */
@@ -121,23 +130,23 @@ function waitingJobButtons(commands, queue, job) {
 export function JobDialog({ queue, reference, id, onChange }) {
   const [topic, partition, offset] = reference?.split('/') ?? [];
   const load = async (signal) => {
-    const { events } = await fetchJobs(queue, 'job', reference ? { topic, partition, offset } : { id }, signal);
-    if (!reference && events.length === 1) {
+    const { events, unreadable = [] } = await fetchJobs(queue, 'job', reference ? { topic, partition, offset } : { id }, signal);
+    if (!reference && events.length === 1 && unreadable.length === 0) {
       updateQuery({ id: '', job: jobRef(events[0]) }); // only its position finds a job after it has finished
       return null;
     }
-    return events;
+    return { jobs: events, unreadable };
   };
   const live = useLive(load, [], reference ? 2000 : NO_POLLING);
   const commands = useCommands(() => {
     live.reload();
     onChange();
   });
-  const details = (jobs) => (reference ? h(JobDetails, { queue, job: jobs[0], commands }) : h(JobChoice, { jobs }));
+  const details = (found) => (reference ? h(JobDetails, { queue, job: found.jobs[0], commands }) : h(JobChoice, found));
   return h(
     Dialog,
     {
-      title: `${queue.webhook ? 'Event' : 'Job'} ${jobName(live.value?.[0] ?? { id, topic, partition, offset })}`,
+      title: `${queue.webhook ? 'Event' : 'Job'} ${jobName(live.value?.jobs[0] ?? { id, topic, partition, offset })}`,
       isWide: true,
       onClose: () => updateQuery({ job: '', id: '' }),
     },
@@ -150,9 +159,13 @@ function StateBadge({ job }) {
   return h(Badge, JOB_STATES.find(({ name }) => name === job.state) ?? { tone: 'idle', text: job.state });
 }
 
-function JobChoice({ jobs }) {
+function JobChoice({ jobs, unreadable }) {
   const itemOf = (job) => h('li', { key: jobRef(job) }, h(JobLink, { job: { ...job, headers: {} } }), ' ', h(StateBadge, { job }));
-  return [h('p', null, 'Several events were published with this id.'), h('ul', { class: 'plain' }, jobs.map(itemOf))];
+  return [
+    h(UnreadableJobs, { ranges: unreadable }),
+    h('p', null, jobs.length > 1 ? 'Several events were published with this id.' : 'One readable event was published with this id.'),
+    h('ul', { class: 'plain' }, jobs.map(itemOf)),
+  ];
 }
 
 function JobDetails({ queue, job, commands }) {

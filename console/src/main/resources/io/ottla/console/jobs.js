@@ -5,7 +5,7 @@ import { useCommands } from './commands.js';
 import { preview } from './event-list.js';
 import { keyText } from './event.js';
 import { pluralize } from './format.js';
-import { fetchJobs, jobButtons, JobLink, jobRef } from './job.js';
+import { fetchJobs, jobButtons, JobLink, jobRef, UnreadableJobs } from './job.js';
 import { PAGE_SIZE, PagedTable, SearchForm } from './pagination.js';
 import { canManageQueue } from './permissions.js';
 import { h, useState } from './preact.js';
@@ -15,13 +15,15 @@ import { RelativeTime } from './ui.js';
 /** Fetches a full page, although the server may return short ones. */
 async function fetchPage(queue, state, cursor, signal) {
   const rows = [];
+  const unreadable = [];
   let next = cursor;
   do {
     const page = await fetchJobs(queue, 'jobs', { state, cursor: next, max_events: PAGE_SIZE - rows.length }, signal);
     rows.push(...page.events);
+    unreadable.push(...(page.unreadable ?? []));
     next = page.cursor;
   } while (next && rows.length < PAGE_SIZE);
-  return { rows, next };
+  return { rows, next, warning: unreadable.length > 0 && h(UnreadableJobs, { ranges: unreadable }) };
 }
 
 function columnsOf(queue, state, commands) {

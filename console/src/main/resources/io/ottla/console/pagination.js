@@ -12,8 +12,9 @@ export const PAGE_SIZE = 25;
  * A table that polls its current page. Give it a new `key` to return to the first page.
  *
  * @param {{label: string, columns: !Array<?>, keyOf: function(?): ?, empty: ?, revision: ?, intervalMs: (number|undefined),
- *   load: function(?string, !AbortSignal): !Promise<{rows: !Array<?>, next: ?string}>}} properties
- *   `load` receives the `next` of the previous page, or null; a change of `revision` reloads the page at once
+ *   load: function(?string, !AbortSignal): !Promise<{rows: !Array<?>, next: ?string, warning: ?}>}} properties
+ *   `load` receives the `next` of the previous page, or null; a change of `revision` reloads the page at once.
+ *   A page that omits rows says so in `warning`, which also replaces the text for an empty page
  */
 export function PagedTable({ label, columns, keyOf, empty, revision, intervalMs, load }) {
   const [cursors, setCursors] = useState([null]);
@@ -36,7 +37,7 @@ export function PagedTable({ label, columns, keyOf, empty, revision, intervalMs,
       empty: isFirst ? empty : 'No more entries.',
     });
   return [
-    h(Loaded, { live }, ({ rows }) => table(rows)),
+    h(Loaded, { live }, ({ rows, warning }) => [warning, (!warning || rows.length > 0) && table(rows)]),
     (next || !isFirst) &&
       h(
         'nav',

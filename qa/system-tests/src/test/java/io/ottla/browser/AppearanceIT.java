@@ -7,6 +7,7 @@ import com.deque.html.axecore.playwright.AxeBuilder;
 import com.deque.html.axecore.results.Rule;
 import com.microsoft.playwright.Browser;
 import com.microsoft.playwright.BrowserContext;
+import com.microsoft.playwright.ElementHandle;
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.Route;
@@ -283,6 +284,42 @@ class AppearanceIT {
     assertThat(console.text("No events.")).isVisible();
     saveScreenshot("state-no-events");
     page.navigate("about:blank");
+  }
+
+  @Test
+  void showsTheJobsThatAListingOrSearchHasSkipped() {
+    String response =
+        """
+        {"cursor":null,"events":[%s],
+         "unreadable":[{"topic":"quakes","partition":0,"first_offset":0,"last_offset":29,"count":30}]}
+        """;
+    String job = "{\"topic\":\"quakes\",\"partition\":0,\"offset\":30,\"state\":\"ready\"}";
+    String warning = "30 jobs at offsets 0 to 29 of quakes-0";
+
+    checkStubbedView(
+        "**/jobs?*",
+        jsonResponse(200, response.formatted("")),
+        "unreadable-jobs",
+        "queue/c1/mappers",
+        warning);
+    checkStubbedView(
+        "**/job?*",
+        jsonResponse(200, response.formatted(job)),
+        "unreadable-job",
+        "queue/c1/mappers?id=a",
+        warning);
+  }
+
+  @Test
+  void openChartIsRedrawnWhenTheColorSchemeChanges() {
+    openView("cluster/c1");
+    ElementHandle lightCanvas = console.page().locator("figure canvas").first().elementHandle();
+
+    console.page().emulateMedia(new Page.EmulateMediaOptions().setColorScheme(ColorScheme.DARK));
+
+    console.page().waitForFunction("canvas => !canvas.isConnected", lightCanvas);
+    assertThat(console.page().locator("figure canvas").first()).isVisible();
+    console.page().emulateMedia(new Page.EmulateMediaOptions().setColorScheme(ColorScheme.LIGHT));
   }
 
   private static Consumer<Route> jsonResponse(int status, String body) {
