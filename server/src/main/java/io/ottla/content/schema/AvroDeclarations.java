@@ -176,7 +176,8 @@ final class AvroDeclarations {
     String name =
         fullName(text(type.path("name"), ""), text(type.path("namespace"), enclosingNamespace));
     String namespace = name.substring(0, Math.max(0, name.lastIndexOf('.')));
-    checkFullName(name);
+    // Like Avro before 1.12 and Confluent's registry, this does not check the namespace.
+    checkName(name.substring(name.lastIndexOf('.') + 1));
     type.path("symbols").forEach(symbol -> checkName(text(symbol, "")));
     for (String alias : aliases(type, namespace)) {
       typesByAlias.computeIfAbsent(alias, _ -> new HashSet<>()).add(name);
@@ -199,14 +200,6 @@ final class AvroDeclarations {
     long reachable = Math.min(declaredCount, declaredCount + referencedCount - countBefore);
     reachableCounts.merge(name, reachable, Math::max);
     parserBudget.charge(reachable);
-  }
-
-  /** Allows hyphens in the namespace, which older versions of Avro did not check. */
-  private static void checkFullName(String fullName) {
-    String[] parts = fullName.split("\\.", -1);
-    for (int i = 0; i < parts.length; i++) {
-      checkName(i < parts.length - 1 ? parts[i].replace('-', '_') : parts[i]);
-    }
   }
 
   private static void checkName(String name) {
@@ -236,7 +229,7 @@ final class AvroDeclarations {
     if (full.length() > MAX_NAME_CHARS) {
       throw new LimitExceededException("a name exceeds " + MAX_NAME_CHARS + " characters: " + full);
     }
-    return full.startsWith(".") ? full.substring(1) : full;
+    return full.lastIndexOf('.') == 0 ? full.substring(1) : full;
   }
 
   private static String text(JsonNode node, String fallback) {

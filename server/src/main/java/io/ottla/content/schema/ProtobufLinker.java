@@ -40,6 +40,9 @@ final class ProtobufLinker {
   private static final Pattern BASE64 = Pattern.compile("[A-Za-z0-9+/]++={0,2}");
   private static final Pattern IDENTIFIER = Pattern.compile("[A-Za-z_]\\w*");
 
+  /** Confluent's converter for Kafka Connect copies names such as {@code my-db} unchanged. */
+  private static final Pattern PACKAGE_PART = Pattern.compile("[\\w-]+");
+
   private final Map<String, String> references;
   private final Budget budget = new Budget("the schema", MAX_DECLARATIONS, SchemaSource.MAX_DEPTH);
   private final Map<String, FileDescriptor> files = new HashMap<>();
@@ -230,7 +233,7 @@ final class ProtobufLinker {
     String scope = "";
     if (!file.getPackage().isEmpty()) {
       for (String part : file.getPackage().split("\\.", -1)) {
-        scope = declare(scope, part);
+        scope = declare(scope, part, PACKAGE_PART);
       }
     }
     checkNames(scope, file.getMessageTypeList(), file.getEnumTypeList(), file.getExtensionList());
@@ -273,9 +276,13 @@ final class ProtobufLinker {
   }
 
   private String declare(String scope, String name) throws InvalidSchemaException {
+    return declare(scope, name, IDENTIFIER);
+  }
+
+  private String declare(String scope, String name, Pattern syntax) throws InvalidSchemaException {
     budget.charge(1);
     String fullName = scope.isEmpty() ? name : scope + "." + name;
-    if (!IDENTIFIER.matcher(name).matches()) {
+    if (!syntax.matcher(name).matches()) {
       throw new InvalidSchemaException("\"" + name + "\" is not a valid name");
     }
     if (fullName.length() > MAX_NAME_CHARS

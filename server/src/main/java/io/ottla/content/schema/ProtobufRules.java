@@ -95,13 +95,8 @@ final class ProtobufRules {
       require(!isProto3(message.getFile()), message, "proto3 has no extension ranges");
       reserved.add(Range.closedOpen(range.getStart(), range.getEnd()));
     }
-    Set<String> jsonNames = new HashSet<>();
     for (FieldDescriptor field : message.getFields()) {
       checkField(field);
-      require(
-          jsonNames.add(field.getJsonName()) || !isProto3(field.getFile()),
-          field,
-          "another field has the same JSON name");
       require(
           !reserved.contains(field.getNumber()) && !reservedNames.contains(field.getName()),
           field,

@@ -33,7 +33,7 @@ final class ProtobufText {
 
   private static final String TYPE_NAMED_MAP = "map.";
   private static final Pattern WORD =
-      Pattern.compile("\\.?\\d[\\w.]*+(?:(?<=[\\d.][eE])[+-]\\d++)?|\\w++");
+      Pattern.compile("\\.?\\d[\\w.-]*+(?:(?<=[\\d.][eE])\\+\\d++)?|\\w[\\w-]*+");
   private static final Pattern OCTAL = Pattern.compile("0[0-7]{1,22}");
   private static final Pattern HEXADECIMAL = Pattern.compile("0[xX]\\p{XDigit}{1,16}");
 

@@ -242,7 +242,6 @@ class ProtobufSchemaTest {
           message M { map<float, M> a = 1; }       | key must be
           message M { int32 a = 1 [x = 1]; }       | option is invalid
           message M { int32 a = 19000; }           | reserved
-          message M { M a_b = 1; M aB = 2; }       | JSON name
           message M { oneof o {} }                 | must have a field
           enum E { reserved 1; A = 0; B = 1; }     | reserved
           enum E { A = 1; }                        | must be 0

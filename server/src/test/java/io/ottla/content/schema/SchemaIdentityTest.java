@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Texts that the formats' own tools or Confluent's libraries treat as the same schema. */
 class SchemaIdentityTest {
@@ -67,6 +68,33 @@ class SchemaIdentityTest {
 
     assertThat(protobuf(text).normalForm())
         .isNotEqualTo(protobuf(text.replace("true", "false")).normalForm());
+  }
+
+  /** Kafka Connect's converters copy the names of a connector, its database and its table. */
+  @ParameterizedTest
+  @ValueSource(strings = {"my-db.public.items-01", "10.0.0.1.2024_sales.7-01"})
+  void packageMayHaveHyphensAndLeadingDigits(String name) throws Exception {
+    ParsedSchema schema = protobuf("package " + name + "; message A { B b = 1; } message B {}");
+
+    assertThat(roundTrip(schema, "{'@type':'" + name + ".B'}")).contains(name + ".B");
+    assertThat(TestSchemas.parse(SchemaFormat.PROTOBUF, schema.normalForm()).normalForm())
+        .isEqualTo(schema.normalForm());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"10.0.0.1.2024_sales", "db.C##USER.Order Details", ".a"})
+  void avroNamespaceIsNotChecked(String name) throws Exception {
+    String text =
+        "{'type':'record','name':'R','namespace':'%s','fields':[{'name':'a','type':'int','default':1}]}";
+
+    assertThat(roundTrip(avro(text.formatted(name)), "{}")).isEqualTo("{'a':1}");
+  }
+
+  @Test
+  void fieldsMayShareTheirJsonName() throws Exception {
+    ParsedSchema schema = protobuf("message Row { int32 addr_1 = 1; int32 addr1 = 2; }");
+
+    assertThat(roundTrip(schema, "{'addr1':2}")).isEqualTo("{'addr_1':0,'addr1':2}");
   }
 
   @Test
