@@ -261,10 +261,15 @@ class SchemaRegistryTest {
     assertThat(apply("source", manifest).findValuesAsString("kind"))
         .containsExactly("schema", "schema", "topic");
     assertThat(apply("source", manifest).required("changes")).isEmpty();
+    run(
+        """
+        root PUT /registry/source/mode/z?force=true {'mode':'IMPORT'} => 200
+        root POST /registry/source/subjects/z/versions {'schema':'`int`','id':2,'version':1} => 200
+        """);
 
     String export = call("GET", "/manifest?cluster=source", "").required("yaml").asString();
     assertThat(apply("source", export).required("changes")).isEmpty();
-    assertThat(apply("copy", export).required("changes")).hasSize(3);
+    assertThat(apply("copy", export).required("changes")).hasSize(4);
     for (String path : List.of("/schemas", "/config/a-value")) {
       assertThat(call("GET", "/registry/copy" + path, ""))
           .isEqualTo(call("GET", "/registry/source" + path, ""));
@@ -291,7 +296,8 @@ class SchemaRegistryTest {
     assertThat(apply("main", entry.formatted(first, "version: 1")).toString())
         .contains("schema_change_not_allowed", "later versions [2]");
     assertThat(apply("main", entry.formatted(first, "compatibility: BACKWARD")).toString())
-        .contains("incompatible_schema", "ottla schema compatibility " + subject + " --set");
+        .contains("incompatible_schema", "ottla schema compatibility " + subject + " --set")
+        .contains("change its field compatibility");
     assertThat(apply("main", entry.formatted(first, "compatibility: NONE")).required("changes"))
         .hasSize(1);
     assertThat(apply("main", entry.formatted(first, "compatibility: NONE")).required("changes"))
