@@ -28,10 +28,19 @@ final class EcmaPattern {
   /** The table of a Unicode property needs as much memory as this many instructions. */
   private static final int PROPERTY_ELEMENTS = 100;
 
+  private static final int JAVA_CHARS_PER_ELEMENT = 4;
+
   /** The letters whose escapes mean the same in ECMA-262 and in Java. */
   private static final String JAVA_ESCAPES = "dDwWbBfnrtx";
 
   private static final String REGIONAL_INDICATORS = "\\x{1f1e6}-\\x{1f1ff}]";
+
+  // Java's own word boundaries count a combining mark as a part of the word before it.
+  private static final String BOUNDARY = "(?:(?<=\\w)(?!\\w)|(?<!\\w)(?=\\w))";
+  private static final String NO_BOUNDARY = "(?!" + BOUNDARY + ")";
+
+  /** Java's lookbehind counts code points only if a supplementary character follows its start. */
+  private static final String COUNT_CODE_POINTS = Character.toString(0x10000) + "{0}";
 
   private static final String ANY = "\\x00-\\x{10ffff}";
   private static final String SPACE = "\\t-\\r\\p{Z}\\x{feff}";
@@ -87,8 +96,8 @@ final class EcmaPattern {
   }
 
   private static EcmaPattern compileForJava(String source, Budget budget) {
-    budget.charge(source.length());
     Translation java = new Translation(source, budget, /* isForJava= */ true).run();
+    budget.charge(java.out.length() / JAVA_CHARS_PER_ELEMENT);
     try {
       return new EcmaPattern(
           new BacktrackingPattern(java.out.toString(), java.repeatsGroup, java.longestClassChars)
@@ -123,6 +132,9 @@ final class EcmaPattern {
     private boolean repeatsGroup;
     private int longestClassChars;
 
+    /** The number of open groups that are a lookbehind or within one. */
+    private int lookbehindDepth;
+
     /** The size before the expression to which a repetition would apply. */
     private double sizeBeforeOperand;
 
@@ -139,6 +151,12 @@ final class EcmaPattern {
       while (position < source.length()) {
         char next = source.charAt(position);
         Matcher repetition = next == '{' ? consume(REPETITION) : null;
+        boolean isUnbounded =
+            repetition == null ? "*+".indexOf(next) >= 0 : repetition.group().endsWith(",}");
+        // Java's computation of the maximum length overflows, and then it misses matches.
+        if (isUnbounded && lookbehindDepth > 0) {
+          throw new PatternSyntaxException("a lookbehind must have a maximum length");
+        }
         if (repetition != null) {
           translateRepetition(repetition);
         } else if ("*+?".indexOf(next) >= 0) {
@@ -176,7 +194,14 @@ final class EcmaPattern {
         needsJava |= lookaround != null;
         sizesBeforeGroups.push(size);
         out.append(lookaround == null ? "(?:" : lookaround.group());
+        if (lookaround != null && lookaround.group().contains("<")) {
+          out.append(COUNT_CODE_POINTS);
+          lookbehindDepth++;
+        } else if (lookbehindDepth > 0) {
+          lookbehindDepth++;
+        }
       } else if (next == ')' && !sizesBeforeGroups.isEmpty()) {
+        lookbehindDepth = Math.max(0, lookbehindDepth - 1);
         sizeBeforeOperand = sizesBeforeGroups.pop();
         copy();
         repeatsGroup |= position < source.length() && "*+{".indexOf(source.charAt(position)) >= 0;
@@ -191,6 +216,10 @@ final class EcmaPattern {
         out.append("[^\\n\\r\\x{2028}\\x{2029}]");
       } else if (skip("$")) {
         out.append("\\z");
+      } else if (isForJava && skip("\\b")) {
+        out.append(BOUNDARY);
+      } else if (isForJava && skip("\\B")) {
+        out.append(NO_BOUNDARY);
       } else if (skip("{")) {
         out.append("\\{");
       } else if (skip("[]")) {

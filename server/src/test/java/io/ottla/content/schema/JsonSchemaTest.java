@@ -89,6 +89,8 @@ class JsonSchemaTest {
         "(?!x){2}{2}",
         "(?!x)\\\\R",
         "(?!x",
+        "(?<=a+b*)c",
+        "(?<!(?:a{1,}))c",
         "(?i)a",
         "(a)\\\\1",
         "a{1001}",
@@ -180,6 +182,9 @@ class JsonSchemaTest {
             "^(\\p{Extended_Pictographic}|\\p{Emoji_Component})+$", "😀".repeat(250), "😀a"),
         // What Java's syntax reads differently
         Arguments.of("(?<!a)b$", "cb", "cb\\n"),
+        Arguments.of("(?<=^.)b+", "😀b", "aab"),
+        Arguments.of("^(?=.)e\\b", "e\u0301", "ea"),
+        Arguments.of("^(?=.)e\\B", "ea", "e\u0301"),
         Arguments.of("^(?=.)[a&&b]\\x41{😀+\\p{Script=Greek}$", "&A{😀😀α", "cA{😀α"));
   }
 
