@@ -200,7 +200,11 @@ final class ProtobufOptions {
       }
       case STRING -> quote((String) value);
       case BYTES -> '"' + TextFormat.escapeBytes((ByteString) value) + '"';
-      case ENUM -> ((EnumValueDescriptor) value).getName();
+      case ENUM -> {
+        var constant = (EnumValueDescriptor) value;
+        boolean isDeclared = constant.getIndex() >= 0;
+        yield isDeclared ? constant.getName() : Integer.toString(constant.getNumber());
+      }
       case UINT32, FIXED32 -> Integer.toUnsignedString((Integer) value);
       case UINT64, FIXED64 -> Long.toUnsignedString((Long) value);
       case FLOAT, DOUBLE -> value.toString().replace("Infinity", "inf").replace("NaN", "nan");

@@ -77,6 +77,7 @@ final class ProtobufText {
   private String rewrite() throws InvalidSchemaException {
     String beforePrevious = "";
     String previous = "";
+    boolean isDefault = false;
     for (String gap = readGap(); position < text.length(); gap = readGap()) {
       String token = readToken();
       boolean isJoined =
@@ -86,9 +87,7 @@ final class ProtobufText {
       out.append(isJoined ? "" : gap);
       if (previous.equals("=") && (token.equals("{") || token.equals("["))) {
         appendAggregate(token);
-      } else if (previous.equals("=")
-          && beforePrevious.equals("default")
-          && token.startsWith("\"")) {
+      } else if (previous.equals("=") && isDefault && token.startsWith("\"")) {
         out.append('"').append(STRING_DEFAULT_PREFIX).append(token, 1, token.length());
       } else {
         boolean isOptionName =
@@ -96,6 +95,7 @@ final class ProtobufText {
         boolean isType = token.equals("map") && !isJoined && !isOptionName && followsType();
         out.append(isType ? TYPE_NAMED_MAP : token);
       }
+      isDefault = previous.equals("default") && !beforePrevious.equals(".");
       beforePrevious = previous;
       previous = token;
     }

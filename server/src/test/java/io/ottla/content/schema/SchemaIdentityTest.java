@@ -62,6 +62,21 @@ class SchemaIdentityTest {
         .contains("[(check.rules) = {[check.even]: true}]");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"(o).default = 'x', (o) = {e: 5}", "(o) = {default: 'x' e: 5}"})
+  void optionKeepsItsValue(String options) throws Exception {
+    String text =
+        """
+        import 'google/protobuf/descriptor.proto';
+        enum E { ZERO = 0; } message O { string default = 1; E e = 2; }
+        extend google.protobuf.FieldOptions { O o = 50001; }
+        message M { int32 a = 1 [%s]; }
+        """;
+
+    assertThat(protobuf(text.formatted(options)).normalForm())
+        .contains("[(o) = {default: \"x\", e: 5}]");
+  }
+
   @Test
   void undeclaredOptionIsPartOfTheSchema() throws Exception {
     String text = "message M { string name = 1 [(pii) = true]; }";
