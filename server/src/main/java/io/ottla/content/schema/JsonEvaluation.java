@@ -90,10 +90,17 @@ final class JsonEvaluation extends ExecutionContext {
     }
   }
 
-  /** Keeps only the error of the branch that got furthest into the value. */
+  /**
+   * Keeps only the error of the branch that got furthest into the value. Among equals, it prefers a
+   * branch that allows the value's type.
+   */
   void keepDeepestError() {
     List<Error> errors = getErrors();
-    Error deepest = Collections.max(errors, Comparator.comparingInt(JsonEvaluation::depth));
+    Error deepest =
+        Collections.max(
+            errors,
+            Comparator.comparingInt(JsonEvaluation::depth)
+                .thenComparing(error -> !"type".equals(error.getKeyword())));
     errors.clear();
     errors.add(deepest);
   }

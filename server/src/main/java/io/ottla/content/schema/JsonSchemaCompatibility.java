@@ -261,7 +261,7 @@ final class JsonSchemaCompatibility {
                       + name
                       + "\", for which the writer allows any value. Unless the writer has"
                       + " \"additionalProperties\": false, an optional property can be added only"
-                      + " at the level FORWARD or NONE");
+                      + " at the level FORWARD, and removed only at BACKWARD");
     }
     return false;
   }

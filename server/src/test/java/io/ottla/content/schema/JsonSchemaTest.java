@@ -61,6 +61,14 @@ class JsonSchemaTest {
   }
 
   @Test
+  void violationComesFromTheBranchWithTheRightType() {
+    String decimal = "{'anyOf':[{'type':'number'},{'type':'string','pattern':'^[0-9]+$'}]}";
+
+    assertThatThrownBy(() -> jsonSchema(decimal).validate(json("'1E+3'")))
+        .hasMessageContaining("does not match");
+  }
+
+  @Test
   void decodingChecksOnlyTheSyntaxAndGivesOneLine() throws Exception {
     assertThat(decode(jsonSchema("false"), json(" [1,\n2]\r\n"))).isEqualTo("[1, 2]");
     assertThatThrownBy(() -> decode(jsonSchema("true"), json("secret")))
@@ -240,6 +248,6 @@ class JsonSchemaTest {
         .singleElement()
         .asString()
         .startsWith("#/items: ")
-        .contains("\"a\"", "\"additionalProperties\": false");
+        .contains("\"a\"", "\"additionalProperties\": false", "removed only at BACKWARD");
   }
 }

@@ -184,9 +184,13 @@ final class Candidate {
     String wayOut =
         "if your consumers can handle this change, allow it with another level, such as: ottla"
             + " schema compatibility "
-            + version.subject()
+            + quoteForShell(version.subject())
             + " --set NONE. Otherwise, use a new topic";
     return Stream.concat(reasons.stream().limit(MAX_REPORTED_REASONS), Stream.of(wayOut)).toList();
+  }
+
+  private static String quoteForShell(String word) {
+    return word.matches("[\\w./-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
   }
 
   private static String hash(List<String> parts) {

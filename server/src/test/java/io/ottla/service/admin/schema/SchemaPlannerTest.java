@@ -107,6 +107,14 @@ class SchemaPlannerTest {
   }
 
   @Test
+  void suggestedCommandQuotesTheSubject() throws IOException {
+    commit(register("it's $a", "A"));
+
+    assertThat(register("it's $a", "B").toString())
+        .contains("ottla schema compatibility 'it'\\''s $a' --set");
+  }
+
+  @Test
   void onlyRegistrationsInOneSubjectConflict() throws IOException {
     var first = commandOf(register("s", "A"));
     var rival = commandOf(register("s", "B"));
