@@ -61,6 +61,14 @@ class JsonSchemaTest {
   }
 
   @Test
+  void violationComesFromTheBranchWithTheRightType() {
+    String decimal = "{'anyOf':[{'type':'number'},{'type':'string','pattern':'^[0-9]+$'}]}";
+
+    assertThatThrownBy(() -> jsonSchema(decimal).validate(json("'1E+3'")))
+        .hasMessageContaining("does not match");
+  }
+
+  @Test
   void decodingChecksOnlyTheSyntaxAndGivesOneLine() throws Exception {
     assertThat(decode(jsonSchema("false"), json(" [1,\n2]\r\n"))).isEqualTo("[1, 2]");
     assertThatThrownBy(() -> decode(jsonSchema("true"), json("secret")))
@@ -89,6 +97,8 @@ class JsonSchemaTest {
         "(?!x){2}{2}",
         "(?!x)\\\\R",
         "(?!x",
+        "(?<=a+b*)c",
+        "(?<!(?:a{1,}))c",
         "(?i)a",
         "(a)\\\\1",
         "a{1001}",
@@ -180,6 +190,9 @@ class JsonSchemaTest {
             "^(\\p{Extended_Pictographic}|\\p{Emoji_Component})+$", "😀".repeat(250), "😀a"),
         // What Java's syntax reads differently
         Arguments.of("(?<!a)b$", "cb", "cb\\n"),
+        Arguments.of("(?<=^.)b+", "😀b", "aab"),
+        Arguments.of("^(?=.)e\\b", "e\u0301", "ea"),
+        Arguments.of("^(?=.)e\\B", "ea", "e\u0301"),
         Arguments.of("^(?=.)[a&&b]\\x41{😀+\\p{Script=Greek}$", "&A{😀😀α", "cA{😀α"));
   }
 
@@ -235,6 +248,6 @@ class JsonSchemaTest {
         .singleElement()
         .asString()
         .startsWith("#/items: ")
-        .contains("\"a\"", "\"additionalProperties\": false");
+        .contains("\"a\"", "\"additionalProperties\": false", "removed only at BACKWARD");
   }
 }
