@@ -47,6 +47,8 @@ final class DeclaredFields {
           next.add(type.getValueType());
         } else if (type.getType() == Schema.Type.RECORD && type.getField(name) != null) {
           next.add(type.getField(name).schema());
+        } else if (type.isUnion() && AvroUnions.hasAlternatives(type)) {
+          next.addAll(inNamedBranch(type, name));
         }
       }
       types = next;
@@ -54,11 +56,26 @@ final class DeclaredFields {
     return !types.isEmpty();
   }
 
+  /** Returns the types of a member of the object with which JSON names a union's branch. */
+  private static List<Schema> inNamedBranch(Schema union, String name) {
+    return switch (name) {
+      case JsonTrees.TYPE_FIELD -> List.of(Schema.create(Schema.Type.STRING));
+      case AvroUnions.VALUE_FIELD ->
+          union.getTypes().stream()
+              .filter(branch -> branch.getType() != Schema.Type.RECORD)
+              .toList();
+      default -> List.of();
+    };
+  }
+
   /** A value can be any message of the file, including a nested one. */
   static boolean inProtobuf(List<Descriptor> topLevel, List<String> path) {
-    return closure(topLevel, Descriptor::getNestedTypes).stream()
-        .filter(type -> !type.getOptions().getMapEntry())
-        .anyMatch(type -> inMessage(type, path));
+    List<Descriptor> messages =
+        closure(topLevel, Descriptor::getNestedTypes).stream()
+            .filter(type -> !type.getOptions().getMapEntry())
+            .toList();
+    return (messages.size() > 1 && path.equals(List.of(JsonTrees.TYPE_FIELD)))
+        || messages.stream().anyMatch(type -> inMessage(type, path));
   }
 
   private static boolean inMessage(Descriptor type, List<String> path) {
@@ -71,7 +88,7 @@ final class DeclaredFields {
             ? type.findFieldByName("value")
             : type.findFieldByName(path.getFirst());
     if (field == null) {
-      return false;
+      return path.equals(List.of(ProtobufDecoder.UNKNOWN_FIELDS));
     }
     return field.getJavaType() == FieldDescriptor.JavaType.MESSAGE
         ? inMessage(field.getMessageType(), path.subList(1, path.size()))

@@ -53,7 +53,7 @@ public interface ParsedSchema {
 
   /**
    * Returns whether the JSON form of a value may have a field, as far as this schema declares its
-   * fields.
+   * fields. That includes the members that {@link #toJson} adds, such as {@code @type}.
    *
    * @param path the names of nested fields, outermost first
    */

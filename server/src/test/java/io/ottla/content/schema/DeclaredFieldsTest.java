@@ -43,6 +43,25 @@ class DeclaredFieldsTest {
   }
 
   @Test
+  void membersThatTheConversionAddsCountAsFields() throws InvalidSchemaException {
+    String records =
+        """
+        [{'type':'record','name':'A','fields':[{'name':'n','type':['int','long']}]},
+         {'type':'record','name':'B','fields':[{'name':'text','type':['null','string']}]}]
+        """;
+    String withMap = "['int',{'type':'map','values':'int'}]";
+
+    assertThat(fieldsOf(SchemaFormat.AVRO, records))
+        .accepts("@type", "n.@type", "n.value")
+        .rejects("@typo", "@type.x", "value", "text.@type", "text.value");
+    assertThat(fieldsOf(SchemaFormat.AVRO, withMap)).accepts("any", "value.any");
+    assertThat(fieldsOf(SchemaFormat.PROTOBUF, "message A { optional B b = 1; } message B {}"))
+        .accepts("@type", "@unknown", "b.@unknown")
+        .rejects("b.@type", "@unknown.x");
+    assertThat(fieldsOf(SchemaFormat.PROTOBUF, "message A {}")).rejects("@type");
+  }
+
+  @Test
   void jsonObjectThatListsItsPropertiesIsClosedUnlessItAllowsOthers()
       throws InvalidSchemaException {
     Predicate<String> hasField =
