@@ -100,7 +100,9 @@ class IncomingWebhooksTest {
           .returns(200, Api.Response::status)
           .returns("", Api.Response::text);
     }
-    deliverAsSlack("a=%").invalid("body");
+    for (String body : List.of("a=%", "payload=%2", "payload=%FF", "a=1" + "&".repeat(100))) {
+      deliverAsSlack(body).invalid("body");
+    }
 
     assertThat(events().findValues("value"))
         .map(JsonNode::toString)

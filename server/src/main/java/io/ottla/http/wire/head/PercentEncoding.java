@@ -1,10 +1,9 @@
 package io.ottla.http.wire.head;
 
+import com.google.common.base.Utf8;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.platform.result.ServiceError;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -16,31 +15,40 @@ public final class PercentEncoding {
 
   /** Returns the decoded text, or null if {@code encoded} is not valid percent-encoded UTF-8. */
   public static @Nullable String decode(String encoded, boolean plusIsSpace) {
-    if (encoded.indexOf('%') < 0 && isAscii(encoded)) {
-      return plusIsSpace ? encoded.replace('+', ' ') : encoded;
-    }
-    ByteBuffer bytes = ByteBuffer.allocate(encoded.length());
-    for (int i = 0; i < encoded.length(); i++) {
-      char c = encoded.charAt(i);
-      if (c == '%') {
-        int high = i + 2 < encoded.length() ? Character.digit(encoded.charAt(i + 1), 16) : -1;
-        int low = high >= 0 ? Character.digit(encoded.charAt(i + 2), 16) : -1;
-        if (low < 0) {
-          return null;
-        }
-        bytes.put((byte) (high << 4 | low));
-        i += 2;
-      } else if (c >= 0x80) {
-        return null;
-      } else {
-        bytes.put((byte) (plusIsSpace && c == '+' ? ' ' : c));
-      }
-    }
-    try {
-      return StandardCharsets.UTF_8.newDecoder().decode(bytes.flip()).toString();
-    } catch (CharacterCodingException e) {
+    if (!isAscii(encoded)) {
       return null;
     }
+    if (encoded.indexOf('%') < 0) {
+      return plusIsSpace ? encoded.replace('+', ' ') : encoded;
+    }
+    byte[] bytes = encoded.getBytes(StandardCharsets.US_ASCII);
+    int end = decodeInPlace(bytes, 0, bytes.length, plusIsSpace);
+    return end < 0 ? null : new String(bytes, 0, end, StandardCharsets.UTF_8);
+  }
+
+  /**
+   * Overwrites {@code bytes[from, to)} with their decoding, which starts at {@code from}.
+   *
+   * @return the end of the decoding, or -1 if the bytes were not valid percent-encoded UTF-8
+   */
+  public static int decodeInPlace(byte[] bytes, int from, int to, boolean plusIsSpace) {
+    int end = from;
+    for (int i = from; i < to; i++) {
+      int next = bytes[i];
+      if (next == '%') {
+        int high = i + 2 < to ? Character.digit(bytes[i + 1], 16) : -1;
+        int low = high >= 0 ? Character.digit(bytes[i + 2], 16) : -1;
+        next = low < 0 ? -1 : high << 4 | low;
+        i += 2;
+      } else if (plusIsSpace && next == '+') {
+        next = ' ';
+      }
+      if (next < 0) {
+        return -1;
+      }
+      bytes[end++] = (byte) next;
+    }
+    return Utf8.isWellFormed(bytes, from, end - from) ? end : -1;
   }
 
   /**

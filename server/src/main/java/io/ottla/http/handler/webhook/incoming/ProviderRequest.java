@@ -3,10 +3,12 @@ package io.ottla.http.handler.webhook.incoming;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.base.Suppliers;
 import com.google.common.hash.Hashing;
 import io.ottla.cluster.append.Event;
 import io.ottla.http.handler.event.PostCloudEvents;
 import io.ottla.http.handler.event.TraceHeaders;
+import io.ottla.http.json.Ascii;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.Json;
 import io.ottla.http.json.JsonBuffer;
@@ -28,8 +30,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,13 +51,20 @@ final class ProviderRequest {
   /** No JSON text starts like this. */
   private static final Pattern FORM_START = Pattern.compile("\\w+=");
 
-  /** How often a form is copied while it is decoded. */
+  private static final byte[] PAYLOAD_FIELD = Ascii.bytes("payload=");
+
+  /** A slash command of Slack has about 15. */
+  private static final int MAX_FORM_FIELDS = 100;
+
+  /** How often a form with several fields is copied while it is decoded. */
   private static final int FORM_COPIES = 5;
 
   private final Request request;
+  private final Supplier<String> bodyHash;
 
   ProviderRequest(Request request) {
     this.request = request;
+    this.bodyHash = Suppliers.memoize(() -> Hashing.sha256().hashBytes(body()).toString());
   }
 
   SignatureVerifier.SignedRequest signedParts() {
@@ -61,7 +72,10 @@ final class ProviderRequest {
         this::header, Credentials.of(request.headers()), body());
   }
 
-  /** Returns the request's CloudEvents, or else one event whose value is the body or its form. */
+  /**
+   * Returns the request's CloudEvents, or else one event whose value is the body or its form. May
+   * overwrite the body, so no method may be called afterwards.
+   */
   List<Event> toEvents(IncomingWebhook webhook) throws InvalidJsonException, ProblemException {
     Mapping mapping = webhook.mapping();
     List<Event> events = parse(webhook.verification());
@@ -107,7 +121,17 @@ final class ProviderRequest {
 
   /** Returns a form's field {@code payload} if it has no other, and else an object of strings. */
   private ByteBuffer formAsJson() throws InvalidJsonException, ProblemException {
-    if (!request.memory().request().tryReserve((long) FORM_COPIES * request.bodyLengthBytes())) {
+    byte[] bytes = request.body();
+    int length = request.bodyLengthBytes();
+    long separators = IntStream.range(0, length).filter(i -> bytes[i] == '&').count();
+    if (separators == 0 && Ascii.startsWith(bytes, 0, length, PAYLOAD_FIELD)) {
+      return decodePayload();
+    }
+    if (separators >= MAX_FORM_FIELDS) {
+      throw InvalidJsonException.field(
+          "body", "A form may have at most " + MAX_FORM_FIELDS + " fields.");
+    }
+    if (!request.memory().request().tryReserve((long) FORM_COPIES * length)) {
       throw ProblemException.overloaded().notAppended();
     }
     Map<String, String> fields;
@@ -115,17 +139,32 @@ final class ProviderRequest {
       fields = PercentEncoding.parseQuery(ISO_8859_1.decode(body()).toString());
     } catch (ProblemException e) {
       // Its message would quote the body.
-      throw InvalidJsonException.field(
-          "body", "The form is not percent-encoded UTF-8, or repeats a field.");
-    }
-    String payload = fields.get("payload");
-    if (payload != null && fields.size() == 1) {
-      return ByteBuffer.wrap(payload.strip().getBytes(UTF_8));
+      throw malformedForm();
     }
     JsonBuffer json = new JsonBuffer(request.bodyLengthBytes()).raw('{');
     fields.forEach((name, value) -> json.string(name).raw(':').string(value).raw(','));
     json.truncateTo(json.lengthBytes() - 1);
     return ByteBuffer.wrap(json.raw('}').toByteArray());
+  }
+
+  /** Overwrites the body, because concurrent bodies can leave no memory for a copy. */
+  private ByteBuffer decodePayload() throws InvalidJsonException {
+    // The hash is that of the signed bytes.
+    var _ = bodyHash.get();
+    byte[] bytes = request.body();
+    int end =
+        PercentEncoding.decodeInPlace(
+            bytes, PAYLOAD_FIELD.length, request.bodyLengthBytes(), /* plusIsSpace= */ true);
+    if (end < 0) {
+      throw malformedForm();
+    }
+    int from = Json.skipWhitespace(bytes, PAYLOAD_FIELD.length, end);
+    return Ascii.slice(bytes, from, Json.skipTrailingWhitespace(bytes, from, end));
+  }
+
+  private static InvalidJsonException malformedForm() {
+    return InvalidJsonException.field(
+        "body", "The form is not percent-encoded UTF-8, or repeats a field.");
   }
 
   /** Lets the body select the structured or batched mode, because Content-Type is not signed. */
@@ -189,7 +228,7 @@ final class ProviderRequest {
   private @Nullable ByteBuffer extract(String source, @Nullable ByteBuffer value)
       throws InvalidJsonException {
     if (source.equals(Mapping.BODY_HASH)) {
-      return ByteBuffer.wrap(Hashing.sha256().hashBytes(body()).toString().getBytes(UTF_8));
+      return ByteBuffer.wrap(bodyHash.get().getBytes(UTF_8));
     }
     if (!Mapping.isPointer(source)) {
       return asciiHeader(source).map(ByteBuffer::wrap).orElse(null);
