@@ -342,14 +342,21 @@ final class ProtobufEncoder {
   private byte[] toWellKnown(Message prototype, JsonNode value) throws SchemaViolationException {
     String json = JsonTrees.canonical(value);
     budget.charge((long) WELL_KNOWN_STEPS_PER_CHAR * json.length());
+    if (!WellKnownTypes.isParsedExactly(prototype, value)) {
+      throw notTheJsonFormOf(prototype);
+    }
     Message.Builder message = prototype.newBuilderForType();
     try {
       JsonFormat.parser().merge(json, message);
       return message.build().toByteArray();
     } catch (InvalidProtocolBufferException e) {
-      throw new SchemaViolationException(
-          "expected the JSON form of " + prototype.getDescriptorForType().getFullName());
+      throw notTheJsonFormOf(prototype);
     }
+  }
+
+  private static SchemaViolationException notTheJsonFormOf(Message prototype) {
+    return new SchemaViolationException(
+        "expected the JSON form of " + prototype.getDescriptorForType().getFullName());
   }
 
   private byte[] toAny(ObjectNode object) throws SchemaViolationException {

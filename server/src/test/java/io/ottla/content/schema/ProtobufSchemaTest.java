@@ -152,6 +152,43 @@ class ProtobufSchemaTest {
     assertThatThrownBy(() -> schema.toJson(hex(bytes))).hasMessageContaining("no JSON form");
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          Timestamp | '2027-02-30T00:00:00Z'
+          Timestamp | '27-1-2T1:1:1Z'
+          Timestamp | '2027-01-02T10:15:30+99:99'
+          Timestamp | '2027-01-02T10:15:30.1234567891Z'
+          Timestamp | ['2027-01-02T10:15:30Z']
+          Duration  | '1.0000000001s'
+          FieldMask | 7
+          Value     | [1e399]
+          Struct    | {'a':'\\ud800'}
+          """)
+  void wellKnownTypeThatWouldBeStoredAsAnotherValueIsRejected(String type, String value)
+      throws Exception {
+    ParsedSchema schema =
+        protobuf(
+            IMPORTS
+                + "import 'google/protobuf/field_mask.proto'; import"
+                + " 'google/protobuf/duration.proto';"
+                + "message M { google.protobuf.%s a = 1; }".formatted(type));
+
+    assertThatThrownBy(() -> schema.fromJson(json("{'a':" + value + "}")))
+        .hasMessage("/a: expected the JSON form of google.protobuf." + type);
+  }
+
+  @Test
+  void timestampMayHaveAnOffsetAndNanoseconds() throws Exception {
+    ParsedSchema schema = protobuf(IMPORTS + "message M { google.protobuf.Timestamp a = 1; }");
+
+    assertThat(roundTrip(schema, "{'a':'2028-02-29T10:15:30.123456789+09:00'}"))
+        .isEqualTo("{'a':'2028-02-29T01:15:30.123456789Z'}");
+  }
+
   @Test
   void confluentDecimalCanBeWrittenAsAString() throws Exception {
     ParsedSchema schema = protobuf(IMPORTS + "message M { confluent.type.Decimal a = 1; }");
