@@ -84,7 +84,7 @@ class SchemaCommandsIT {
         assertThat(http.send(request, BodyHandlers.discarding()).statusCode()).isEqualTo(201);
       }
     }
-    run("1\n", "produce rows --key {\"cents\":4}");
+    run("{'cents':4}=1\n", "produce rows --key-delimiter =");
 
     run(run("", "consume rows --json") + "\n", "produce rows-copy --from-json");
 

@@ -118,8 +118,8 @@ final class EventFormat {
 
   private static Function<JsonEvent, byte[]> placeholder(char letter, byte[] nullText) {
     return switch (letter) {
-      case 'k' -> event -> event.record().key();
-      case 'K' -> event -> length(event.record().key());
+      case 'k' -> event -> key(event.record());
+      case 'K' -> event -> length(key(event.record()));
       case 'v' -> value(nullText);
       case 'V' -> event -> length(event.record().value());
       case 'o' -> event -> number(event.record().offset());
@@ -135,6 +135,10 @@ final class EventFormat {
                   + letter
                   + "; use %k %K %v %V %o %p %t %d %T %h or %%");
     };
+  }
+
+  private static byte @Nullable [] key(ConsumerRecord event) {
+    return event.keySchemaId() == null ? event.key() : Utf8.bytes(event.keyText());
   }
 
   private static byte[] dueTime(ConsumerRecord event) {

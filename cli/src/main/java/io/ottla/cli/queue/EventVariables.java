@@ -39,7 +39,8 @@ final class EventVariables {
     environment.put("OTTLA_TIMESTAMP", Long.toString(event.timestamp()));
     environment.put("OTTLA_DELIVERY", Integer.toString(delivery));
     var variables = new EventVariables(environment);
-    variables.set("OTTLA_KEY", variables.decode(event.key()));
+    variables.set(
+        "OTTLA_KEY", event.keySchemaId() == null ? variables.decode(event.key()) : event.keyText());
     variables.setHeaders(event.headers());
     return variables.complete;
   }

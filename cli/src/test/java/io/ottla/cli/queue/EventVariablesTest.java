@@ -38,6 +38,22 @@ class EventVariablesTest {
   }
 
   @Test
+  void decodedKeyIsItsTextIfItIsAStringAndOtherwiseItsJson() {
+    Map.of("\"a\\\"b\"", "a\"b", "{\"id\":7}", "{\"id\":7}")
+        .forEach(
+            (json, expected) -> {
+              byte[] key = json.getBytes(UTF_8);
+              var event =
+                  new ConsumerRecord("t", 0, 0, 0, key, null, List.of(), "uid", null, null, 7);
+
+              EventVariables.addTo(environment, event, 1);
+
+              assertThat(environment).containsEntry("OTTLA_KEY", expected);
+              assertThat(event.keyText()).isEqualTo(expected);
+            });
+  }
+
+  @Test
   void largeHeaderDoesNotHideTheId() {
     assertThat(add(null, Header.of("ottla-id", "i"), Header.of("h", "v".repeat(200_000))))
         .isFalse();

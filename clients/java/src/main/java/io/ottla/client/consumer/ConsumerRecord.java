@@ -2,12 +2,15 @@ package io.ottla.client.consumer;
 
 import io.ottla.client.Header;
 import io.ottla.client.TopicPartition;
+import io.ottla.client.wire.Json;
 import io.ottla.client.wire.Utf8;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 
 /**
  * A record read from a topic. Immutable, provided that its arrays are not modified.
@@ -43,9 +46,22 @@ public record ConsumerRecord(
     headers = List.copyOf(headers);
   }
 
-  /** {@return the key decoded as UTF-8, or null if there is none} */
+  /**
+   * {@return the key decoded as UTF-8, or null if there is none} If the server has decoded the key
+   * to a JSON string, this is its content, without quotes.
+   */
   public @Nullable String keyText() {
-    return key == null ? null : new String(key, StandardCharsets.UTF_8);
+    if (key == null) {
+      return null;
+    }
+    if (keySchemaId != null) {
+      try (JsonParser parser = Json.parser(key)) {
+        if (parser.nextToken() == JsonToken.VALUE_STRING) {
+          return parser.getString();
+        }
+      }
+    }
+    return new String(key, StandardCharsets.UTF_8);
   }
 
   /** {@return the value decoded as UTF-8, or null if there is none} */

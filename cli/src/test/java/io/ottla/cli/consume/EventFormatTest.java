@@ -1,0 +1,36 @@
+package io.ottla.cli.consume;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.cli.terminal.Console;
+import io.ottla.client.consumer.ConsumerRecord;
+import io.ottla.client.consumer.JsonEvent;
+import java.io.ByteArrayOutputStream;
+import java.io.InputStream;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+class EventFormatTest {
+  @Test
+  void keyIsPrintedAsProduceReadsIt() {
+    assertThat(print("\"ada\"", 7)).isEqualTo("3 ada");
+    assertThat(print("{\"id\":7}", 7)).isEqualTo("8 {\"id\":7}");
+    assertThat(print("\"ada\"", null)).isEqualTo("5 \"ada\"");
+  }
+
+  private static String print(String key, @Nullable Integer keySchemaId) {
+    var out = new ByteArrayOutputStream();
+    var console = new Console(InputStream.nullInputStream(), out, out, Map.of(), "");
+    var record =
+        new ConsumerRecord(
+            "t", 0, 0, 0, key.getBytes(UTF_8), null, List.of(), "uid", null, null, keySchemaId);
+
+    EventFormat.parse("%K %k", new byte[0]).print(console, new JsonEvent(record, new byte[0]));
+
+    console.flush();
+    return out.toString(UTF_8);
+  }
+}
