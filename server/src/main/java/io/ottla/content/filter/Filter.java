@@ -139,8 +139,17 @@ public final class Filter implements EventPredicate {
 
   /** Returns the paths of the value's fields that the filter names, outermost name first. */
   public List<List<String>> valueFields() {
+    return fieldsOf(FieldPath.VALUE);
+  }
+
+  /** Like {@link #valueFields}, for a decoded key. */
+  public List<List<String>> keyFields() {
+    return fieldsOf(FieldPath.KEY);
+  }
+
+  private List<List<String>> fieldsOf(String variable) {
     return FieldPath.allIn(analysis.root(), true)
-        .filter(FieldPath::isInValue)
+        .filter(path -> path.variable().equals(variable))
         .map(FieldPath::fields)
         .distinct()
         .toList();

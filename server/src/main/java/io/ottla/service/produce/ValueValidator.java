@@ -121,9 +121,7 @@ final class ValueValidator {
     view = new WeakReference<>(latest);
     registry = latest.schemas();
     mode = latest.topic(ref.topic().id()).orElse(ref.topic()).config().schemaValidation();
-    validatesKeys =
-        mode == SchemaValidation.FRAMED
-            && registry.subject(Topic.keySubject(ref.topic().name())).latest().isPresent();
+    validatesKeys = mode.validatesKeys(registry, ref.topic().name());
     selected = null;
     return true;
   }

@@ -1,6 +1,7 @@
 package io.ottla.state.metadata;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import io.ottla.state.schema.SchemaRegistry;
 import io.ottla.state.schema.Subject;
 import java.util.Locale;
 
@@ -32,5 +33,10 @@ public enum SchemaValidation {
   /** Returns the name used by both protocols and on disk. */
   public String text() {
     return name().toLowerCase(Locale.ROOT);
+  }
+
+  /** Returns whether a topic with this setting and name also validates its keys. */
+  public boolean validatesKeys(SchemaRegistry registry, String topicName) {
+    return this == FRAMED && registry.subject(Topic.keySubject(topicName)).latest().isPresent();
   }
 }

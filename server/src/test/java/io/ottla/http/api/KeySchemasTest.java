@@ -151,6 +151,18 @@ class KeySchemasTest {
   }
 
   @Test
+  void queueFilterMayNameOnlyTheFieldsAndTypesOfValidatedKeys() {
+    String queue = "{'name':'$-%s','topics':['$'],'filter':'%s'}";
+    post("/queue", queue.formatted("unchecked", "key.typo == 1")).ok(201);
+    register("key", "AVRO", "[" + AVRO + ",{'type':'record','name':'B','fields':[]}]");
+
+    assertThat(post("/queue", queue.formatted("a", "key.typo == 1")).problem(422, "invalid_filter"))
+        .asString()
+        .contains("key.typo");
+    post("/queue", queue.formatted("b", "key.id == 1 || key[\\'@type\\'] == \\'B\\'")).ok(201);
+  }
+
+  @Test
   void filteredQueueKeepsAnEventWhoseKeyCannotBeDecoded() {
     post(
             "/events?topic=$",
