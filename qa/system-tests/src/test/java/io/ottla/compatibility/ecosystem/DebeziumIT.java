@@ -106,9 +106,7 @@ class DebeziumIT {
         worker.await(() -> assertThat(rows(deployment.api(), format)).hasSize(1));
         deployment
             .api()
-            .patch(
-                "/topic/" + format + ".public.items",
-                Api.object().put("schema_validation", "framed"))
+            .patch("/topic/" + itemsTopic(format), Api.object().put("schema_validation", "framed"))
             .expect(200);
       }
       postgres.execute("UPDATE items SET price = 12.51; INSERT INTO items VALUES (7, 2, 1);");
@@ -133,7 +131,7 @@ class DebeziumIT {
     }
 
     api.post(
-            "/events?topic=" + format + ".public.items",
+            "/events?topic=" + itemsTopic(format),
             first.deepCopy().asObject().retain("key", "value"))
         .expect(201);
 
@@ -143,9 +141,18 @@ class DebeziumIT {
     }
   }
 
+  /** The prefix is also the start of the schemas' namespace, where its hyphen is unusual. */
+  private static String prefix(String format) {
+    return "shop-" + format;
+  }
+
+  private static String itemsTopic(String format) {
+    return prefix(format) + ".public.items";
+  }
+
   /** Returns the events of one row. */
   private static JsonNode rows(Api api, String format) throws Exception {
-    return api.get("/events?partition=all&filter=key.line==1&topic=" + format + ".public.items")
+    return api.get("/events?partition=all&filter=key.line==1&topic=" + itemsTopic(format))
         .expect(200)
         .get("events");
   }
@@ -178,7 +185,7 @@ class DebeziumIT {
     ObjectNode config =
         connector
             .withObject("config")
-            .put("topic.prefix", format)
+            .put("topic.prefix", prefix(format))
             .put("slot.name", format)
             .put("heartbeat.interval.ms", "0");
     for (String converter : List.of("key.converter", "value.converter")) {
