@@ -113,10 +113,21 @@ class KeySchemasTest {
     post("/events?topic=$", "{'key':{'id':1}}").ok(201);
   }
 
+  /** Text keys would silently get other bytes, and so other partitions. */
+  @Test
+  void subjectCannotBeDeletedWhileTheTopicValidates() {
+    register("key", "AVRO", "'string'");
+
+    assertThat(api.delete(expand("/registry/c1/subjects/$-key")).ok(422).toString())
+        .contains("set its schema_validation to off first");
+  }
+
   @Test
   void withoutTheSubjectKeysAreNotChecked() {
     int id = register("key", "AVRO", AVRO);
+    api.send("PATCH", expand("/topic/$"), expand("{'schema_validation':'off'}")).ok(200);
     api.delete(expand("/registry/c1/subjects/$-key")).ok(200);
+    api.send("PATCH", expand("/topic/$"), expand("{'schema_validation':'framed'}")).ok(200);
     String timestamp =
         Base64.getEncoder()
             .encodeToString(ByteBuffer.allocate(8).putLong(1_800_000_000_000L).array());

@@ -339,9 +339,6 @@ public final class SchemaPlanner {
         registry.subject(subject).liveVersions().stream()
             .filter(version -> !deletion.numbers().contains(version.number()))
             .toList();
-    if (remaining.isEmpty() && isKeySubject(subject)) {
-      return valid();
-    }
     if (remaining.isEmpty()) {
       return ServiceResult.rejected(
           ErrorCode.SCHEMA_IN_USE,
