@@ -58,7 +58,7 @@ test('the pages', async (suite) => {
     server.request('/events', { topic: 'purchases', events: amounts.map((cents) => ({ id: `o-${cents}`, key: 'ada', value: { cents } })) });
   const it = (claim, body) =>
     suite.test(claim, { timeout }, async (t) => {
-      for (const name of ['visits', ...topics]) await fetch(`${server.url}/topic/${name}`, { method: 'DELETE' });
+      for (const name of ['visits', ...topics]) await fetch(`${server.url}/topic/${name}?force=true`, { method: 'DELETE' });
       for (const name of topics) await server.request('/topic', { name });
       await body(t);
     });
