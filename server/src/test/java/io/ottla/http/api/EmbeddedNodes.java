@@ -134,13 +134,7 @@ final class EmbeddedNodes implements AutoCloseable {
    */
   static EmbeddedNodes bootstrap(Path directory, InstantSource... clocks)
       throws IOException, InterruptedException {
-    return bootstrap(directory, MemoryBudget.ofThisProcess(), clocks);
-  }
-
-  /** Bootstraps a deployment whose nodes have the given memory. */
-  static EmbeddedNodes bootstrap(Path directory, MemoryBudget memory, InstantSource... clocks)
-      throws IOException, InterruptedException {
-    return bootstrap(directory, settingsWith(memory), Build.CURRENT, clocks);
+    return bootstrap(directory, settingsWith(MemoryBudget.ofThisProcess()), Build.CURRENT, clocks);
   }
 
   /** Bootstraps three nodes with long election timeouts, for tests in which no leader fails. */

@@ -5,6 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderQuery;
+import io.ottla.cluster.membership.Build;
+import io.ottla.cluster.runtime.BrokerSettings;
+import io.ottla.http.server.StableLeaders;
 import io.ottla.platform.memory.MemoryBudget;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateUsage;
@@ -47,7 +50,9 @@ class FullIdWindowTest {
   @BeforeAll
   static void fillWindow() throws Exception {
     InstantSource clock = InstantSource.system();
-    nodes = EmbeddedNodes.bootstrap(directory, MEMORY, clock, clock, clock);
+    BrokerSettings settings =
+        EmbeddedNodes.settingsWith(StableLeaders.settings()).withMemory(MEMORY);
+    nodes = EmbeddedNodes.bootstrap(directory, settings, Build.CURRENT, clock, clock, clock);
     nodes.createCluster("c1");
     api = nodes.api(nodes.addNode(directory, MemoryBudget.ofHeap(8L << 30)));
     send("POST", "/topic", "{'name':'t','partitions':1}");
