@@ -7,6 +7,7 @@ import io.ottla.replication.api.TestReplicationSettings;
 import io.ottla.replication.transport.RaftSettings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.reflect.Field;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
@@ -44,9 +45,11 @@ import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.StateMachine;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.util.AwaitToRun;
 import org.apache.ratis.util.ElectionPolicy;
 import org.apache.ratis.util.ProtoUtils;
 import org.apache.ratis.util.TimeDuration;
@@ -179,7 +182,19 @@ final class BareReplica implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
+    stopCacheEviction();
     server.close();
+  }
+
+  /** Unpatched Ratis can deadlock if it closes the journal first; see {@link AwaitToRun}. */
+  private void stopCacheEviction() {
+    try {
+      Field eviction = SegmentedRaftLog.class.getDeclaredField("cacheEviction");
+      eviction.setAccessible(true);
+      ((AwaitToRun) eviction.get(division.getRaftLog())).close();
+    } catch (ReflectiveOperationException e) {
+      throw new LinkageError("Ratis has changed", e);
+    }
   }
 
   /** A transport in which the other member grants every vote. Ratis instantiates it by name. */
