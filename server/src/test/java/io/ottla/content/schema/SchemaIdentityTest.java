@@ -71,10 +71,10 @@ class SchemaIdentityTest {
         enum E { ZERO = 0; } message O { string default = 1; E e = 2; }
         extend google.protobuf.FieldOptions { O o = 50001; }
         message M { int32 a = 1 [%s]; }
-        """;
+        """
+            .formatted(options);
 
-    assertThat(protobuf(text.formatted(options)).normalForm())
-        .contains("[(o) = {default: \"x\", e: 5}]");
+    assertThat(protobuf(text).normalForm()).contains("[(o) = {default: \"x\", e: 5}]");
   }
 
   @Test
@@ -100,9 +100,10 @@ class SchemaIdentityTest {
   @ValueSource(strings = {"10.0.0.1.2024_sales", "db.C##USER.Order Details", ".a"})
   void avroNamespaceIsNotChecked(String name) throws Exception {
     String text =
-        "{'type':'record','name':'R','namespace':'%s','fields':[{'name':'a','type':'int','default':1}]}";
+        "{'type':'record','name':'R','namespace':'%s','fields':[{'name':'a','type':'int','default':1}]}"
+            .formatted(name);
 
-    assertThat(roundTrip(avro(text.formatted(name)), "{}")).isEqualTo("{'a':1}");
+    assertThat(roundTrip(avro(text), "{}")).isEqualTo("{'a':1}");
   }
 
   @Test
