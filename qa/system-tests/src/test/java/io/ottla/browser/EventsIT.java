@@ -281,6 +281,8 @@ class EventsIT {
   void allRequestsUseProxyPathPrefix() throws IOException, InterruptedException {
     createTopic("below");
     publish("below", "\"key\":\"k\",\"value\":1");
+    createTopic("liked"); // the topic in the API reference's examples
+    publish("liked", "\"value\":1");
     String serverUrl = console.server().url().toString();
     String proxyUrl = serverUrl + "/ottla/";
     try (Page page = console.page().context().newPage()) {
@@ -305,9 +307,9 @@ class EventsIT {
           .contains("'" + proxyUrl + "events'");
       page.keyboard().press("Escape");
       page.navigate(proxyUrl + "docs");
-      page.getByText("/health/live").click();
-      page.locator("button.main").click();
-      assertThat(page.getByText("Status 200")).isVisible();
+      page.locator("button:has-text('Test Request'):has-text('get /events')").first().click();
+      page.locator("button:has-text('Send Request')").first().click();
+      assertThat(page.getByText("200 OK")).isVisible();
     }
   }
 
