@@ -143,7 +143,7 @@ class DebeziumIT {
 
   /** The prefix is also the start of the schemas' namespace, where its hyphen is unusual. */
   private static String prefix(String format) {
-    return "shop-" + format;
+    return "db-" + format;
   }
 
   private static String itemsTopic(String format) {
