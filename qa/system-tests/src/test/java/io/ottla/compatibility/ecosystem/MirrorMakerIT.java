@@ -178,7 +178,10 @@ class MirrorMakerIT {
   /** Creates a topic, an event just below the default size limit, and a group that has read it. */
   private static void uploadOverHttp(Api api) throws Exception {
     var topic = Api.object().put("name", UPLOADS).put("partitions", 1).put("retention_ms", -1);
-    api.post("/topic", topic).expect(201);
+    var schema = Api.object().put("schemaType", "JSON").put("schema", "{}");
+    api.post("/registry/main/subjects/" + UPLOADS + "-value/versions", schema).expect(200);
+    // Kafka does not know this setting, and would reject the others with it.
+    api.post("/topic", topic.put("schema_validation", "plain")).expect(201);
     var event = Api.object().put("topic", UPLOADS).put("value", randomLetters(1024 * 1024 - 64));
     api.post("/events", event).expect(201);
     var offset = Api.object().put("group", "thumbnails").put("topic", UPLOADS).put("to", "latest");
