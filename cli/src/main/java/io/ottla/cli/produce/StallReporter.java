@@ -40,7 +40,8 @@ final class StallReporter implements AutoCloseable {
         long pending = tracker.sent() - completedBefore;
         if (pending > 0 && tracker.completed() == completedBefore) {
           String reason = fetchReason();
-          if (!reason.equals(reportedReason)) {
+          // An interrupted request says nothing about the server.
+          if (!Thread.currentThread().isInterrupted() && !reason.equals(reportedReason)) {
             console.printMessage(
                 "ottla: " + pending + " events are waiting to be committed: " + reason);
             reportedReason = reason;
@@ -71,8 +72,14 @@ final class StallReporter implements AutoCloseable {
     }
   }
 
+  /** Ends the monitoring thread, and waits for it. Nothing is printed afterwards. */
   @Override
   public void close() {
     thread.interrupt();
+    try {
+      thread.join();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
   }
 }

@@ -11,6 +11,9 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
@@ -47,6 +50,21 @@ class StallReporterTest {
 
       assertThat(stderr())
           .isEqualTo("ottla: 1 events are waiting to be committed: group 1 has no leader\n");
+    }
+  }
+
+  @Test
+  void closingDuringARequestReportsNothing() throws IOException {
+    try (var server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+        OttlaAdmin admin = new OttlaAdmin("http://127.0.0.1:" + server.getLocalPort())) {
+      deliveries.onSend();
+      var reporter = new StallReporter(console(), admin, deliveries, CHECK_INTERVAL);
+
+      try (Socket _ = server.accept()) {
+        reporter.close();
+      }
+
+      assertThat(stderr()).isEmpty();
     }
   }
 
