@@ -2,6 +2,7 @@ package io.ottla.compatibility.ecosystem;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.HashMap;
 import io.ottla.compatibility.ReferenceBroker;
 import io.ottla.compatibility.ReferenceClient;
 import io.ottla.testkit.Api;
@@ -230,7 +231,9 @@ class MirrorMakerIT {
     void assertCopied(String... topics) throws Exception {
       for (String topic : topics) {
         assertThat(target.partitions(topic)).isEqualTo(source.partitions(topic));
-        assertThat(target.topicSettings(topic)).as(topic).isEqualTo(source.topicSettings(topic));
+        Map<String, String> settings = new HashMap<>(source.topicSettings(topic));
+        settings.remove("schema.validation"); // The guide excludes it.
+        assertThat(target.topicSettings(topic)).as(topic).isEqualTo(settings);
         assertThat(contents(target, topic))
             .as(topic)
             .isNotEmpty()
