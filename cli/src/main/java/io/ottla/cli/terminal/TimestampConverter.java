@@ -62,11 +62,17 @@ public final class TimestampConverter implements ITypeConverter<Long> {
     return switch (parsed) {
       case OffsetDateTime dateTime -> dateTime.toInstant();
       case LocalDateTime local ->
-          throw new TypeConversionException(
-              "'%1$s' has no zone offset; write '%1$sZ' for UTC, or '%1$s%2$s' for local time"
-                  .formatted(text, ZoneId.systemDefault().getRules().getOffset(local)));
+          throw missingOffset(text, ZoneId.systemDefault().getRules().getOffset(local));
       default -> LocalDate.from(parsed).atTime(LocalTime.MIDNIGHT).toInstant(ZoneOffset.UTC);
     };
+  }
+
+  static TypeConversionException missingOffset(String text, ZoneOffset localOffset) {
+    String message = "'%1$s' has no zone offset; write '%1$sZ' for UTC".formatted(text);
+    if (!localOffset.equals(ZoneOffset.UTC)) {
+      message += ", or '%s%s' for local time".formatted(text, localOffset);
+    }
+    return new TypeConversionException(message);
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.ottla.cli.terminal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.time.ZoneOffset;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -40,6 +41,14 @@ class TimestampConverterTest {
     assertThatThrownBy(() -> TimestampConverter.parseMillis(text))
         .isInstanceOf(TypeConversionException.class)
         .hasMessageContaining("has no zone offset; write '" + text + "Z' for UTC");
+  }
+
+  @Test
+  void suggestsLocalTimeOnlyWhereItDiffersFromUtc() {
+    assertThat(TimestampConverter.missingOffset("2026-01-01T10:00", ZoneOffset.UTC))
+        .hasMessageEndingWith("write '2026-01-01T10:00Z' for UTC");
+    assertThat(TimestampConverter.missingOffset("2026-01-01T10:00", ZoneOffset.ofHours(2)))
+        .hasMessageEndingWith("for UTC, or '2026-01-01T10:00+02:00' for local time");
   }
 
   @Test

@@ -236,7 +236,8 @@ final class ValueValidator {
     if (!hasSchemaId && !validatesKeys && encoding.isKeyJson()) {
       return invalid(
           "key",
-          "a key that is not a string requires key_schema_id, or a framed topic with the subject "
+          "write the key as a string, such as \"42\". Any other key requires key_schema_id, or a"
+              + " framed topic with the subject "
               + Topic.keySubject(ref.topic().name()));
     }
     if (!hasSchemaId && (!validatesKeys || ValueDecoder.isFramed(key))) {
