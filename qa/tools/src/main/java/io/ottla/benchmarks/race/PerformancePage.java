@@ -67,7 +67,7 @@ final class PerformancePage {
           new Section(
               Scenarios.FULL_SPEED, "Publishing at full speed", List.of(RATE, CPU_PER_RECORD)),
           new Section(Scenarios.CLIENT_FULL_SPEED, "The same, over HTTP", List.of(RATE)),
-          new Section(Scenarios.LOW_RATE, "Publishing 100 records/s", List.of(P50, CPU)),
+          new Section(Scenarios.LOW_RATE, "Publishing 100 records/s", List.of(P50, P99, CPU)),
           new Section(Scenarios.CLIENT_LOW_RATE, "The same, over HTTP", List.of(P50, CPU)),
           new Section(Scenarios.FIRST_WRITE, "Empty directories", List.of(Metric.FIRST_WRITE)));
 
