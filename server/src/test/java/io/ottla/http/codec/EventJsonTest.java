@@ -247,8 +247,10 @@ class EventJsonTest {
       try {
         ProduceBody.Parsed parsed =
             ProduceBody.read(body, body.length, ProduceBody.RequestParams.NONE);
-        // Any body that is accepted must also be accepted by Jackson, with the same topic.
-        JsonNode tree = MAPPER.readTree(new String(body, UTF_8));
+        // Any body that is accepted must also be accepted by Jackson, with the same topic. RFC 8259
+        // allows unpaired surrogates in names, but Jackson does not, so they become other escapes.
+        String text = new String(body, UTF_8).replaceAll("(?<=\\\\u)[dD][89a-fA-F]", "00");
+        JsonNode tree = MAPPER.readTree(text);
         assertThat(parsed.request().topic()).isEqualTo(tree.get("topic").asString());
       } catch (InvalidJsonException e) {
         assertThat(e.error().detail()).endsWith(".");
