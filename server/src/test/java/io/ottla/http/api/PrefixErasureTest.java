@@ -3,6 +3,7 @@ package io.ottla.http.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.http.server.StableLeaders;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.membership.Build;
 import io.ottla.cluster.runtime.BrokerSettings;
@@ -81,7 +82,8 @@ class PrefixErasureTest {
   @BeforeEach
   void startNodes() throws Exception {
     InstantSource clock = InstantSource.system();
-    var settings = BrokerSettings.production().withErasureDeadline(Duration.ofSeconds(24));
+    BrokerSettings production = BrokerSettings.production();
+    var settings = new BrokerSettings(StableLeaders.settings(), production.maxGroupReplicas(), production.maxOpenFilesPerBroker(), production.retentionInterval(), production.catalogInterval()).withErasureDeadline(Duration.ofSeconds(24));
     nodes = EmbeddedNodes.bootstrap(data, settings, Build.CURRENT, clock, clock, clock);
     nodes.createCluster("c");
   }

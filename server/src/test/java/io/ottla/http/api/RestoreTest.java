@@ -592,7 +592,7 @@ class RestoreTest {
 
   private static BrokerSettings settings(BucketSettings bucket) {
     Duration interval = Duration.ofMillis(50);
-    return new BrokerSettings(ReplicationSettings.production(), 100, 50, interval, interval)
+    return new BrokerSettings(StableLeaders.settings(), 100, 50, interval, interval)
         .withBucket(bucket);
   }
 
