@@ -68,7 +68,8 @@ final class JsonInputParser implements InputParser {
 
     Event build() throws InvalidLineException {
       if (keySchemaId == null && keyJson != null && key == null) {
-        throw new InvalidLineException("has a key that is not a string; put it in quotes, or add key_schema_id");
+        throw new InvalidLineException(
+            "has a key that is not a string; put it in quotes, or add key_schema_id");
       }
       return new Event(
           topic,

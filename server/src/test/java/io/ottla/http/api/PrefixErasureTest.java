@@ -3,10 +3,10 @@ package io.ottla.http.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.http.server.StableLeaders;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.membership.Build;
 import io.ottla.cluster.runtime.BrokerSettings;
+import io.ottla.http.server.StableLeaders;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Owner;
 import io.ottla.security.authorization.Permissions;
@@ -83,7 +83,14 @@ class PrefixErasureTest {
   void startNodes() throws Exception {
     InstantSource clock = InstantSource.system();
     BrokerSettings production = BrokerSettings.production();
-    var settings = new BrokerSettings(StableLeaders.settings(), production.maxGroupReplicas(), production.maxOpenFilesPerBroker(), production.retentionInterval(), production.catalogInterval()).withErasureDeadline(Duration.ofSeconds(24));
+    var settings =
+        new BrokerSettings(
+                StableLeaders.settings(),
+                production.maxGroupReplicas(),
+                production.maxOpenFilesPerBroker(),
+                production.retentionInterval(),
+                production.catalogInterval())
+            .withErasureDeadline(Duration.ofSeconds(24));
     nodes = EmbeddedNodes.bootstrap(data, settings, Build.CURRENT, clock, clock, clock);
     nodes.createCluster("c");
   }

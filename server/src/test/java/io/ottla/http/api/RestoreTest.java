@@ -19,7 +19,6 @@ import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.http.server.StableLeaders;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceResult;
-import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.service.Services;
 import io.ottla.service.admin.backup.BackupSelector;
 import io.ottla.service.admin.backup.RestoreBackup;

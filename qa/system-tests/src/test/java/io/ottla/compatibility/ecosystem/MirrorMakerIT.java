@@ -2,7 +2,6 @@ package io.ottla.compatibility.ecosystem;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.HashMap;
 import io.ottla.compatibility.ReferenceBroker;
 import io.ottla.compatibility.ReferenceClient;
 import io.ottla.testkit.Api;
@@ -13,6 +12,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
