@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.deque.html.axecore.playwright.AxeBuilder;
 import com.microsoft.playwright.Browser;
 import com.microsoft.playwright.BrowserContext;
+import com.microsoft.playwright.ConsoleMessage;
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
@@ -94,7 +95,7 @@ final class ConsoleExtension
                 .setTimezoneId(TIME_ZONE)
                 .setViewportSize(1400, 900));
     browserContext.setDefaultTimeout(HangTimeout.MILLIS);
-    browserContext.onConsoleMessage(message -> onConsoleMessage(message.type(), message.text()));
+    browserContext.onConsoleMessage(this::onConsoleMessage);
     browserContext.onWebError(error -> browserErrors.add(error.error()));
     browserContext.onRequest(
         request -> {
@@ -106,11 +107,12 @@ final class ConsoleExtension
     page.navigate(server.url().toString());
   }
 
-  private void onConsoleMessage(String type, String text) {
-    boolean isFailedRequest = text.startsWith("Failed to load resource:");
+  private void onConsoleMessage(ConsoleMessage message) {
+    String type = message.type();
+    boolean isFailedRequest = message.text().startsWith("Failed to load resource:");
     if ((type.equals("error") || type.equals("warning"))
         && !(isFailedRequest && failedRequestsAllowed)) {
-      browserErrors.add(text);
+      browserErrors.add(message.text() + " at " + message.location());
     }
   }
 
