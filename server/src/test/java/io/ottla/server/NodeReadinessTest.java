@@ -116,6 +116,25 @@ class NodeReadinessTest {
   }
 
   @Test
+  void nodesStayReadyWhileAnotherClusterIsCreated() throws Exception {
+    createTopic();
+    for (int node : running.keySet()) {
+      get(node, READY).expect(200);
+    }
+
+    try (ExecutorService executor = Executors.newSingleThreadExecutor()) {
+      Future<?> creation =
+          executor.submit(() -> create("/cluster", Api.object().put("name", "other")));
+      do {
+        for (int node : running.keySet()) {
+          get(node, READY).expect(200);
+        }
+      } while (!creation.isDone());
+      creation.get();
+    }
+  }
+
+  @Test
   void isolatedNodeIsNotReadyAndSendsKafkaClientsElsewhere() throws Exception {
     createTopic();
 

@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 
 /**
  * Readiness checks. Thread-safe.
@@ -20,8 +21,8 @@ import java.util.Optional;
  * <p>A standalone server is ready if every group has a leader that accepts appends. A node is ready
  * if its view is current and it can serve events. A failure that affects all nodes alike, such as
  * the loss of the controller quorum or of one cell among several, is only a warning: a load
- * balancer would otherwise remove every node. A leader that only some nodes cannot call is not such
- * a failure.
+ * balancer would otherwise remove every node. So is a new cluster, which all nodes open at the same
+ * time. A leader that only some nodes cannot call is not such a failure.
  */
 public final class Readiness {
   private static final String STOPPING = "the server is stopping";
@@ -32,6 +33,7 @@ public final class Readiness {
       "a recovery of the controller quorum has not finished: run ottla node recover-quorum again";
 
   private final Deployment deployment;
+  private final NewClusters newClusters = new NewClusters(System::nanoTime);
 
   public Readiness(Deployment deployment) {
     this.deployment = deployment;
@@ -55,20 +57,29 @@ public final class Readiness {
     if (deployment.isStopping()) {
       return List.of(STOPPING);
     }
+    List<String> reasons = new ArrayList<>();
     if (deployment.nodes().isPresent()) {
-      return reasonsNotServing(deployment.nodes().get());
+      Nodes nodes = deployment.nodes().get();
+      reasons.addAll(reasonsNotServing(nodes, optionalClusters(nodes)));
+    } else {
+      reasons.addAll(damagedClusterReasons());
+      deployment.onlineClusters().forEach(cluster -> reasons.addAll(cluster.reasonsNotReady()));
     }
-    List<String> reasons = damagedClusterReasons();
-    for (Cluster cluster : deployment.onlineClusters()) {
-      reasons.addAll(cluster.reasonsNotReady());
-      reasonPortsNotOpen(cluster).ifPresent(reasons::add);
+    // Later, only a request opens new ports, and that request waits for them.
+    if (!newClusters.hasBeenReady()) {
+      for (Cluster cluster : deployment.onlineClusters()) {
+        reasonPortsNotOpen(cluster).ifPresent(reasons::add);
+      }
+    }
+    if (reasons.isEmpty()) {
+      newClusters.onReady();
     }
     return reasons;
   }
 
   /**
    * Returns what is unavailable although the server may be ready: publishing to full disks and, on
-   * a node, administration, individual groups and links to other nodes.
+   * a node, administration, individual groups, new clusters and links to other nodes.
    */
   public List<String> warnings() {
     List<String> warnings = new ArrayList<>();
@@ -80,13 +91,22 @@ public final class Readiness {
         warnings.addAll(cluster.reasonsNotReady());
       }
     }
-    if (deployment.nodes().filter(nodes -> !nodes.quorum().isControllerReachable()).isPresent()) {
+    deployment.nodes().ifPresent(nodes -> warnings.addAll(warnings(nodes)));
+    return warnings;
+  }
+
+  private List<String> warnings(Nodes nodes) {
+    List<String> warnings = new ArrayList<>();
+    for (ClusterEntry listed : optionalClusters(nodes)) {
+      reasonNotOpen(listed).ifPresent(warnings::add);
+    }
+    if (!nodes.quorum().isControllerReachable()) {
       warnings.add(NO_CONTROLLER);
     }
-    if (deployment.nodes().filter(nodes -> nodes.quorum().isRecoveryIncomplete()).isPresent()) {
+    if (nodes.quorum().isRecoveryIncomplete()) {
       warnings.add(RECOVERY_INCOMPLETE);
     }
-    deployment.nodes().ifPresent(nodes -> warnings.addAll(nodes.members().describeBrokenLinks()));
+    warnings.addAll(nodes.members().describeBrokenLinks());
     return warnings;
   }
 
@@ -102,7 +122,7 @@ public final class Readiness {
     List<String> reasons = new ArrayList<>();
     if (deployment.nodes().isPresent()) {
       Nodes nodes = deployment.nodes().get();
-      reasons.addAll(reasonsNotServing(nodes));
+      reasons.addAll(reasonsNotServing(nodes, /* optional= */ List.of()));
       if (nodes.quorum().isControllerReachable() && !nodes.quorum().isInSyncIncludingVoter()) {
         reasons.add("this node is catching up with the controller quorum");
       }
@@ -127,7 +147,25 @@ public final class Readiness {
     return reasons;
   }
 
-  private List<String> reasonsNotServing(Nodes nodes) {
+  /** Returns the new clusters that this node need not have opened, because it serves another. */
+  private List<ClusterEntry> optionalClusters(Nodes nodes) {
+    List<ClusterEntry> listed = nodes.quorum().view().clusters();
+    List<UUID> newIds = newClusters.update(listed.stream().map(Readiness::idOf).toList());
+    return listed.stream()
+        .filter(entry -> newIds.contains(idOf(entry)) && servesOtherThan(entry))
+        .toList();
+  }
+
+  private boolean servesOtherThan(ClusterEntry listed) {
+    return deployment.onlineClusters().stream()
+        .anyMatch(cluster -> !cluster.id().equals(idOf(listed)) && cluster.acceptsAppends());
+  }
+
+  private static UUID idOf(ClusterEntry listed) {
+    return listed.identity().clusterId();
+  }
+
+  private List<String> reasonsNotServing(Nodes nodes, List<ClusterEntry> optional) {
     Optional<String> excluded = reasonExcluded(nodes);
     if (excluded.isPresent()) {
       return List.of(excluded.get());
@@ -135,9 +173,8 @@ public final class Readiness {
     List<String> reasons = damagedClusterReasons();
     List<Cluster> clusters = deployment.onlineClusters();
     for (ClusterEntry listed : nodes.quorum().view().clusters()) {
-      if (clusters.stream()
-          .noneMatch(cluster -> cluster.id().equals(listed.identity().clusterId()))) {
-        reasons.add("cluster " + listed.identity().name() + " is not available on this node yet");
+      if (optional.stream().noneMatch(entry -> idOf(entry).equals(idOf(listed)))) {
+        reasonNotOpen(listed).ifPresent(reasons::add);
       }
     }
     clusters.forEach(cluster -> reasons.addAll(reasonsNotServing(cluster)));
@@ -153,10 +190,6 @@ public final class Readiness {
   /** Returns the reasons why another node would serve the cluster better than this one. */
   private static List<String> reasonsNotServing(Cluster cluster) {
     List<String> reasons = new ArrayList<>();
-    if (cluster.hasMetadataLeader() && !cluster.canResolve(view -> view.identity().isPresent())) {
-      reasons.add(
-          "cluster " + cluster.name() + ": this node has not loaded the topic metadata yet");
-    }
     if (cluster.dataGroups().stream().anyMatch(group -> !group.accumulator().isAlive())) {
       reasons.add(
           "cluster " + cluster.name() + ": a writer thread has terminated: restart this node");
@@ -165,8 +198,22 @@ public final class Readiness {
         .locator()
         .reasonLeaderMayBeElsewhere()
         .ifPresent(reason -> reasons.add("cluster " + cluster.name() + ": " + reason));
-    reasonPortsNotOpen(cluster).ifPresent(reasons::add);
     return reasons;
+  }
+
+  private Optional<String> reasonNotOpen(ClusterEntry listed) {
+    String name = listed.identity().name();
+    Optional<Cluster> joined =
+        deployment.onlineClusters().stream()
+            .filter(cluster -> cluster.id().equals(idOf(listed)))
+            .findFirst();
+    if (joined.isEmpty()) {
+      return Optional.of("cluster " + name + " is not available on this node yet");
+    }
+    return joined
+        .filter(Cluster::hasMetadataLeader)
+        .filter(cluster -> !cluster.canResolve(view -> view.identity().isPresent()))
+        .map(_ -> "cluster " + name + ": this node has not loaded the topic metadata yet");
   }
 
   /** Returns why this node no longer follows the state of the deployment, or empty if it does. */

@@ -113,16 +113,17 @@ class BrokerPortsTest {
 
   private ServiceResult<ClusterDescription> create(
       String name, int brokers, OptionalInt kafkaPort) {
-    return services
-        .clusters()
-        .create(
-            new Clusters.NewCluster(
-                name,
-                OptionalInt.of(brokers),
-                Optional.empty(),
-                OptionalInt.empty(),
-                OptionalDouble.empty(),
-                kafkaPort));
+    return services.clusters().create(newCluster(name, brokers, kafkaPort));
+  }
+
+  private static Clusters.NewCluster newCluster(String name, int brokers, OptionalInt kafkaPort) {
+    return new Clusters.NewCluster(
+        name,
+        OptionalInt.of(brokers),
+        Optional.empty(),
+        OptionalInt.empty(),
+        OptionalDouble.empty(),
+        kafkaPort);
   }
 
   private ClusterDescription describe(String name) {
@@ -256,6 +257,19 @@ class BrokerPortsTest {
     ports = BrokerPorts.start(deployment, server::listen);
     assertThat(services.readiness().reasonsNotReady()).doesNotContain(reason);
     assertThat(services.readiness().reasonsNodeNotReady()).doesNotContain(reason);
+  }
+
+  @Test
+  void serverStaysReadyWhilePortsOfNewClusterAreOpened() {
+    assertThat(services.readiness().reasonsNotReady()).isEmpty();
+    ports.close();
+    Clusters.NewCluster cluster = newCluster("c1", 1, OptionalInt.of(KafkaPorts.ANY));
+
+    unwrap(services.clusters().create(cluster, /* originalNumber= */ OptionalInt.empty()));
+
+    assertThat(services.readiness().reasonsNotReady()).isEmpty();
+    assertThat(services.readiness().reasonsNodeNotReady())
+        .contains("cluster c1: the Kafka ports are not open yet");
   }
 
   /** Frees the default port and restarts the server with the given advertised addresses. */
