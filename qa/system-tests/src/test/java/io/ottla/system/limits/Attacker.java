@@ -335,13 +335,17 @@ final class Attacker implements AutoCloseable {
     return check(api.get("/queue/" + JOBS)).required("scheduled").asLong();
   }
 
-  /** Two such transactions do not fit into one outbox at the same time. */
+  /**
+   * Two such transactions fit into one owner's request memory at the same time, but not into one
+   * outbox. The first event selects the coordinator, whose own events bypass the outbox.
+   */
   private void commitLargeTransaction() throws Exception {
     ObjectNode request = Api.object();
     ArrayNode events = request.putArray("events");
     for (int i = 0; i < 2 * DATA_GROUPS; i++) {
-      events.add(
-          event(i % DATA_GROUPS).put("topic", LARGE_TOPIC).put("value", "x".repeat(575_000)));
+      int partition = i % DATA_GROUPS;
+      String value = partition == 0 ? "x" : "x".repeat(575_000);
+      events.add(event(partition).put("topic", LARGE_TOPIC).put("value", value));
     }
     post("/transaction", request);
   }

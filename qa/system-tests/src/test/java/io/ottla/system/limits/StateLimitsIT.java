@@ -18,6 +18,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -279,12 +280,21 @@ class StateLimitsIT {
         Stream.generate(() -> executor.submit(attackUntilDisconnected))
             .limit(attack.stepsPerRound())
             .toList();
-    rejections.acquire();
-    bystander.assertCanCommit();
-    rejections.drainPermits();
-    rejections.acquire();
-    server.kill();
-    tasks.forEach(task -> task.cancel(true));
+    try {
+      awaitRejection(rejections);
+      bystander.assertCanCommit();
+      rejections.drainPermits();
+      awaitRejection(rejections);
+      server.kill();
+    } finally {
+      tasks.forEach(task -> task.cancel(true));
+    }
+  }
+
+  private static void awaitRejection(Semaphore rejections) throws InterruptedException {
+    assertThat(rejections.tryAcquire(SecuredServer.TIMEOUT.toSeconds(), TimeUnit.SECONDS))
+        .as("the outbox has reached its limit")
+        .isTrue();
   }
 
   private long distinctEndOffsets(String topic) throws Exception {
