@@ -158,7 +158,7 @@ final class Attacker implements AutoCloseable {
       case OPEN_TRANSACTIONS -> attackOnOpenTransactions();
       case PENDING_OFFSETS -> attackOnPendingOffsets();
       case TRANSACTION_OUTBOX ->
-          new Attack(_ -> commitLargeTransaction(), 2).rejectedWith("too_many_transactions");
+          new Attack(_ -> commitLargeTransaction(), 3).rejectedWith("too_many_transactions");
       case IDEMPOTENCY_KEYS -> new Attack(this::commitWithKey, 1024);
       case WEBHOOK_ATTEMPTS -> new Attack(attemptLogs::grow, 1);
     };
@@ -336,7 +336,7 @@ final class Attacker implements AutoCloseable {
   }
 
   /**
-   * Two such transactions fit into one owner's request memory at the same time, but not into one
+   * Three such transactions fit into one owner's request memory at the same time, but not into one
    * outbox. The first event selects the coordinator, whose own events bypass the outbox.
    */
   private void commitLargeTransaction() throws Exception {
@@ -344,7 +344,7 @@ final class Attacker implements AutoCloseable {
     ArrayNode events = request.putArray("events");
     for (int i = 0; i < 2 * DATA_GROUPS; i++) {
       int partition = i % DATA_GROUPS;
-      String value = partition == 0 ? "x" : "x".repeat(575_000);
+      String value = partition == 0 ? "x" : "x".repeat(350_000);
       events.add(event(partition).put("topic", LARGE_TOPIC).put("value", value));
     }
     post("/transaction", request);
