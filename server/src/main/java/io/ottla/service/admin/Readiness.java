@@ -78,8 +78,9 @@ public final class Readiness {
   }
 
   /**
-   * Returns what is unavailable although the server may be ready: publishing to full disks and, on
-   * a node, administration, individual groups, new clusters and links to other nodes.
+   * Returns what is unavailable although the server may be ready: publishing to full disks, new
+   * Kafka ports and, on a node, administration, individual groups, new clusters and links to other
+   * nodes.
    */
   public List<String> warnings() {
     List<String> warnings = new ArrayList<>();
@@ -87,6 +88,7 @@ public final class Readiness {
       cluster
           .diskFullReason()
           .ifPresent(reason -> warnings.add("publishing is rejected: " + reason));
+      reasonPortsNotOpen(cluster).ifPresent(warnings::add);
       if (cluster.isMultiNode()) {
         warnings.addAll(cluster.reasonsNotReady());
       }

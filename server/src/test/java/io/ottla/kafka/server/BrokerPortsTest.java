@@ -268,8 +268,9 @@ class BrokerPortsTest {
     unwrap(services.clusters().create(cluster, /* originalNumber= */ OptionalInt.empty()));
 
     assertThat(services.readiness().reasonsNotReady()).isEmpty();
-    assertThat(services.readiness().reasonsNodeNotReady())
-        .contains("cluster c1: the Kafka ports are not open yet");
+    String reason = "cluster c1: the Kafka ports are not open yet";
+    assertThat(services.readiness().warnings()).contains(reason);
+    assertThat(services.readiness().reasonsNodeNotReady()).contains(reason);
   }
 
   /** Frees the default port and restarts the server with the given advertised addresses. */
