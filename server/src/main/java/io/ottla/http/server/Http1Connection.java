@@ -11,6 +11,7 @@ import io.ottla.platform.memory.MemoryReservation;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.eclipse.jetty.http.HttpCompliance;
 import org.eclipse.jetty.http.HttpException;
 import org.eclipse.jetty.http.HttpField;
@@ -32,6 +33,9 @@ import org.jspecify.annotations.Nullable;
 final class Http1Connection extends HttpConnection {
   /** The limit on unfinished trailers, for which no memory is reserved. */
   private static final int MAX_TRAILER_BYTES = 4 * 1024;
+
+  /** The least time for which a connection stays open after its head is rejected. */
+  private static final Duration ERROR_WRITE_TIME = Duration.ofSeconds(2);
 
   private final Dispatcher dispatcher;
   private final ClientConnection client;
@@ -159,6 +163,7 @@ final class Http1Connection extends HttpConnection {
       }
       Problem problem = head.check(headSizeBytes(headerCount));
       if (problem != null) {
+        head.onRejected();
         badMessage(
             new HttpException.RuntimeException(
                 problem.status(), problem.detail(), new ProblemException(problem)));
@@ -179,7 +184,9 @@ final class Http1Connection extends HttpConnection {
                     Claimant.UNAUTHENTICATED,
                     EvictableClient.of(
                         () -> Duration.ofNanos(System.nanoTime() - startNanos), client::close)));
+    private final AtomicBoolean isWakingParser = new AtomicBoolean();
     private volatile @Nullable Problem expiry;
+    private volatile @Nullable Long rejectedAtNanos;
 
     /** Returns the error that ends the request, if any. May wait for memory. */
     @Nullable Problem check(long sizeBytes) {
@@ -189,13 +196,31 @@ final class Http1Connection extends HttpConnection {
       return hasMemory ? expiry : ProblemException.overloaded().problem();
     }
 
-    /** Runs the parser as if input had arrived, so that the error is raised by its own thread. */
+    void onRejected() {
+      rejectedAtNanos = System.nanoTime();
+    }
+
     @Override
     public void expire(Problem problem) {
       expiry = problem;
-      Thread.ofVirtual()
-          .name("request-timeout")
-          .start(((AbstractEndPoint) getEndPoint()).getFillInterest()::fillable);
+      if (isWakingParser.compareAndSet(false, true)) {
+        Thread.ofVirtual().name("request-timeout").start(this::wakeParser);
+      }
+    }
+
+    /**
+     * Runs the parser as if input had arrived, so that the error is raised by its own thread. After
+     * the error, this makes Jetty close the connection, even if the response is not written yet.
+     */
+    private void wakeParser() {
+      try {
+        Long rejectedAt = rejectedAtNanos;
+        if (rejectedAt == null || System.nanoTime() - rejectedAt > ERROR_WRITE_TIME.toNanos()) {
+          ((AbstractEndPoint) getEndPoint()).getFillInterest().fillable();
+        }
+      } finally {
+        isWakingParser.set(false);
+      }
     }
 
     void close() {

@@ -549,6 +549,26 @@ class HttpEdgeCasesTest {
   }
 
   @Test
+  void furtherTimeoutChecksDoNotCloseConnectionBeforeResponse() throws IOException {
+    HttpServer eagerServer =
+        HttpServer.start(
+            new HttpServer.Config("127.0.0.1", 0),
+            new RouteTable(List.of()),
+            SlowClientMonitor.start(
+                new SlowClientMonitor.HttpTimeouts(
+                    Duration.ZERO, Duration.ofHours(1), Duration.ofHours(1), 1 << 20),
+                System::nanoTime,
+                /* checkInterval= */ Duration.ofNanos(100_000)));
+    try {
+      for (int i = 0; i < 50; i++) {
+        assertProblem(RawHttp.exchangeUntilClosed(eagerServer.port(), "GET / HT").only(), 408);
+      }
+    } finally {
+      eagerServer.stop();
+    }
+  }
+
+  @Test
   void stopCompletesInFlightRequests() throws Exception {
     CountDownLatch release = new CountDownLatch(1);
     AtomicInteger started = new AtomicInteger();
