@@ -126,15 +126,27 @@ public interface Disk {
   /** Reads an entire file into memory. Intended for small files. */
   byte[] readAll(Path path) throws IOException;
 
-  /**
-   * Replaces a small file atomically and durably. Writes and fsyncs a temporary file, renames it
-   * over the target, and fsyncs the directory.
-   */
+  /** Replaces a small file, as {@link #writeDurably(Path, List)} does. */
   default void writeDurably(Path path, byte[] bytes) throws IOException {
+    writeDurably(path, List.of(ByteBuffer.wrap(bytes)));
+  }
+
+  /**
+   * Replaces a file atomically and durably. Writes and fsyncs a temporary file, renames it over the
+   * target, and fsyncs the directory.
+   *
+   * @param parts the content, in order; the buffers are consumed
+   */
+  default void writeDurably(Path path, List<ByteBuffer> parts) throws IOException {
     Path tempFile = path.resolveSibling(path.getFileName() + ".tmp");
     delete(tempFile);
     try (DiskFile file = open(tempFile, OpenMode.CREATE)) {
-      file.write(ByteBuffer.wrap(bytes), 0);
+      long positionBytes = 0;
+      for (ByteBuffer part : parts) {
+        int lengthBytes = part.remaining();
+        file.write(part, positionBytes);
+        positionBytes += lengthBytes;
+      }
       file.force();
     }
     rename(tempFile, path);

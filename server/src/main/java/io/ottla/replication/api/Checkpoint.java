@@ -62,8 +62,16 @@ public record Checkpoint(
   private static final int MAGIC = 0x4f54434b;
   private static final int VERSION = 1;
 
-  /** Serializes the checkpoint. The state can be tens of megabytes, so it is copied only once. */
+  /** Serializes the checkpoint into one array. */
   public byte[] toBytes() throws IOException {
+    List<ByteBuffer> parts = toBuffers();
+    ByteBuffer bytes = ByteBuffer.allocate(parts.stream().mapToInt(ByteBuffer::remaining).sum());
+    parts.forEach(bytes::put);
+    return bytes.array();
+  }
+
+  /** Serializes the checkpoint without copying its state, which can be tens of megabytes. */
+  public List<ByteBuffer> toBuffers() throws IOException {
     ByteArrayOutputStream header = new ByteArrayOutputStream();
     DataOutputStream out = new DataOutputStream(header);
     out.writeInt(MAGIC);
@@ -78,11 +86,12 @@ public record Checkpoint(
       out.writeLong(file.lengthBytes());
     }
     out.writeInt(state.remaining());
-    ByteBuffer bytes = ByteBuffer.allocate(header.size() + state.remaining() + Integer.BYTES);
-    bytes.put(header.toByteArray()).put(state.duplicate());
+    byte[] headerBytes = header.toByteArray();
     CRC32C checksum = new CRC32C();
-    checksum.update(bytes.array(), 0, bytes.position());
-    return bytes.putInt((int) checksum.getValue()).array();
+    checksum.update(headerBytes);
+    checksum.update(state.duplicate());
+    ByteBuffer trailer = ByteBuffer.allocate(Integer.BYTES).putInt(0, (int) checksum.getValue());
+    return List.of(ByteBuffer.wrap(headerBytes), state.duplicate(), trailer);
   }
 
   /**

@@ -85,7 +85,7 @@ public final class CheckpointStore {
     }
     disk.writeDurably(
         directory.resolve(String.format("%020d", checkpoint.index()) + suffix),
-        checkpoint.toBytes());
+        checkpoint.toBuffers());
   }
 
   private void syncParentDirectories() throws IOException {

@@ -113,9 +113,9 @@ public class FaultInjectingDisk implements Disk {
   }
 
   @Override
-  public void writeDurably(Path path, byte[] bytes) throws IOException {
+  public void writeDurably(Path path, List<ByteBuffer> parts) throws IOException {
     fault.before(Operation.WRITE, path);
-    delegate.writeDurably(path, bytes);
+    delegate.writeDurably(path, parts);
   }
 
   private final class FaultInjectingFile extends ForwardingDiskFile {
