@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -31,11 +32,24 @@ public record ServerMemory(long heapBytes, long residentBytes) {
    */
   public static ServerMemory measure(long pid) throws IOException, InterruptedException {
     String id = Long.toString(pid);
-    String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
-    run(List.of(jcmd, id, "GC.run"));
-    long heapBytes = totalBytes(run(List.of(jcmd, id, "GC.class_histogram")));
+    long heapBytes = totalBytes(histogram(id));
     long residentKilobytes = Long.parseLong(run(List.of("ps", "-o", "rss=", "-p", id)).strip());
     return new ServerMemory(heapBytes, residentKilobytes << 10);
+  }
+
+  /** Measures the heap like {@link #measure}, unless the class has a live instance. */
+  public static OptionalLong heapBytesUnlessLive(long pid, Class<?> type)
+      throws IOException, InterruptedException {
+    String histogram = histogram(Long.toString(pid));
+    return histogram.lines().anyMatch(line -> line.endsWith(" " + type.getName()))
+        ? OptionalLong.empty()
+        : OptionalLong.of(totalBytes(histogram));
+  }
+
+  private static String histogram(String pid) throws IOException, InterruptedException {
+    String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
+    run(List.of(jcmd, pid, "GC.run"));
+    return run(List.of(jcmd, pid, "GC.class_histogram"));
   }
 
   /** Returns the total bytes in a {@code jcmd} class histogram, excluding filler objects. */

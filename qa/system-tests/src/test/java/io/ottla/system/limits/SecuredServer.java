@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.replication.replica.GroupReplica.CapturedState;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.security.token.TokenFile;
 import io.ottla.security.token.Tokens;
@@ -23,6 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -190,8 +192,17 @@ final class SecuredServer implements AutoCloseable {
         .mapToLong(line -> (long) Double.parseDouble(line.substring(line.lastIndexOf(' '))));
   }
 
-  long liveHeapBytes() throws Exception {
-    long bytes = ServerMemory.measure(process.pid()).heapBytes();
+  /** Returns the live heap at a moment when no checkpoint is being taken. */
+  long liveHeapBytes() {
+    long bytes =
+        await("a moment without a checkpoint")
+            .atMost(TIMEOUT)
+            .pollDelay(Duration.ZERO)
+            .pollInterval(Duration.ofSeconds(5))
+            .until(
+                () -> ServerMemory.heapBytesUnlessLive(process.pid(), CapturedState.class),
+                OptionalLong::isPresent)
+            .orElseThrow();
     // The measurement pauses the server, which can cause elections.
     awaitReady();
     return bytes;

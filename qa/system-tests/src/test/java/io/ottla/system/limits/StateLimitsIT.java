@@ -52,8 +52,8 @@ class StateLimitsIT {
   private static final int ABORTED_TRANSACTIONS =
       Integer.getInteger("ottla.abortedTransactions", 200);
 
-  /** Leaves 150 MiB for connections, requests and responses, and some for garbage collection. */
-  private static final long MAX_LIVE_HEAP_BYTES = 320L << 20;
+  /** Leaves 150 MiB for connections, requests and responses, and the rest for checkpoints. */
+  private static final long MAX_LIVE_HEAP_BYTES = 300L << 20;
 
   /** Filling these kinds needs space in the later ones, or in those that are not listed. */
   private static final List<StateKind> FILLED_FIRST =
