@@ -30,16 +30,16 @@ public final class ClusterView {
               SchemaRegistry.EMPTY),
           new Counters(0, 0, 0),
           TopicIndex.EMPTY,
-          TreePMap.empty(),
-          TreePMap.empty(),
+          Registrations.empty(),
+          Registrations.empty(),
           QueueIndex.EMPTY);
 
   private final long appliedIndex;
   private final Settings settings;
   private final Counters counters;
   private final TopicIndex topics;
-  private final TreePMap<Long, Consumer> consumers;
-  private final TreePMap<Long, Producer> producers;
+  private final Registrations<Consumer> consumers;
+  private final Registrations<Producer> producers;
   private final QueueIndex queues;
 
   private ClusterView(
@@ -47,8 +47,8 @@ public final class ClusterView {
       Settings settings,
       Counters counters,
       TopicIndex topics,
-      TreePMap<Long, Consumer> consumers,
-      TreePMap<Long, Producer> producers,
+      Registrations<Consumer> consumers,
+      Registrations<Producer> producers,
       QueueIndex queues) {
     this.appliedIndex = appliedIndex;
     this.settings = settings;
@@ -225,17 +225,17 @@ public final class ClusterView {
 
   /** Returns the consumer with this id, if there is one. */
   public Optional<Consumer> consumer(long id) {
-    return Optional.ofNullable(consumers.get(id));
+    return Optional.ofNullable(consumers.byId().get(id));
   }
 
   /** Returns all consumers in registration order. */
   public Collection<Consumer> consumers() {
-    return consumers.values();
+    return consumers.byId().values();
   }
 
   /** Returns the producer with this id, if there is one. */
   public Optional<Producer> producer(long id) {
-    return Optional.ofNullable(producers.get(id));
+    return Optional.ofNullable(producers.byId().get(id));
   }
 
   /**
@@ -260,7 +260,7 @@ public final class ClusterView {
 
   /** Returns all producers in registration order. */
   public Collection<Producer> producers() {
-    return producers.values();
+    return producers.byId().values();
   }
 
   /** Returns the queue with this name, if there is one. */
@@ -286,6 +286,14 @@ public final class ClusterView {
   /** Returns the names of the queues that were created, altered or deleted since another view. */
   public List<String> queuesChangedSince(ClusterView earlier) {
     return queues.difference(earlier.queues);
+  }
+
+  Registrations<Producer> producerIndex() {
+    return producers;
+  }
+
+  Registrations<Consumer> consumerIndex() {
+    return consumers;
   }
 
   QueueIndex queueIndex() {
@@ -478,13 +486,7 @@ public final class ClusterView {
 
   ClusterView with(Consumer consumer) {
     return new ClusterView(
-        appliedIndex,
-        settings,
-        counters,
-        topics,
-        consumers.plus(consumer.id(), consumer),
-        producers,
-        queues);
+        appliedIndex, settings, counters, topics, consumers.plus(consumer), producers, queues);
   }
 
   ClusterView withoutConsumer(long id) {
@@ -494,13 +496,7 @@ public final class ClusterView {
 
   ClusterView with(Producer producer) {
     return new ClusterView(
-        appliedIndex,
-        settings,
-        counters,
-        topics,
-        consumers,
-        producers.plus(producer.id(), producer),
-        queues);
+        appliedIndex, settings, counters, topics, consumers, producers.plus(producer), queues);
   }
 
   ClusterView withoutProducers(Collection<Long> ids) {
@@ -588,9 +584,9 @@ public final class ClusterView {
         + ", topics="
         + topics.byName().size()
         + ", consumers="
-        + consumers.size()
+        + consumers.byId().size()
         + ", producers="
-        + producers.size()
+        + producers.byId().size()
         + "]";
   }
 }

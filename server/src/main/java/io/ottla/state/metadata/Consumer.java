@@ -14,7 +14,8 @@ public record Consumer(
     @JsonProperty("id") long id,
     @JsonProperty("group") String group,
     @JsonProperty("created_at_ms") long createdAtMs,
-    @JsonProperty("owner") Owner owner) {
+    @JsonProperty("owner") Owner owner)
+    implements Registration {
   public Consumer {
     if (!Names.isLabel(group)) {
       throw new IllegalArgumentException("invalid group name");

@@ -5,13 +5,11 @@ import io.ottla.state.limit.LimitExceeded;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateUsage;
 import io.ottla.state.limit.UsageReport;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
@@ -58,10 +56,6 @@ public final class MetadataUsage {
 
   private static Optional<LimitExceeded> checkRegistration(
       StateKind kind, ClusterView view, Owner owner, long used) {
-    // Count the owner's registrations only if it would matter that it holds all of them.
-    if (view.limits().check(kind, owner.id(), used, used, 1).isEmpty()) {
-      return Optional.empty();
-    }
     long held = byHolder(kind, view).getOrDefault(owner.id(), 0L);
     return view.limits().check(kind, owner.id(), held, used, 1);
   }
@@ -99,8 +93,8 @@ public final class MetadataUsage {
           partitionsByTopic(
               Stream.concat(view.topics().stream(), view.restoringTopics().stream()),
               Topic::partitionUsage);
-      case PRODUCERS -> byOwner(view.producers(), Producer::owner, _ -> 1);
-      case CONSUMERS -> byOwner(view.consumers(), Consumer::owner, _ -> 1);
+      case PRODUCERS -> view.producerIndex().countByOwner();
+      case CONSUMERS -> view.consumerIndex().countByOwner();
       case QUEUES -> new TreeMap<>(view.queueIndex().usageByOwner());
       case QUEUE_PARTITIONS -> queuePartitionsByOwner(view);
       case INCOMING_WEBHOOKS -> new TreeMap<>(Map.of("", (long) view.incomingWebhooks().size()));
@@ -129,13 +123,6 @@ public final class MetadataUsage {
       long count = sources.getValue() * Math.max(group.startOffsetCount(), partitions);
       usage.merge(group.ownerId(), count, Long::sum);
     }
-    return usage;
-  }
-
-  private static <T> SortedMap<String, Long> byOwner(
-      Collection<T> items, Function<T, Owner> owner, ToLongFunction<T> size) {
-    SortedMap<String, Long> usage = new TreeMap<>();
-    items.forEach(item -> usage.merge(owner.apply(item).id(), size.applyAsLong(item), Long::sum));
     return usage;
   }
 }

@@ -14,7 +14,8 @@ public record Producer(
     @JsonProperty("id") long id,
     @JsonProperty("name") String name,
     @JsonProperty("created_at_ms") long createdAtMs,
-    @JsonProperty("owner") Owner owner) {
+    @JsonProperty("owner") Owner owner)
+    implements Registration {
   public Producer {
     if (!Names.isLabel(name)) {
       throw new IllegalArgumentException("invalid producer name");
