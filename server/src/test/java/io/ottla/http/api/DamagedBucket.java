@@ -12,6 +12,7 @@ import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.FaultyStore;
 import io.ottla.storage.bucket.MemoryStore;
 import io.ottla.storage.bucket.ObjectInfo;
+import io.ottla.storage.segment.SegmentSummary;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -73,26 +74,41 @@ final class DamagedBucket {
     assertThat(queue.required("status").asString()).isEqualTo("losing_events");
   }
 
-  /** Waits for a committed snapshot in which a topic has this many local segments. */
+  /**
+   * Waits for a committed snapshot in which a topic has this many local segments, with all the
+   * events that it has now.
+   */
   static Snapshot awaitSnapshot(EmbeddedDeployment server, TieredTopic topic, int segments)
       throws IOException {
     ClusterArchiver archiver = archiverOf(server);
     String id = topic.id();
+    SegmentSummary newest =
+        groupOf(server, topic).localLeader().orElseThrow().partitions().stream()
+            .filter(partition -> partition.topicId().toString().equals(id))
+            .flatMap(partition -> partition.segments().stream())
+            .filter(segment -> segment.sizeBytes() > 0)
+            .toList()
+            .getLast();
     archiver.requestSnapshot(1);
     TieredTopic.eventually(
         () ->
             assertThat(archiver.committedSnapshot(1).stream().flatMap(s -> s.partitions().stream()))
                 .filteredOn(partition -> partition.topicId().toString().equals(id))
                 .singleElement()
-                .matches(partition -> partition.files().size() == segments));
+                .matches(partition -> partition.files().size() == segments)
+                .matches(partition -> partition.objectOf(newest).isPresent()));
     return archiver.committedSnapshot(1).orElseThrow();
+  }
+
+  private static DataGroup groupOf(EmbeddedDeployment server, TieredTopic topic) {
+    ServingCluster cluster = server.deployment().onlineClusters().getFirst();
+    return cluster.dataGroup(cluster.view().topic(topic.name()).orElseThrow(), 0);
   }
 
   /** Waits until the bucket has the only copy of a topic's closed segments. */
   static void awaitOnlyCopy(EmbeddedDeployment server, TieredTopic topic) {
     topic.awaitOffloaded();
-    ServingCluster cluster = server.deployment().onlineClusters().getFirst();
-    DataGroup group = cluster.dataGroup(cluster.view().topic(topic.name()).orElseThrow(), 0);
+    DataGroup group = groupOf(server, topic);
     // Files are deleted after two checkpoints with an entry between them. A snapshot takes one.
     var noEffect = new DataCommand.RollSegment(UUID.fromString(topic.id()), 0, 0);
     TieredTopic.eventually(
