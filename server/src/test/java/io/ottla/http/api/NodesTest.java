@@ -8,6 +8,8 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.ottla.cluster.membership.Build;
+import io.ottla.http.server.StableLeaders;
 import io.ottla.security.audit.AuditLog;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -47,7 +49,13 @@ class NodesTest {
   static void startNodes(@TempDir Path directory) throws IOException, InterruptedException {
     InstantSource clock = InstantSource.system();
     nodes =
-        EmbeddedNodes.bootstrap(directory, clock, clock, InstantSource.offset(clock, CLOCK_SKEW));
+        EmbeddedNodes.bootstrap(
+            directory,
+            EmbeddedNodes.settingsWith(StableLeaders.settings()),
+            Build.CURRENT,
+            clock,
+            clock,
+            InstantSource.offset(clock, CLOCK_SKEW));
     nodes.createCluster("c1");
   }
 
@@ -229,6 +237,8 @@ class NodesTest {
         nodes.stop(peer);
       }
     }
+    // A stopping controller may have transferred its leadership to the survivor.
+    await().until(() -> !nodes.nodes(survivor).quorum().isController());
     eventually(
         () ->
             assertThat(
