@@ -32,7 +32,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -54,8 +53,10 @@ import org.slf4j.LoggerFactory;
  * deleting}.
  */
 final class ClusterProvisioner {
+  /** How long a request waits for the cluster that it has created to become ready. */
+  static final Duration READY_TIMEOUT = Duration.ofSeconds(60);
+
   private static final Logger LOG = LoggerFactory.getLogger(ClusterProvisioner.class);
-  private static final Duration READY_TIMEOUT = Duration.ofSeconds(60);
   private static final Duration PREFERRED_LEADER_TIMEOUT = Duration.ofSeconds(3);
 
   /**
@@ -319,7 +320,7 @@ final class ClusterProvisioner {
   private Optional<ServiceError> initializeAndStart(Cluster cluster) throws IOException {
     createDirectories(cluster, _ -> true, false);
     cluster.start();
-    if (awaitReady(cluster, () -> true)) {
+    if (awaitReady(cluster, READY_TIMEOUT)) {
       cluster.brokerDirectories().markReady();
       return Optional.empty();
     }
@@ -384,15 +385,13 @@ final class ClusterProvisioner {
   /**
    * Blocks until topics can be created in a new cluster.
    *
-   * @param keepWaiting returns false to abort, for example when this node is no longer the
-   *     controller
-   * @return false if the wait timed out, or was aborted or interrupted
+   * @return false if the wait timed out or was interrupted
    */
-  static boolean awaitReady(Cluster cluster, BooleanSupplier keepWaiting) {
+  static boolean awaitReady(Cluster cluster, Duration timeout) {
     Reconciler reconciler = cluster.maintenance().reconciler();
-    long deadlineNanos = System.nanoTime() + READY_TIMEOUT.toNanos();
+    long deadlineNanos = System.nanoTime() + timeout.toNanos();
     try {
-      while (System.nanoTime() - deadlineNanos < 0 && keepWaiting.getAsBoolean()) {
+      while (System.nanoTime() - deadlineNanos < 0) {
         long passCount = reconciler.completedPasses();
         cluster.initializeIfNew();
         if (cluster.reasonsNotReady().isEmpty()

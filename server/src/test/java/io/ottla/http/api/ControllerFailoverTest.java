@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.listener.KafkaPorts;
-import io.ottla.cluster.membership.DeploymentView.ClusterEntry;
 import io.ottla.cluster.restore.RestoreProgress;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.TestDeployment;
+import io.ottla.replication.HookedDisk;
 import io.ottla.service.admin.backup.RestoreBackup;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.testkit.HangTimeout;
@@ -26,6 +26,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AfterAll;
@@ -264,29 +265,92 @@ class ControllerFailoverTest {
   @Test
   void clusterCreationCompletesAfterControllerChange() throws Exception {
     int oldController = nodes.controllerId();
-    var created =
-        CompletableFuture.supplyAsync(
-            () -> nodes.api(oldController).post("/cluster", "{\"name\":\"g\"}"));
-    await()
-        .pollInterval(Duration.ofMillis(1))
-        .until(
-            () ->
-                nodes.nodes(oldController).quorum().view().clusters().stream()
-                    .anyMatch(ControllerFailoverTest::isClusterG));
+    var created = createWithoutMajority("g", oldController);
 
     nodes.moveController();
+    controller().post("/cluster", "{\"name\":\"other\"}").ok(201);
+    awaitTrue(() -> cluster(oldController, "other").isPresent());
+    for (int node : nodesExcept(oldController)) {
+      Files.delete(directory.resolve("node-" + node).resolve("g/notes.txt"));
+    }
+
+    created.get().ok(201);
     createTopic("g", "t");
     publish("g", "t");
-
-    assertThat(created.get().status()).isIn(201, 503);
-    assertThat(nodes.nodes(oldController).quorum().view().clusters())
-        .anyMatch(ControllerFailoverTest::isClusterG);
-    publish("g", "t");
     delete("/cluster/g");
+    delete("/cluster/other");
   }
 
-  private static boolean isClusterG(ClusterEntry entry) {
-    return entry.identity().name().equals("g");
+  @Test
+  void clusterCreationEndsWhenNewControllerDeletesTheCluster() throws Exception {
+    int oldController = nodes.controllerId();
+    var created = createWithoutMajority("doomed", oldController);
+
+    nodes.moveController();
+    delete("/cluster/doomed");
+
+    assertThat(created.get().problem(503, "not_ready").get("detail").asString())
+        .endsWith("another request has deleted it");
+    assertThat(cluster(oldController, "doomed")).isEmpty();
+  }
+
+  @Test
+  void clusterCreationEndsWhenItsNodeStops() throws Exception {
+    int oldController = nodes.controllerId();
+    var created = createWithoutMajority("late", oldController);
+
+    nodes.stop(oldController);
+    nodes.start(oldController);
+
+    assertThat(created.get().problem(503, "not_ready").get("detail").asString())
+        .endsWith("the server is stopping");
+    delete("/cluster/late");
+  }
+
+  @Test
+  void clusterCreationReportsDiskErrorAndCompletesWhenItIsGone() throws Exception {
+    AtomicBoolean isFailing = new AtomicBoolean(true);
+    Path failingPath = directory.resolve("node-1").resolve("faulty");
+    nodes.setDisk(
+        HookedDisk.before(
+            (operation, path) -> {
+              if (isFailing.get()
+                  && operation.equals("writeDurably")
+                  && path.startsWith(failingPath)) {
+                throw new IOException("injected failure");
+              }
+            }));
+    nodes.stop(1);
+    nodes.start(1);
+    nodes.awaitInSync();
+    nodes.moveControllerTo(1);
+
+    var response = nodes.api(1).post("/cluster", "{\"name\":\"faulty\"}");
+    isFailing.set(false);
+
+    assertThat(response.problem(503, "not_ready").get("detail").asString())
+        .contains("node 1 cannot create its directories");
+    awaitTrue(() -> cluster(1, "faulty").isPresent());
+    delete("/cluster/faulty");
+  }
+
+  /** Requests a cluster that the other nodes cannot join, and waits until the controller has. */
+  private static Future<Api.Response> createWithoutMajority(String name, int controllerId)
+      throws IOException {
+    for (int node : nodesExcept(controllerId)) {
+      occupyDirectory(node, name);
+    }
+    Api api = nodes.api(controllerId);
+    var created =
+        CompletableFuture.supplyAsync(
+            () -> api.post("/cluster", "{\"name\":\"%s\"}".formatted(name)),
+            Thread::startVirtualThread);
+    awaitTrue(() -> cluster(controllerId, name).isPresent());
+    return created;
+  }
+
+  private static List<Integer> nodesExcept(int excluded) {
+    return NODE_IDS.stream().filter(node -> node != excluded).toList();
   }
 
   @Test
