@@ -277,7 +277,7 @@ public final class BugAgent {
           advise(
               inst,
               "io.ottla.platform.disk.Disk",
-              named("writeDurably"),
+              named("writeDurably").and(takesArgument(1, byte[].class)),
               Advices.WriteWithoutFsync.class);
       default -> throw new IllegalArgumentException(bug.toString());
     }
