@@ -34,7 +34,7 @@ final class Http1Connection extends HttpConnection {
   /** The limit on unfinished trailers, for which no memory is reserved. */
   private static final int MAX_TRAILER_BYTES = 4 * 1024;
 
-  /** The least time for which a connection stays open after its head is rejected. */
+  /** How long the error response to a rejected head may take before the connection is closed. */
   private static final Duration ERROR_WRITE_TIME = Duration.ofSeconds(2);
 
   private final Dispatcher dispatcher;
@@ -109,6 +109,19 @@ final class Http1Connection extends HttpConnection {
   @Override
   public boolean onIdleExpired(TimeoutException timeout) {
     return unfinished == null && super.onIdleExpired(timeout);
+  }
+
+  /**
+   * Reads nothing between the rejection of a head and the end of the error response, because Jetty
+   * closes a connection whose parser has failed as soon as there is input. It calls this method
+   * again after the response.
+   */
+  @Override
+  public void onFillable() {
+    UnfinishedHead head = unfinished;
+    if (head == null || !head.isRejected() || getEndPoint().isOutputShutdown()) {
+      super.onFillable();
+    }
   }
 
   @Override
@@ -200,6 +213,10 @@ final class Http1Connection extends HttpConnection {
       rejectedAtNanos = System.nanoTime();
     }
 
+    boolean isRejected() {
+      return rejectedAtNanos != null;
+    }
+
     @Override
     public void expire(Problem problem) {
       expiry = problem;
@@ -209,14 +226,16 @@ final class Http1Connection extends HttpConnection {
     }
 
     /**
-     * Runs the parser as if input had arrived, so that the error is raised by its own thread. After
-     * the error, this makes Jetty close the connection, even if the response is not written yet.
+     * Runs the parser as if input had arrived, so that the error is raised by its own thread.
+     * Closes the connection if that has happened and the response takes too long.
      */
     private void wakeParser() {
       try {
         Long rejectedAt = rejectedAtNanos;
-        if (rejectedAt == null || System.nanoTime() - rejectedAt > ERROR_WRITE_TIME.toNanos()) {
+        if (rejectedAt == null) {
           ((AbstractEndPoint) getEndPoint()).getFillInterest().fillable();
+        } else if (System.nanoTime() - rejectedAt > ERROR_WRITE_TIME.toNanos()) {
+          client.close();
         }
       } finally {
         isWakingParser.set(false);

@@ -14,8 +14,11 @@ import io.ottla.http.wire.body.BodyReader;
 import io.ottla.http.wire.head.MediaType;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.http.wire.response.SlowClientMonitor;
+import io.ottla.testkit.HangTimeout;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
@@ -24,6 +27,7 @@ import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AfterAll;
@@ -550,15 +554,7 @@ class HttpEdgeCasesTest {
 
   @Test
   void furtherTimeoutChecksDoNotCloseConnectionBeforeResponse() throws IOException {
-    HttpServer eagerServer =
-        HttpServer.start(
-            new HttpServer.Config("127.0.0.1", 0),
-            new RouteTable(List.of()),
-            SlowClientMonitor.start(
-                new SlowClientMonitor.HttpTimeouts(
-                    Duration.ZERO, Duration.ofHours(1), Duration.ofHours(1), 1 << 20),
-                System::nanoTime,
-                /* checkInterval= */ Duration.ofNanos(100_000)));
+    HttpServer eagerServer = startWithRequestTimeout(Duration.ZERO);
     try {
       for (int i = 0; i < 50; i++) {
         assertProblem(RawHttp.exchangeUntilClosed(eagerServer.port(), "GET / HT").only(), 408);
@@ -566,6 +562,48 @@ class HttpEdgeCasesTest {
     } finally {
       eagerServer.stop();
     }
+  }
+
+  @Test
+  void furtherInputDoesNotCloseConnectionBeforeResponse() throws IOException {
+    HttpServer eagerServer = startWithRequestTimeout(Duration.ofMillis(2));
+    try {
+      for (int i = 0; i < 50; i++) {
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), eagerServer.port())) {
+          socket.setTcpNoDelay(true);
+          socket.setSoTimeout(HangTimeout.MILLIS);
+          Thread.startVirtualThread(() -> sendUnfinishedHeadSlowly(socket));
+
+          assertThat(socket.getInputStream().readNBytes(12)).asString().isEqualTo("HTTP/1.1 408");
+        }
+      }
+    } finally {
+      eagerServer.stop();
+    }
+  }
+
+  private static void sendUnfinishedHeadSlowly(Socket socket) {
+    try {
+      socket.getOutputStream().write("GET / HTTP/1.1\r\nX: ".getBytes(StandardCharsets.UTF_8));
+      for (int i = 0; i < 1000; i++) {
+        socket.getOutputStream().write('a');
+        LockSupport.parkNanos(200_000);
+      }
+    } catch (IOException _) {
+      // One side has closed the connection.
+    }
+  }
+
+  /** Starts a server without routes that checks the timeout very often. */
+  private static HttpServer startWithRequestTimeout(Duration timeout) throws IOException {
+    return HttpServer.start(
+        new HttpServer.Config("127.0.0.1", 0),
+        new RouteTable(List.of()),
+        SlowClientMonitor.start(
+            new SlowClientMonitor.HttpTimeouts(
+                timeout, Duration.ofHours(1), Duration.ofHours(1), 1 << 20),
+            System::nanoTime,
+            /* checkInterval= */ Duration.ofNanos(100_000)));
   }
 
   @Test
