@@ -299,11 +299,15 @@ public final class Deployment implements TopicResolver, AutoCloseable {
     }
   }
 
-  /** Publishes a started cluster. Requires the provisioning lock. */
+  /**
+   * Publishes a started cluster. It replaces an offline one whose directory was lost and has been
+   * created again. Requires the provisioning lock.
+   */
   void add(Cluster cluster) {
     List<Cluster> updated = new ArrayList<>(clusters);
     updated.add(cluster);
     clusters = sorted(updated);
+    removeOffline(cluster.identity().logDirectory());
     controlPlaneTracker().markActive();
   }
 
@@ -473,6 +477,13 @@ public final class Deployment implements TopicResolver, AutoCloseable {
     offlineClusters = List.copyOf(updated);
   }
 
+  private void removeOffline(String logDirectory) {
+    offlineClusters =
+        offlineClusters.stream()
+            .filter(other -> !other.logDirectory().equals(logDirectory))
+            .toList();
+  }
+
   /** Resumes a failed deletion. A cluster that is offline for another reason is not touched. */
   private ServiceResult<Done> retryDeletion(String name) throws IOException {
     Optional<OfflineCluster> offline = snapshot().findOffline(name);
@@ -483,10 +494,7 @@ public final class Deployment implements TopicResolver, AutoCloseable {
       return ServiceResult.rejected(ClusterList.offlineError(offline.get()));
     }
     provisioner.remove(offline.get().logDirectory());
-    offlineClusters =
-        offlineClusters.stream()
-            .filter(other -> !other.logDirectory().equals(offline.get().logDirectory()))
-            .toList();
+    removeOffline(offline.get().logDirectory());
     return ServiceResult.ok(Done.DONE);
   }
 

@@ -145,6 +145,21 @@ class MultiNodeCorruptionTest {
   }
 
   @Test
+  @Order(Integer.MAX_VALUE - 1)
+  void nodeIsReadyAfterRebuildOfLostClusterDirectory() throws Exception {
+    publish("whole");
+    int lostNode = leader() % 3 + 1;
+    nodes.stop(lostNode);
+    new SystemDisk().deleteTree(brokerDirectory(lostNode).getParent());
+
+    nodes.start(lostNode);
+    nodes.awaitInSync();
+
+    assertThat(nodes.deployment(lostNode).offlineClusters()).isEmpty();
+    assertThat(segment(lostNode)).hasBinaryContent(intactBytes);
+  }
+
+  @Test
   @Order(Integer.MAX_VALUE)
   void rebuildOfLostBrokerDirectoryDoesNotCopyCorruption() throws Exception {
     publish("rebuilt");

@@ -163,7 +163,8 @@ public final class ClusterFiles {
     return problems.isEmpty()
         ? "there is no cluster.json in log_directory "
             + logDirectory
-            + ": check that all data directories are mounted"
+            + ": check that all data directories are mounted. If it was removed on purpose, stop"
+            + " the server and remove deployment.json and deployment.copy"
         : String.join("; ", problems);
   }
 
