@@ -191,6 +191,11 @@ public final class Membership {
     }
   }
 
+  /** Returns whether this node has a recent status of a member, and can call it. */
+  public boolean isReachable(int node) {
+    return statuses().containsKey(node) && !cannotCall(node);
+  }
+
   /** Returns whether this node has been unable to call a running node for several seconds. */
   public boolean cannotCall(int node) {
     return brokenLinks.cannotCall(node);

@@ -94,7 +94,7 @@ public final class RequestForwarder implements AutoCloseable {
   private Duration closeStaleUpstreams() {
     upstreams.values().stream()
         .flatMap(Set::stream)
-        .filter(Upstream::isStale)
+        .filter(upstream -> upstream.isStale(nodes.members()::isReachable))
         .forEach(Upstream::close);
     return RecurringTask.repeatIf(!upstreams.isEmpty());
   }
@@ -157,7 +157,7 @@ public final class RequestForwarder implements AutoCloseable {
     }
     while (true) {
       Upstream upstream = connect(client, target.node(), startNanos);
-      upstream.setTarget(target);
+      upstream.prepare(head, target);
       current.set(upstream);
       boolean sent = false;
       boolean isReusable = false;

@@ -16,6 +16,7 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntPredicate;
 import org.apache.hc.core5.http.ClassicHttpRequest;
 import org.apache.hc.core5.http.HttpEntity;
 import org.apache.hc.core5.http.io.entity.ByteArrayEntity;
@@ -50,6 +51,7 @@ final class Upstream implements AutoCloseable {
   private final PeerConnection connection;
   private final OutboundConnection http;
   private volatile boolean isSending;
+  private volatile boolean isWrite;
   private volatile ForwardingTarget target =
       new ForwardingTarget(OptionalInt::empty, Optional.empty(), OptionalLong.empty());
 
@@ -79,21 +81,23 @@ final class Upstream implements AutoCloseable {
     }
   }
 
-  /** Sets the target of the next request. */
-  void setTarget(ForwardingTarget newTarget) {
+  /** Sets the next request and its target. */
+  void prepare(RequestHead head, ForwardingTarget newTarget) {
+    isWrite = !head.method().equals("GET") && !head.isHead();
     target = newTarget;
   }
 
   /**
    * Returns whether a different node has been responsible for the latest request for longer than
-   * the grace period. Called only by the forwarder's monitor thread.
+   * the grace period. A write is awaited for as long as its node is reachable, because only that
+   * node can report the outcome. Called only by the forwarder's monitor thread.
    */
-  boolean isStale() {
+  boolean isStale(IntPredicate isReachable) {
     long now = System.nanoTime();
     boolean targetChanged = target.node().get().orElse(node) != node;
     staleSinceNanos =
         targetChanged ? OptionalLong.of(staleSinceNanos.orElse(now)) : OptionalLong.empty();
-    return now - staleSinceNanos.orElse(now) > GRACE_NANOS;
+    return now - staleSinceNanos.orElse(now) > GRACE_NANOS && !(isWrite && isReachable.test(node));
   }
 
   int node() {
