@@ -191,6 +191,26 @@ class ControllerFailoverTest {
     assertThat(eventCount("copy-of-" + topic)).isEqualTo(events);
   }
 
+  @Test
+  void restoreOfEarlierControllerTermIsNotReported(@TempDir Path backups) throws Exception {
+    createTopic("c1", "reported");
+    TestBackup backup = TestBackup.create(controller(), "c1", backups);
+    int oldController = nodes.controllerId();
+    backup.restore(controller(), "topics=reported&as=reported-copy").ok(201);
+    assertThat(restoreState()).isEqualTo("succeeded");
+
+    nodes.moveController();
+    backup.restore(controller(), "topics=reported&as=reported-copy").problem(409, "topic_exists");
+    assertThat(restoreState()).isEqualTo("failed");
+    nodes.moveControllerTo(oldController);
+
+    assertThat(restoreState()).isEqualTo("none");
+  }
+
+  private static String restoreState() {
+    return controller().get("/restore").ok(200).get("state").asString();
+  }
+
   private static void moveControllerDuringRestore(int oldController, boolean regainsLeadership)
       throws Exception {
     awaitTrue(ControllerFailoverTest::hasRestoringPartition);
@@ -262,10 +282,11 @@ class ControllerFailoverTest {
             NODE_IDS);
   }
 
-  @Test
-  void clusterCreationCompletesAfterControllerChange() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void clusterCreationCompletesAfterControllerChange(boolean isForwarded) throws Exception {
     int oldController = nodes.controllerId();
-    var created = createWithoutMajority("g", oldController);
+    var created = createWithoutMajority("g", isForwarded ? oldController % 3 + 1 : oldController);
 
     nodes.moveController();
     controller().post("/cluster", "{\"name\":\"other\"}").ok(201);
@@ -279,6 +300,8 @@ class ControllerFailoverTest {
     publish("g", "t");
     delete("/cluster/g");
     delete("/cluster/other");
+    NODE_IDS.forEach(
+        node -> awaitTrue(() -> !Files.exists(directory.resolve("node-" + node).resolve("g"))));
   }
 
   @Test
@@ -334,13 +357,14 @@ class ControllerFailoverTest {
     delete("/cluster/faulty");
   }
 
-  /** Requests a cluster that the other nodes cannot join, and waits until the controller has. */
-  private static Future<Api.Response> createWithoutMajority(String name, int controllerId)
+  /** Requests a cluster that only the controller can join, and waits until it has. */
+  private static Future<Api.Response> createWithoutMajority(String name, int receivingNode)
       throws IOException {
+    int controllerId = nodes.controllerId();
     for (int node : nodesExcept(controllerId)) {
       occupyDirectory(node, name);
     }
-    Api api = nodes.api(controllerId);
+    Api api = nodes.api(receivingNode);
     var created =
         CompletableFuture.supplyAsync(
             () -> api.post("/cluster", "{\"name\":\"%s\"}".formatted(name)),

@@ -73,6 +73,9 @@ public final class Backups {
   private final AtomicReference<RestoreStatus> restoreStatus =
       new AtomicReference<>(RestoreStatus.NONE);
 
+  /** The {@link #controllerTerm} in which the latest restore ended. Written before its outcome. */
+  private volatile long restoreEndTerm;
+
   public Backups(Deployment deployment, InstantSource clock) {
     this.clock = clock;
     this.deployment = deployment;
@@ -347,13 +350,26 @@ public final class Backups {
                     : Optional.empty();
             return result;
           } finally {
+            restoreEndTerm = controllerTerm();
             restoreStatus.set(restoreStatus.get().finished(failure));
           }
         });
   }
 
+  /**
+   * Returns the progress or outcome of the latest restore. An outcome is forgotten at the next
+   * controller election, because another node may have run a later restore.
+   */
   public RestoreStatus restoreStatus() {
-    return restoreStatus.get();
+    RestoreStatus status = restoreStatus.get();
+    return status.state() == RestoreStatus.State.RUNNING || restoreEndTerm == controllerTerm()
+        ? status
+        : RestoreStatus.NONE;
+  }
+
+  /** Returns 0 on a single server, and on a node that is not the controller. */
+  private long controllerTerm() {
+    return deployment.nodes().map(nodes -> nodes.quorum().controllerTerm()).orElse(0L);
   }
 
   /**
