@@ -47,6 +47,12 @@ final class Upstream implements AutoCloseable {
   private static final int BUFFER_BYTES = 16 * 1024;
   private static final long GRACE_NANOS = TimeUnit.MILLISECONDS.toNanos(700);
 
+  /**
+   * The grace period of a write while its node is reachable, because only that node can report the
+   * outcome. It must end, because a node whose disk hangs is reachable too.
+   */
+  private static final long WRITE_GRACE_NANOS = TimeUnit.SECONDS.toNanos(30);
+
   private final int node;
   private final PeerConnection connection;
   private final OutboundConnection http;
@@ -89,15 +95,16 @@ final class Upstream implements AutoCloseable {
 
   /**
    * Returns whether a different node has been responsible for the latest request for longer than
-   * the grace period. A write is awaited for as long as its node is reachable, because only that
-   * node can report the outcome. Called only by the forwarder's monitor thread.
+   * the grace period. Called only by the forwarder's monitor thread.
    */
   boolean isStale(IntPredicate isReachable) {
     long now = System.nanoTime();
     boolean targetChanged = target.node().get().orElse(node) != node;
     staleSinceNanos =
         targetChanged ? OptionalLong.of(staleSinceNanos.orElse(now)) : OptionalLong.empty();
-    return now - staleSinceNanos.orElse(now) > GRACE_NANOS && !(isWrite && isReachable.test(node));
+    long staleNanos = now - staleSinceNanos.orElse(now);
+    return staleNanos > GRACE_NANOS
+        && (staleNanos > WRITE_GRACE_NANOS || !isWrite || !isReachable.test(node));
   }
 
   int node() {

@@ -75,6 +75,7 @@ class RequestForwardingTest {
   private final List<Integer> handledBy = new CopyOnWriteArrayList<>();
 
   private final CountDownLatch concurrentRequests = new CountDownLatch(2);
+  private final CountDownLatch hangEnded = new CountDownLatch(1);
   private Optional<TlsIdentity> tls = Optional.empty();
   private SSLContext clientContext;
 
@@ -178,6 +179,14 @@ class RequestForwardingTest {
                 }),
             Route.of("POST", "/size", request -> Reply.text("bytes=" + request.bodyLengthBytes())),
             Route.of("GET", "/events", _ -> dropResponse(node)).withSideEffects(),
+            Route.of(
+                "POST",
+                "/hang",
+                _ -> {
+                  Reply reply = handleAfterLosingLeadership(node);
+                  hangEnded.await();
+                  return reply;
+                }),
             Route.of("GET", "/slow", _ -> handleAfterLosingLeadership(node)),
             Route.of(
                 "POST",
@@ -216,6 +225,7 @@ class RequestForwardingTest {
 
   @AfterEach
   void stop() throws IOException {
+    hangEnded.countDown();
     for (HttpServer server : servers) {
       server.stop();
     }
@@ -427,6 +437,22 @@ class RequestForwardingTest {
             .only();
 
     assertThat(response.status()).isEqualTo(503);
+    assertThat(response.body()).contains("\"code\":\"not_committed\"");
+    assertThat(handledBy).containsExactly(controller);
+  }
+
+  /** A node whose disk hangs still sends heartbeats. Takes as long as the grace period. */
+  @Test
+  @Tag("soak")
+  void writeThatFormerControllerNeverAnswersReportsUnknownOutcome() throws Exception {
+    int controller = controllerId();
+
+    RawHttp.Response response =
+        RawHttp.exchangeUntilClosed(
+                servers.get(followerId() - 1).port(),
+                "POST /hang HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n")
+            .only();
+
     assertThat(response.body()).contains("\"code\":\"not_committed\"");
     assertThat(handledBy).containsExactly(controller);
   }
