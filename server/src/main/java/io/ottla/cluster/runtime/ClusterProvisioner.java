@@ -340,6 +340,16 @@ final class ClusterProvisioner {
         && file.state() != ClusterFile.ClusterStage.READY;
   }
 
+  /** Returns whether a log directory is missing or empty in all data directories. */
+  boolean hasNoFiles(String logDirectory) throws IOException {
+    for (Path directory : directories.clusterDirectories(logDirectory)) {
+      if (!disk.list(directory).isEmpty()) {
+        return false;
+      }
+    }
+    return true;
+  }
+
   /**
    * Creates the identity of a new cluster.
    *

@@ -300,14 +300,14 @@ public final class Deployment implements TopicResolver, AutoCloseable {
   }
 
   /**
-   * Publishes a started cluster. It replaces an offline one whose directory was lost and has been
-   * created again. Requires the provisioning lock.
+   * Publishes a started cluster. It replaces a partially deleted one with the same directory, whose
+   * deletion must no longer be retried. Requires the provisioning lock.
    */
   void add(Cluster cluster) {
     List<Cluster> updated = new ArrayList<>(clusters);
     updated.add(cluster);
     clusters = sorted(updated);
-    removeOffline(cluster.identity().logDirectory());
+    unlistOffline(cluster.identity().logDirectory());
     controlPlaneTracker().markActive();
   }
 
@@ -437,7 +437,7 @@ public final class Deployment implements TopicResolver, AutoCloseable {
       }
       Optional<Cluster> cluster = find(name);
       if (cluster.isEmpty()) {
-        return quorumResult.isPresent() ? quorumResult.get() : retryDeletion(name);
+        return quorumResult.isPresent() ? quorumResult.get() : deleteOffline(name);
       }
       deleteLocal(cluster.get());
       return ServiceResult.ok(Done.DONE);
@@ -477,25 +477,34 @@ public final class Deployment implements TopicResolver, AutoCloseable {
     offlineClusters = List.copyOf(updated);
   }
 
-  private void removeOffline(String logDirectory) {
+  /** Removes an offline cluster with any files that it has. Requires the provisioning lock. */
+  void removeOffline(OfflineCluster cluster) throws IOException {
+    provisioner.remove(cluster.logDirectory());
+    unlistOffline(cluster.logDirectory());
+  }
+
+  private void unlistOffline(String logDirectory) {
     offlineClusters =
         offlineClusters.stream()
             .filter(other -> !other.logDirectory().equals(logDirectory))
             .toList();
   }
 
-  /** Resumes a failed deletion. A cluster that is offline for another reason is not touched. */
-  private ServiceResult<Done> retryDeletion(String name) throws IOException {
-    Optional<OfflineCluster> offline = snapshot().findOffline(name);
-    if (offline.isEmpty()) {
+  /**
+   * Resumes a failed deletion, or deletes a single server's cluster that has no files left. A
+   * cluster that is offline for another reason is not touched.
+   */
+  private ServiceResult<Done> deleteOffline(String name) throws IOException {
+    OfflineCluster offline = snapshot().findOffline(name).orElse(null);
+    if (offline == null) {
       return ClusterList.notFound(name);
     }
-    if (offline.get().state() != OfflineCluster.OfflineState.DELETING) {
-      return ServiceResult.rejected(ClusterList.offlineError(offline.get()));
+    if (offline.state() == OfflineCluster.OfflineState.DELETING
+        || (nodes().isEmpty() && provisioner.hasNoFiles(offline.logDirectory()))) {
+      removeOffline(offline);
+      return ServiceResult.ok(Done.DONE);
     }
-    provisioner.remove(offline.get().logDirectory());
-    removeOffline(offline.get().logDirectory());
-    return ServiceResult.ok(Done.DONE);
+    return ServiceResult.rejected(ClusterList.offlineError(offline));
   }
 
   /** Returns the clusters that exist in the data directories but are offline. */

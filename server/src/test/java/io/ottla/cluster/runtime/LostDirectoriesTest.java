@@ -83,6 +83,27 @@ class LostDirectoriesTest {
     assertServesAllEvents(data);
   }
 
+  @Test
+  void clusterWithoutDirectoryCanBeDeletedAndKeepsItsNumber() throws IOException {
+    createCluster(1, data, otherData);
+    new SystemDisk().deleteTree(data.resolve("c1"));
+    new SystemDisk().deleteTree(otherData.resolve("c1"));
+
+    try (var deployment = TestDeployment.open(data, otherData)) {
+      assertThat(new Readiness(deployment.deployment()).reasonsNotReady())
+          .anyMatch(reason -> reason.contains("delete the cluster"));
+
+      value(new Clusters(deployment.deployment()).delete("c1"));
+
+      assertThat(new Readiness(deployment.deployment()).reasonsNotReady()).isEmpty();
+    }
+    try (var deployment = TestDeployment.open(data, otherData)) {
+      deployment.createCluster("c1", 1);
+
+      assertThat(deployment.deployment().onlineClusters().getFirst().identity().number()).isOne();
+    }
+  }
+
   private static void deleteIdentity(Path broker) throws IOException {
     Files.delete(broker.resolve("broker.json"));
     Files.deleteIfExists(broker.resolve("broker.copy"));

@@ -9,6 +9,7 @@ import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.restore.RestoreProgress;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.TestDeployment;
+import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.HookedDisk;
 import io.ottla.service.admin.backup.RestoreBackup;
 import io.ottla.state.metadata.ClusterIdentity;
@@ -504,6 +505,21 @@ class ControllerFailoverTest {
 
   private static boolean hasNoLocalLeader(Cluster cluster) {
     return cluster.dataGroups().stream().allMatch(g -> g.replication().leadership().isEmpty());
+  }
+
+  @Test
+  void nodeForgetsDeletedClusterWhoseDirectoryWasRemovedByHand() throws Exception {
+    int otherNode = nodes.controllerId() % 3 + 1;
+    controller().post("/cluster", "{\"name\":\"removed\"}").ok(201);
+    awaitTrue(() -> cluster(otherNode, "removed").isPresent());
+    nodes.stop(otherNode);
+    new SystemDisk().deleteTree(directory.resolve("node-" + otherNode).resolve("removed"));
+    delete("/cluster/removed");
+
+    nodes.start(otherNode);
+    nodes.awaitInSync();
+
+    assertThat(nodes.deployment(otherNode).offlineClusters()).isEmpty();
   }
 
   private static void occupyDirectory(int node, String logDirectory) throws IOException {

@@ -163,8 +163,8 @@ public final class ClusterFiles {
     return problems.isEmpty()
         ? "there is no cluster.json in log_directory "
             + logDirectory
-            + ": check that all data directories are mounted. If it was removed on purpose, stop"
-            + " the server and remove deployment.json and deployment.copy"
+            + ": check that all data directories are mounted. If it was removed on purpose, delete"
+            + " the cluster"
         : String.join("; ", problems);
   }
 
