@@ -15,6 +15,7 @@ import io.ottla.http.wire.head.MediaType;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.http.wire.response.SlowClientMonitor;
 import io.ottla.testkit.HangTimeout;
+import io.ottla.testkit.LoadPause;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -27,7 +28,6 @@ import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AfterAll;
@@ -587,9 +587,9 @@ class HttpEdgeCasesTest {
       socket.getOutputStream().write("GET / HTTP/1.1\r\nX: ".getBytes(StandardCharsets.UTF_8));
       for (int i = 0; i < 1000; i++) {
         socket.getOutputStream().write('a');
-        LockSupport.parkNanos(200_000);
+        LoadPause.pause(Duration.ofNanos(200_000));
       }
-    } catch (IOException _) {
+    } catch (IOException | InterruptedException _) {
       // One side has closed the connection.
     }
   }
