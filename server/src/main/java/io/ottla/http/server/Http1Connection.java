@@ -218,6 +218,11 @@ final class Http1Connection extends HttpConnection {
     }
 
     @Override
+    public boolean isUnansweredHead() {
+      return !getEndPoint().isOutputShutdown();
+    }
+
+    @Override
     public void expire(Problem problem) {
       expiry = problem;
       if (isWakingParser.compareAndSet(false, true)) {

@@ -39,6 +39,11 @@ public final class HttpServer {
    */
   private static final Duration CLIENT_GRACE_PERIOD = Duration.ofMillis(500);
 
+  /** How long {@link #stop} waits for its responses to unfinished heads to be written. */
+  private static final Duration HEAD_REJECTION_PERIOD = Duration.ofSeconds(2);
+
+  private static final Duration STOP_POLL_INTERVAL = Duration.ofMillis(5);
+
   private final HttpListener listener;
   private final Dispatcher dispatcher;
   private final AuthenticationFilter authFilter;
@@ -353,9 +358,9 @@ public final class HttpServer {
 
   /**
    * Shuts down gracefully, blocking until all connections are closed. New requests are rejected
-   * with 503 and streams are ended. Slow clients get 500 ms to finish sending or reading, and
-   * running handlers get 10 seconds. Late requests never reach a service, so closing their
-   * connections does not interrupt a service call.
+   * with 503, even if their head is unfinished, and streams are ended. Slow clients get 500 ms to
+   * finish sending or reading, and running handlers get 10 seconds. Late requests never reach a
+   * service, so closing their connections does not interrupt a service call.
    */
   public void stop() {
     dispatcher.beginShutdown();
@@ -366,14 +371,25 @@ public final class HttpServer {
         // Repeat on every iteration, because a client can stall at any time.
         slowClients.expireForShutdown(CLIENT_GRACE_PERIOD);
       }
-      LockSupport.parkNanos(Duration.ofMillis(5).toNanos());
+      LockSupport.parkNanos(STOP_POLL_INTERVAL.toNanos());
     }
+    rejectUnfinishedHeads();
     listener.close();
     authFilter.close();
     slowClients.close();
     RequestForwarder currentForwarder = forwarder;
     if (currentForwarder != null) {
       currentForwarder.close();
+    }
+  }
+
+  /** Responds with 503 to the requests that have begun to arrive, but are not in flight yet. */
+  private void rejectUnfinishedHeads() {
+    long startNanos = System.nanoTime();
+    while (slowClients.hasUnansweredHeads()
+        && System.nanoTime() - startNanos < HEAD_REJECTION_PERIOD.toNanos()) {
+      slowClients.expireHeadsForShutdown();
+      LockSupport.parkNanos(STOP_POLL_INTERVAL.toNanos());
     }
   }
 }

@@ -7,9 +7,11 @@ import io.ottla.http.routing.Route;
 import io.ottla.http.server.RawHttp.Exchange;
 import io.ottla.http.server.RawHttp.Response;
 import io.ottla.http.wire.response.Reply;
+import io.ottla.http.wire.response.SlowClientMonitor;
 import io.ottla.http.wire.response.StreamBody;
 import io.ottla.http.wire.response.StreamOutput;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
@@ -108,6 +110,25 @@ class StartAndStopTest {
       Response response = slow.readUntilClosed().only();
       assertThat(response.status()).isEqualTo(503);
       assertThat(response.body()).contains("stopping", "\"retriable\":true", "\"appended\":false");
+    }
+  }
+
+  @Test
+  void stopRejectsUnfinishedHeadWhileNoRequestIsInFlight() throws Exception {
+    SlowClientMonitor slowClients =
+        SlowClientMonitor.start(
+            new SlowClientMonitor.HttpTimeouts(
+                Duration.ofHours(1), Duration.ofHours(1), Duration.ofHours(1), 1 << 20));
+    HttpServer server = HttpServer.start(ANY_PORT, new RouteTable(List.of()), slowClients);
+    try (RawHttp slow = new RawHttp(server.port())) {
+      slow.send("POST /events" + VERSION_AND_HOST + "Content-Le");
+      await().until(slowClients::hasUnansweredHeads);
+
+      server.stop();
+
+      Response response = slow.readUntilClosed().only();
+      assertThat(response.status()).isEqualTo(503);
+      assertThat(response.body()).contains("stopping", "\"retriable\":true");
     }
   }
 }

@@ -75,6 +75,11 @@ public final class SlowClientMonitor implements AutoCloseable {
      * @param problem 408, or 503 during shutdown
      */
     void expire(Problem problem);
+
+    /** Returns whether this is a request that no handler has, and whose response is outstanding. */
+    default boolean isUnansweredHead() {
+      return false;
+    }
   }
 
   private SlowClientMonitor(HttpTimeouts limits, LongSupplier nanoTime, Duration checkInterval) {
@@ -169,6 +174,18 @@ public final class SlowClientMonitor implements AutoCloseable {
   public void expireForShutdown(Duration timeout) {
     expireRequests(timeout, Problem.STOPPING);
     closeStalled(timeout);
+  }
+
+  /** Returns whether a client has sent part of a request's head, and has no response yet. */
+  public boolean hasUnansweredHeads() {
+    return receiving.keySet().stream().anyMatch(Receiver::isUnansweredHead);
+  }
+
+  /** Expires all unfinished heads during shutdown, whatever their age. */
+  public void expireHeadsForShutdown() {
+    receiving.keySet().stream()
+        .filter(Receiver::isUnansweredHead)
+        .forEach(head -> head.expire(Problem.STOPPING));
   }
 
   private void expireRequests(Duration timeout, Problem problem) {
