@@ -1,5 +1,6 @@
 package io.ottla.cluster.reassignment;
 
+import io.ottla.cluster.directory.identity.ClusterFile;
 import io.ottla.cluster.directory.identity.ClusterFiles;
 import io.ottla.cluster.directory.identity.DeploymentFiles;
 import io.ottla.platform.disk.Disk;
@@ -146,7 +147,11 @@ public final class BootstrapCopy {
     DeploymentFiles deploymentFiles =
         DeploymentFiles.open(disk, dataDirectories, new ClusterFiles(disk, dataDirectories));
     List<Path> relativePaths = new ArrayList<>();
-    for (String cluster : new ClusterFiles(disk, List.of(copy)).search()) {
+    ClusterFiles copiedFiles = new ClusterFiles(disk, List.of(copy));
+    for (String cluster : copiedFiles.search()) {
+      if (copiedFiles.read(cluster) instanceof ClusterFiles.ReadResult.Intact(ClusterFile file)) {
+        deploymentFiles.reserveClusterNumber(file.identity().number());
+      }
       deploymentFiles.add(cluster);
       relativePaths.add(Path.of(cluster));
     }

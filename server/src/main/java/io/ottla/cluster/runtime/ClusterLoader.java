@@ -159,8 +159,9 @@ final class ClusterLoader {
                     logDirectory,
                     Optional.of(file.identity().name()),
                     OfflineCluster.OfflineState.UNLISTED,
-                    "it is not listed in deployment.json; to rebuild the list at the next"
-                        + " startup, remove deployment.json and deployment.copy"));
+                    "it is not listed in deployment.json; to rebuild the list, stop the server and"
+                        + " remove deployment.json and deployment.copy from all its data"
+                        + " directories. A single server then uses its highest feature level"));
           } else {
             finishRemoval(file).ifPresent(found::add);
           }

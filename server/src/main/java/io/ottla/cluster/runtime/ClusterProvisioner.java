@@ -221,9 +221,7 @@ final class ClusterProvisioner {
     for (Path directory : directories.clusterDirectories(identity.logDirectory())) {
       disk.deleteTree(directory);
     }
-    if (identity.number() >= deploymentFiles.nextClusterNumber()) {
-      deploymentFiles.reserveClusterNumber(identity.number());
-    }
+    deploymentFiles.reserveClusterNumber(identity.number());
     return build(identity, openStorage(ClusterFile.creating(identity, kafkaPort)));
   }
 

@@ -30,6 +30,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests startup with identity files and broker directories that are missing, corrupt or stale. */
 @Execution(ExecutionMode.CONCURRENT)
@@ -379,13 +381,51 @@ class LostDirectoriesTest {
       }
       assertServesAllEvents(data);
     }
+  }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void numberOfDeletedClusterIsNotReusedAfterLossOfDeploymentFile(boolean restoresOlderFile)
+      throws IOException {
+    createCluster(1, data);
+    byte[] olderFile = Files.readAllBytes(data.resolve("deployment.json"));
+    int deletedNumber;
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c2", 1);
-      assertThat(deployment.deployment().onlineClusters())
-          .extracting(cluster -> cluster.identity().number())
-          .containsExactly(0, 1);
+      deletedNumber = createAndGetNumber(deployment, "deleted");
+      value(new Clusters(deployment.deployment()).delete("deleted"));
     }
+    Files.delete(data.resolve("deployment.json"));
+    Files.delete(data.resolve("deployment.copy"));
+    if (restoresOlderFile) {
+      Files.write(data.resolve("deployment.json"), olderFile);
+    }
+
+    try (var deployment = TestDeployment.open(data)) {
+      assertThat(createAndGetNumber(deployment, "c3")).isGreaterThan(deletedNumber);
+    }
+  }
+
+  @Test
+  void clusterListIsNotRebuiltFromClustersWithSameNumber() throws IOException {
+    createCluster(1, data);
+    try (var other = TestDeployment.open(otherData)) {
+      other.createCluster("foreign", 1);
+    }
+    Files.move(otherData.resolve("foreign"), data.resolve("foreign"));
+    Files.delete(data.resolve("deployment.json"));
+    Files.delete(data.resolve("deployment.copy"));
+
+    assertThatThrownBy(() -> TestDeployment.open(data).close())
+        .hasMessageContaining("c1 and foreign have the same producer and consumer ids");
+
+    Files.move(data.resolve("foreign"), otherData.resolve("foreign"));
+    assertServesAllEvents(data);
+  }
+
+  private static int createAndGetNumber(TestDeployment deployment, String name) {
+    deployment.createCluster(name, 1);
+    return deployment.deployment().find(name).orElseThrow().identity().number();
   }
 
   @Test

@@ -2,6 +2,7 @@ package io.ottla.cluster.directory.identity;
 
 import io.ottla.cluster.directory.identity.ClusterFiles.ReadResult;
 import io.ottla.platform.disk.Disk;
+import io.ottla.state.metadata.ClusterIdentity;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -9,6 +10,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,15 +24,22 @@ import org.slf4j.LoggerFactory;
  * }</pre>
  *
  * <p>The copy with the highest revision is authoritative. If no copy is intact, the list is rebuilt
- * by scanning the data directories, provided that every cluster found has an intact identity file.
- * The number of an existing cluster is never reused. The rebuilt file has the latest feature level,
- * because the data may use it. An unsupported format is rejected before anything is modified.
+ * by scanning the data directories, provided that every cluster found has an intact identity file,
+ * and its own name and number. The rebuilt file has the latest feature level, because the data may
+ * use it. An unsupported format is rejected before anything is modified.
+ *
+ * <p>Only this file records the numbers of deleted clusters, whose producer and consumer ids
+ * clients may still use. If it is lost, or older than a cluster, numbering therefore continues
+ * after a gap.
  */
 public final class DeploymentFiles {
   private static final Logger LOG = LoggerFactory.getLogger(DeploymentFiles.class);
 
   private static final String NAME = "deployment.json";
   private static final String COPY_NAME = "deployment.copy";
+
+  /** The smallest gap in the cluster numbers after a loss. The largest is twice as large. */
+  private static final int MIN_SKIPPED_NUMBERS = 10_000;
 
   private final List<Path> paths;
   private final ChecksummedJson<DeploymentFile> json;
@@ -89,10 +98,22 @@ public final class DeploymentFiles {
         nextNumber = Math.max(nextNumber, file.identity().number() + 1);
       }
     }
-    current =
-        nextNumber == newest.nextClusterNumber()
-            ? newest
-            : newest.nextRevision(nextNumber, newest.logDirectories());
+    current = newest;
+    if (nextNumber != newest.nextClusterNumber()) {
+      current = newest.nextRevision(skipUnknownNumbers(nextNumber), newest.logDirectories());
+      LOG.warn(
+          "deployment.json is older than a cluster on disk: nextClusterNumber={}",
+          current.nextClusterNumber());
+    }
+  }
+
+  /**
+   * Returns a number beyond those that deleted clusters may have had. The gap is random, so that a
+   * second loss is unlikely to repeat the numbers that followed the first.
+   */
+  private static int skipUnknownNumbers(int firstUnknown) {
+    return firstUnknown
+        + ThreadLocalRandom.current().nextInt(MIN_SKIPPED_NUMBERS, 2 * MIN_SKIPPED_NUMBERS);
   }
 
   private static void requireSameDeployment(Map<Path, DeploymentFile> intact, DeploymentFile newest)
@@ -124,6 +145,7 @@ public final class DeploymentFiles {
               + " from a backup, or delete it to start an empty deployment");
     }
     int nextNumber = 0;
+    List<ClusterIdentity> complete = new ArrayList<>();
     for (String logDirectory : logDirectories) {
       ReadResult result = clusterFiles.read(logDirectory);
       if (result instanceof ReadResult.Damaged(String reason)) {
@@ -137,15 +159,40 @@ public final class DeploymentFiles {
       }
       if (result instanceof ReadResult.Intact(ClusterFile file)) {
         nextNumber = Math.max(nextNumber, file.identity().number() + 1);
+        if (file.state() == ClusterFile.ClusterStage.READY) {
+          requireNoConflict(problem, complete, file.identity());
+          complete.add(file.identity());
+        }
       }
     }
+    DeploymentFile rebuilt =
+        DeploymentFile.initial().nextRevision(skipUnknownNumbers(nextNumber), logDirectories);
     LOG.warn(
         "rebuilt lost deployment.json from the clusters on disk: reason={} logDirectories={}"
-            + " nextClusterNumber={}",
+            + " nextClusterNumber={} featureLevel={}",
         problem,
         logDirectories,
-        nextNumber);
-    return DeploymentFile.initial().nextRevision(nextNumber, logDirectories);
+        rebuilt.nextClusterNumber(),
+        rebuilt.featureLevel());
+    return rebuilt;
+  }
+
+  /** Throws if a cluster has the name or number of another, as one from another server can. */
+  private static void requireNoConflict(
+      String problem, List<ClusterIdentity> others, ClusterIdentity cluster) throws IOException {
+    for (ClusterIdentity other : others) {
+      boolean hasSameName = other.name().equals(cluster.name());
+      if (hasSameName || other.number() == cluster.number()) {
+        throw new IOException(
+            ("%s; the cluster list cannot be rebuilt because the clusters in log_directory %s and"
+                    + " %s have the same %s: move the one that does not belong here elsewhere")
+                .formatted(
+                    problem,
+                    other.logDirectory(),
+                    cluster.logDirectory(),
+                    hasSameName ? "name" : "producer and consumer ids"));
+      }
+    }
   }
 
   /** Returns the {@link FeatureLevel} that is durably recorded. */
@@ -171,13 +218,11 @@ public final class DeploymentFiles {
     return current.logDirectories();
   }
 
-  /**
-   * Durably marks the given cluster number and all lower ones as used.
-   *
-   * @param number at least {@link #nextClusterNumber}
-   */
+  /** Marks the given cluster number and all lower ones as used, durably unless they already are. */
   public void reserveClusterNumber(int number) throws IOException {
-    write(current.nextRevision(number + 1, current.logDirectories()));
+    if (number >= current.nextClusterNumber()) {
+      write(current.nextRevision(number + 1, current.logDirectories()));
+    }
   }
 
   /**
