@@ -8,6 +8,7 @@ import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterView;
 import java.util.ArrayList;
 import java.util.List;
@@ -75,19 +76,24 @@ record ClusterList(List<Cluster> clusters, List<OfflineCluster> offlineClusters)
                 .inField("log_directory"));
       }
     }
-    for (Cluster cluster : clusters) {
-      if (LogDirectories.overlap(cluster.identity().logDirectory(), logDirectory)) {
-        return Optional.of(
-            ServiceError.of(
-                    ErrorCode.LOG_DIRECTORY_IN_USE,
-                    "log_directory "
-                        + ServiceError.abbreviate(logDirectory)
-                        + " overlaps the directory of cluster "
-                        + cluster.name())
-                .inField("log_directory"));
-      }
-    }
-    return Optional.empty();
+    return checkNoOverlap(logDirectory, clusters.stream().map(Cluster::identity));
+  }
+
+  /** Returns an error if the directory is, contains or is inside that of one of the clusters. */
+  static Optional<ServiceError> checkNoOverlap(
+      String logDirectory, Stream<ClusterIdentity> others) {
+    return others
+        .filter(other -> LogDirectories.overlap(other.logDirectory(), logDirectory))
+        .findFirst()
+        .map(
+            other ->
+                ServiceError.of(
+                        ErrorCode.LOG_DIRECTORY_IN_USE,
+                        "log_directory "
+                            + ServiceError.abbreviate(logDirectory)
+                            + " overlaps the directory of cluster "
+                            + other.name())
+                    .inField("log_directory"));
   }
 
   static ServiceError offlineError(OfflineCluster cluster) {

@@ -23,9 +23,12 @@ interface ClusterRegistry {
   ServiceResult<Done> raiseFeatureLevel(int level) throws IOException;
 
   /** Chooses the node of each broker of a new cluster, in the order of the broker ids. */
-  ServiceResult<List<Integer>> place(int brokerCount);
+  ServiceResult<List<Integer>> place(ClusterSpec spec);
 
-  /** Creates a cluster with this identity on these nodes, and adds it to the deployment. */
+  /**
+   * Creates a cluster with this identity on these nodes, and adds it to the deployment. May release
+   * the provisioning lock while it waits for the cluster to become ready.
+   */
   ServiceResult<Cluster> create(
       ClusterIdentity identity, List<Integer> assignedNodes, int kafkaPort) throws IOException;
 

@@ -29,7 +29,10 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -40,8 +43,9 @@ import org.slf4j.LoggerFactory;
  * Thread-safe.
  *
  * <p>The cluster list is copy-on-write and is read without locking. Operations that create, alter
- * or delete clusters are serialized by the provisioning lock, which each holds for its entire
- * duration.
+ * or delete clusters are serialized by the provisioning lock. In a multi-node deployment, a
+ * creation releases it while it waits for its committed cluster to become ready. That depends on
+ * other nodes, and must not block the cluster's deletion or any other change.
  */
 public final class Deployment implements TopicResolver, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Deployment.class);
@@ -50,6 +54,14 @@ public final class Deployment implements TopicResolver, AutoCloseable {
   private final DeploymentLock directoryLock;
   private final ClusterProvisioner provisioner;
   private final ReentrantLock provisioningLock = new ReentrantLock();
+
+  /**
+   * Held for the entire duration of a creation, and acquired before the provisioning lock. That of
+   * the default cluster holds it exclusively, because it and all others depend on each other's
+   * outcome; see {@link DefaultCluster}.
+   */
+  private final ReadWriteLock creationLock = new ReentrantReadWriteLock();
+
   private final DeploymentConfig config;
   private final DeploymentMode mode;
   private final ClusterRegistry registry;
@@ -201,7 +213,11 @@ public final class Deployment implements TopicResolver, AutoCloseable {
    * @throws UncheckedIOException if a disk operation fails
    */
   public ServiceResult<Cluster> createCluster(ClusterSpec spec) {
-    provisioningLock.lock();
+    return runCreation(() -> createOrReplace(spec));
+  }
+
+  /** Implements {@link #createCluster}. Requires the creation lock and the provisioning lock. */
+  ServiceResult<Cluster> createOrReplace(ClusterSpec spec) {
     try {
       Optional<Cluster> replaced = defaultCluster.findReplaceable();
       PortAllocator ports =
@@ -225,8 +241,6 @@ public final class Deployment implements TopicResolver, AutoCloseable {
       return replaced.isPresent() ? defaultCluster.replace(replaced.get(), spec) : provision(spec);
     } catch (IOException e) {
       throw new UncheckedIOException("failed to create cluster " + spec.name(), e);
-    } finally {
-      provisioningLock.unlock();
     }
   }
 
@@ -245,9 +259,7 @@ public final class Deployment implements TopicResolver, AutoCloseable {
       if (error.isEmpty()) {
         error = provisioner.validateDirectory(spec.logDirectory());
       }
-      return error.isPresent()
-          ? ServiceResult.rejected(error.get())
-          : registry.place(spec.brokers());
+      return error.isPresent() ? ServiceResult.rejected(error.get()) : registry.place(spec);
     } catch (IOException e) {
       throw new UncheckedIOException("failed to create cluster " + spec.name(), e);
     }
@@ -289,13 +301,35 @@ public final class Deployment implements TopicResolver, AutoCloseable {
     return clusters.isEmpty() && offlineClusters.isEmpty() && !registry.hasReplicatedClusters();
   }
 
-  /** Like {@link #withProvisioningLock}, for an action with a result. */
-  <T> T underProvisioningLock(Supplier<T> action) {
-    provisioningLock.lock();
+  /** Runs a step of a cluster's creation under the creation lock and the provisioning lock. */
+  <T> T runCreation(Supplier<T> step) {
+    return underLock(creationLock.readLock(), () -> underLock(provisioningLock, step));
+  }
+
+  /** Like {@link #runCreation}, but waits for all other creations to end, and excludes them. */
+  <T> T runExclusiveCreation(Supplier<T> step) {
+    return underLock(creationLock.writeLock(), () -> underLock(provisioningLock, step));
+  }
+
+  private static <T> T underLock(Lock lock, Supplier<T> action) {
+    lock.lock();
     try {
       return action.get();
     } finally {
-      provisioningLock.unlock();
+      lock.unlock();
+    }
+  }
+
+  /** Releases the provisioning lock for the duration of a wait. The caller must hold it once. */
+  <T> T waitWithoutProvisioningLock(Supplier<T> wait) {
+    if (provisioningLock.getHoldCount() != 1) {
+      throw new IllegalStateException("holdCount=" + provisioningLock.getHoldCount());
+    }
+    provisioningLock.unlock();
+    try {
+      return wait.get();
+    } finally {
+      provisioningLock.lock();
     }
   }
 

@@ -109,8 +109,8 @@ final class SingleNodeDeployment implements DeploymentMode {
     }
 
     @Override
-    public ServiceResult<List<Integer>> place(int brokerCount) {
-      return ServiceResult.ok(Collections.nCopies(brokerCount, 1));
+    public ServiceResult<List<Integer>> place(ClusterSpec spec) {
+      return ServiceResult.ok(Collections.nCopies(spec.brokers(), 1));
     }
 
     @Override

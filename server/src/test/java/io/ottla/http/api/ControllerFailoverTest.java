@@ -319,6 +319,19 @@ class ControllerFailoverTest {
   }
 
   @Test
+  void creationThatWaitsForItsClusterBlocksNoOtherChange() throws Exception {
+    var created = createWithoutMajority("stuck", nodes.controllerId());
+
+    controller().post("/cluster", "{\"name\":\"next\"}").ok(201);
+    delete("/cluster/next");
+    assertThat(created).isNotDone();
+    delete("/cluster/stuck");
+
+    assertThat(created.get().problem(503, "not_ready").get("detail").asString())
+        .endsWith("another request has deleted it");
+  }
+
+  @Test
   void clusterCreationEndsWhenItsNodeStops() throws Exception {
     int oldController = nodes.controllerId();
     var created = createWithoutMajority("late", oldController);
@@ -350,10 +363,14 @@ class ControllerFailoverTest {
     nodes.moveControllerTo(1);
 
     var response = nodes.api(1).post("/cluster", "{\"name\":\"faulty\"}");
+    var conflict =
+        nodes.api(1).post("/cluster", "{\"name\":\"second\",\"log_directory\":\"faulty/x\"}");
     isFailing.set(false);
 
     assertThat(response.problem(503, "not_ready").get("detail").asString())
         .contains("node 1 cannot create its directories");
+    assertThat(conflict.problem(409, "log_directory_in_use").get("detail").asString())
+        .endsWith("overlaps the directory of cluster faulty");
     awaitTrue(() -> cluster(1, "faulty").isPresent());
     delete("/cluster/faulty");
   }
