@@ -29,10 +29,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.concurrent.locks.Lock;
-import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -45,7 +42,7 @@ import org.slf4j.LoggerFactory;
  * <p>The cluster list is copy-on-write and is read without locking. Operations that create, alter
  * or delete clusters are serialized by the provisioning lock. In a multi-node deployment, a
  * creation releases it while it waits for its committed cluster to become ready. That depends on
- * other nodes, and must not block the cluster's deletion or any other change.
+ * other nodes, and must not block the cluster's deletion or changes to other clusters.
  */
 public final class Deployment implements TopicResolver, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Deployment.class);
@@ -54,14 +51,6 @@ public final class Deployment implements TopicResolver, AutoCloseable {
   private final DeploymentLock directoryLock;
   private final ClusterProvisioner provisioner;
   private final ReentrantLock provisioningLock = new ReentrantLock();
-
-  /**
-   * Held for the entire duration of a creation, and acquired before the provisioning lock. That of
-   * the default cluster holds it exclusively, because it and all others depend on each other's
-   * outcome; see {@link DefaultCluster}.
-   */
-  private final ReadWriteLock creationLock = new ReentrantReadWriteLock();
-
   private final DeploymentConfig config;
   private final DeploymentMode mode;
   private final ClusterRegistry registry;
@@ -86,6 +75,7 @@ public final class Deployment implements TopicResolver, AutoCloseable {
     this.defaultCluster =
         new DefaultCluster(
             this,
+            provisioningLock.newCondition(),
             provisioner.deploymentFiles(),
             provisioner.stateBudget(),
             config.settings().bucket(),
@@ -213,10 +203,14 @@ public final class Deployment implements TopicResolver, AutoCloseable {
    * @throws UncheckedIOException if a disk operation fails
    */
   public ServiceResult<Cluster> createCluster(ClusterSpec spec) {
-    return runCreation(() -> createOrReplace(spec));
+    return underProvisioningLock(
+        () -> {
+          defaultCluster.awaitProvisional();
+          return createOrReplace(spec);
+        });
   }
 
-  /** Implements {@link #createCluster}. Requires the creation lock and the provisioning lock. */
+  /** Implements {@link #createCluster}. Requires the provisioning lock. */
   ServiceResult<Cluster> createOrReplace(ClusterSpec spec) {
     try {
       Optional<Cluster> replaced = defaultCluster.findReplaceable();
@@ -301,22 +295,13 @@ public final class Deployment implements TopicResolver, AutoCloseable {
     return clusters.isEmpty() && offlineClusters.isEmpty() && !registry.hasReplicatedClusters();
   }
 
-  /** Runs a step of a cluster's creation under the creation lock and the provisioning lock. */
-  <T> T runCreation(Supplier<T> step) {
-    return underLock(creationLock.readLock(), () -> underLock(provisioningLock, step));
-  }
-
-  /** Like {@link #runCreation}, but waits for all other creations to end, and excludes them. */
-  <T> T runExclusiveCreation(Supplier<T> step) {
-    return underLock(creationLock.writeLock(), () -> underLock(provisioningLock, step));
-  }
-
-  private static <T> T underLock(Lock lock, Supplier<T> action) {
-    lock.lock();
+  /** Like {@link #withProvisioningLock}, for an action with a result. */
+  <T> T underProvisioningLock(Supplier<T> action) {
+    provisioningLock.lock();
     try {
       return action.get();
     } finally {
-      lock.unlock();
+      provisioningLock.unlock();
     }
   }
 

@@ -322,6 +322,8 @@ class ControllerFailoverTest {
   void creationThatWaitsForItsClusterBlocksNoOtherChange() throws Exception {
     var created = createWithoutMajority("stuck", nodes.controllerId());
 
+    TestDeployment.value(
+        nodes.deployment(nodes.controllerId()).defaultCluster().requestProvisional());
     controller().post("/cluster", "{\"name\":\"next\"}").ok(201);
     delete("/cluster/next");
     assertThat(created).isNotDone();
