@@ -38,6 +38,20 @@ record ClusterList(List<Cluster> clusters, List<OfflineCluster> offlineClusters)
         .findFirst();
   }
 
+  /** Returns an error if a name to delete could mean either an online or an offline cluster. */
+  Optional<ServiceError> checkUnambiguous(String name) {
+    return findOffline(name)
+        .filter(offline -> offline.name().isEmpty() && find(name).isPresent())
+        .map(
+            _ ->
+                ServiceError.invalid(
+                    "name",
+                    ("%1$s is both a running cluster and the log_directory of an offline cluster,"
+                            + " so nothing was deleted. Repair the offline one first, or delete it"
+                            + " as %1$s/")
+                        .formatted(name)));
+  }
+
   /**
    * Returns a {@link PortAllocator} for selecting or validating the Kafka ports of a new or
    * existing cluster.

@@ -449,6 +449,10 @@ public final class Deployment implements TopicResolver, AutoCloseable {
   public ServiceResult<Done> deleteCluster(String name) {
     provisioningLock.lock();
     try {
+      Optional<ServiceError> ambiguity = snapshot().checkUnambiguous(name);
+      if (ambiguity.isPresent()) {
+        return ServiceResult.rejected(ambiguity.get());
+      }
       find(name).map(Cluster::backup).ifPresent(ClusterArchiver::flush);
       Optional<ServiceResult<Done>> quorumResult = registry.delete(name);
       if (quorumResult.orElse(null) instanceof ServiceResult.Rejected<Done> failure) {

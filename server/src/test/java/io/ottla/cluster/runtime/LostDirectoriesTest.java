@@ -24,6 +24,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -104,6 +105,30 @@ class LostDirectoriesTest {
 
       assertThat(deployment.deployment().onlineClusters().getFirst().identity().number()).isOne();
     }
+  }
+
+  @Test
+  void deletionIsRejectedIfItsNameIsAlsoThatOfALostDirectory() throws IOException {
+    try (var deployment = TestDeployment.open(data)) {
+      value(deployment.deployment().createCluster(spec("orders", "orders-v2")));
+      value(deployment.deployment().createCluster(spec("legacy", "orders")));
+    }
+    new SystemDisk().deleteTree(data.resolve("orders"));
+
+    try (var deployment = TestDeployment.open(data)) {
+      var clusters = new Clusters(deployment.deployment());
+
+      assertThat(error(clusters.delete("orders")).detail()).contains("as orders/");
+      value(clusters.delete("orders/"));
+
+      assertThat(deployment.deployment().offlineClusters()).isEmpty();
+      assertThat(deployment.deployment().find("orders")).isPresent();
+      value(clusters.delete("orders"));
+    }
+  }
+
+  private static ClusterSpec spec(String name, String logDirectory) {
+    return new ClusterSpec(name, 1, logDirectory, 1, 1, OptionalInt.empty(), OptionalInt.empty());
   }
 
   private static void deleteIdentity(Path broker) throws IOException {

@@ -163,8 +163,11 @@ public final class ClusterFiles {
     return problems.isEmpty()
         ? "there is no cluster.json in log_directory "
             + logDirectory
-            + ": check that all data directories are mounted. If it was removed on purpose, delete"
-            + " the cluster"
+            + ": check that all data directories are mounted. If it is lost, move away any remains"
+            + " of that directory. A node then rebuilds it; on a single server, delete the cluster"
+            + " as "
+            + logDirectory
+            + "/"
         : String.join("; ", problems);
   }
 

@@ -155,7 +155,7 @@ public final class DeploymentFiles {
                 + logDirectory
                 + " is damaged ("
                 + reason
-                + "): restore one of these files from a backup, or move that directory elsewhere");
+                + "): restore its cluster.json from a backup, or move that directory elsewhere");
       }
       if (result instanceof ReadResult.Intact(ClusterFile file)) {
         nextNumber = Math.max(nextNumber, file.identity().number() + 1);
