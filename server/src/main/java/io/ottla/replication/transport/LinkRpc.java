@@ -26,6 +26,7 @@ import org.apache.ratis.server.RaftServerRpc;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.util.ElectionPolicy;
 import org.apache.ratis.util.ProtoUtils;
+import org.apache.ratis.util.function.CheckedSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -173,7 +174,8 @@ public final class LinkRpc implements RaftServerRpc, TransportEndpoint, Election
 
   @Override
   public RequestVoteReplyProto vote(RequestVoteRequestProto request) throws IOException {
-    RequestVoteReplyProto reply = server.requestVote(request);
+    RequestVoteReplyProto reply =
+        callReplica(request.getServerRequest(), () -> server.requestVote(request));
     if (!request.getPreVote()) {
       RaftGroupId group = ProtoUtils.toRaftGroupId(request.getServerRequest().getRaftGroupId());
       if (reply.getServerReply().getSuccess()) {
@@ -218,7 +220,21 @@ public final class LinkRpc implements RaftServerRpc, TransportEndpoint, Election
   public StartLeaderElectionReplyProto startElection(StartLeaderElectionRequestProto request)
       throws IOException {
     requireConnected();
-    return server.startLeaderElection(request);
+    return callReplica(request.getServerRequest(), () -> server.startLeaderElection(request));
+  }
+
+  /** Makes a call to Ratis, which throws an unchecked exception if the replica closes meanwhile. */
+  private <T> T callReplica(RaftRpcRequestProto request, CheckedSupplier<T, IOException> call)
+      throws IOException {
+    try {
+      return call.get();
+    } catch (IllegalStateException e) {
+      RaftGroupId group = ProtoUtils.toRaftGroupId(request.getRaftGroupId());
+      if (connectedReplica(group).isPresent()) {
+        throw e;
+      }
+      throw new IOException(id() + " has closed its replica of " + group, e);
+    }
   }
 
   /**

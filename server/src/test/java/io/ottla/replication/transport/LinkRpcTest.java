@@ -93,6 +93,17 @@ class LinkRpcTest {
   }
 
   @Test
+  void voterThatClosesDuringRequestFailsLikeABrokenConnection() {
+    voter.onVote =
+        _ -> {
+          voterRpc.close(voter.groupId());
+          throw new IllegalStateException("the log is expected to be opened but it is CLOSED");
+        };
+
+    assertThatThrownBy(() -> requestVote(false)).isInstanceOf(IOException.class);
+  }
+
+  @Test
   void requestIsNotSentIfCandidateCannotFsyncOwnVote() {
     candidateLink.onForceVote =
         () -> {
