@@ -43,13 +43,12 @@ record ClusterList(List<Cluster> clusters, List<OfflineCluster> offlineClusters)
     return findOffline(name)
         .filter(offline -> offline.name().isEmpty() && find(name).isPresent())
         .map(
-            _ ->
+            offline ->
                 ServiceError.invalid(
                     "name",
-                    ("%1$s is both a running cluster and the log_directory of an offline cluster,"
-                            + " so nothing was deleted. Repair the offline one first, or delete it"
-                            + " as %1$s/")
-                        .formatted(name)));
+                    ("%s is both a running cluster and the log_directory of an offline cluster, so"
+                            + " nothing was deleted. Resolve the offline one first: %s")
+                        .formatted(name, offline.reason())));
   }
 
   /**

@@ -29,12 +29,17 @@ final class ClusterLoader {
   private final ClusterProvisioner provisioner;
   private final ClusterFiles files;
   private final DeploymentFiles deploymentFiles;
+  private final boolean isMultiNode;
 
   ClusterLoader(
-      ClusterProvisioner provisioner, ClusterFiles files, DeploymentFiles deploymentFiles) {
+      ClusterProvisioner provisioner,
+      ClusterFiles files,
+      DeploymentFiles deploymentFiles,
+      boolean isMultiNode) {
     this.provisioner = provisioner;
     this.files = files;
     this.deploymentFiles = deploymentFiles;
+    this.isMultiNode = isMultiNode;
   }
 
   /**
@@ -57,7 +62,8 @@ final class ClusterLoader {
     for (String logDirectory : deploymentFiles.logDirectories()) {
       switch (files.read(logDirectory)) {
         case ReadResult.Damaged(String reason) ->
-            offlineClusters.add(damaged(logDirectory, Optional.empty(), reason));
+            offlineClusters.add(
+                damaged(logDirectory, Optional.empty(), reason + ". " + remedy(logDirectory)));
         case ReadResult.Intact(ClusterFile file) -> {
           String firstDirectory =
               directoryById.putIfAbsent(file.identity().clusterId(), logDirectory);
@@ -86,6 +92,15 @@ final class ClusterLoader {
     opened.forEach(
         (file, clusterStorage) -> clusters.add(provisioner.build(file.identity(), clusterStorage)));
     return new ExistingClusters(clusters, List.copyOf(offlineClusters));
+  }
+
+  /** Returns how to get rid of a listed cluster that has no usable identity file. */
+  private String remedy(String logDirectory) {
+    return "If it cannot be repaired, move away any remains of that directory"
+        + (isMultiNode
+            ? ", and this node rebuilds it from the others"
+            : ", and delete the cluster as %s/ (in a URL, write / as %%2F)"
+                .formatted(logDirectory));
   }
 
   private static OfflineCluster damaged(String logDirectory, Optional<String> name, String reason) {

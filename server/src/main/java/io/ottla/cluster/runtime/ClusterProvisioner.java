@@ -148,7 +148,7 @@ final class ClusterProvisioner {
 
   /** Returns the loader of the clusters that exist at startup. */
   ClusterLoader loader() {
-    return new ClusterLoader(this, files, deploymentFiles);
+    return new ClusterLoader(this, files, deploymentFiles, mode.nodes().isPresent());
   }
 
   /** A cluster's broker directories, and its single clock instance. */

@@ -163,11 +163,7 @@ public final class ClusterFiles {
     return problems.isEmpty()
         ? "there is no cluster.json in log_directory "
             + logDirectory
-            + ": check that all data directories are mounted. If it is lost, move away any remains"
-            + " of that directory. A node then rebuilds it; on a single server, delete the cluster"
-            + " as "
-            + logDirectory
-            + "/"
+            + ": check that all data directories are mounted"
         : String.join("; ", problems);
   }
 
