@@ -203,6 +203,11 @@ public final class Deployment implements TopicResolver, AutoCloseable {
    * @throws UncheckedIOException if a disk operation fails
    */
   public ServiceResult<Cluster> createCluster(ClusterSpec spec) {
+    // This error does not depend on other clusters, so it need not wait for them.
+    Optional<ServiceError> error = mode.validateBrokerCount(spec.brokers());
+    if (error.isPresent()) {
+      return ServiceResult.rejected(error.get());
+    }
     return underProvisioningLock(
         () -> {
           defaultCluster.awaitProvisional();
@@ -212,6 +217,9 @@ public final class Deployment implements TopicResolver, AutoCloseable {
 
   /** Implements {@link #createCluster}. Requires the provisioning lock. */
   ServiceResult<Cluster> createOrReplace(ClusterSpec spec) {
+    if (isStopping) {
+      return ServiceResult.rejected(ErrorCode.NOT_READY, "the server is stopping");
+    }
     try {
       Optional<Cluster> replaced = defaultCluster.findReplaceable();
       PortAllocator ports =

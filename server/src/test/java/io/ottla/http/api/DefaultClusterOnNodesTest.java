@@ -16,13 +16,19 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
+import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests requests for a cluster while only the controller has been able to join the default one. */
 @Tag("soak")
@@ -63,36 +69,66 @@ class DefaultClusterOnNodesTest {
     }
   }
 
-  @Test
-  void permanentDefaultClusterDelaysNoOtherCreation() throws Exception {
-    var permanent =
-        CompletableFuture.supplyAsync(
-            controller.defaultCluster()::createPermanent, Thread::startVirtualThread);
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          /topic    | {"name":"t"}                   | 201
+          /manifest | {"yaml":"topics: [{name: t}]"} | 200
+          """)
+  void firstRequestDelaysNoOtherCreationAndStillUsesDefaultCluster(
+      String path, String body, int status) throws Exception {
+    Api api = nodes.api(nodes.controllerId());
+    var first =
+        CompletableFuture.supplyAsync(() -> api.post(path, body), Thread::startVirtualThread);
     await().until(() -> !controller.onlineClusters().isEmpty());
 
     TestDeployment.value(controller.createCluster(OTHER));
     freeDefaultDirectory();
 
-    TestDeployment.value(permanent.get());
-    assertThat(controller.onlineClusters())
-        .extracting(Cluster::name)
-        .containsExactly(DefaultCluster.NAME, "other");
+    first.get().ok(status);
+    api.get("/topic/t?cluster=" + DefaultCluster.NAME).ok(200);
   }
 
   @Test
   void requestedClusterWaitsForProvisionalClusterAndReplacesIt() throws Exception {
-    var provisional =
-        CompletableFuture.supplyAsync(
-            controller.defaultCluster()::requestProvisional, Thread::startVirtualThread);
+    var provisional = startAndAwaitBlocked(controller.defaultCluster()::requestProvisional);
     await().until(() -> !controller.onlineClusters().isEmpty());
-    var requested = new FutureTask<>(() -> controller.createCluster(OTHER));
-    Thread requester = Thread.startVirtualThread(requested);
-    await().until(() -> requester.getState() != Thread.State.RUNNABLE);
+    var requested = startAndAwaitBlocked(() -> controller.createCluster(OTHER));
 
     freeDefaultDirectory();
 
     TestDeployment.value(provisional.get());
     TestDeployment.value(requested.get());
     assertThat(controller.onlineClusters()).extracting(Cluster::name).containsExactly("other");
+  }
+
+  @Test
+  void requestedClusterPrecedesWaitingClientsAfterDeletionOfProvisionalCluster() throws Exception {
+    var provisional = startAndAwaitBlocked(controller.defaultCluster()::requestProvisional);
+    await().until(() -> !controller.onlineClusters().isEmpty());
+    var nextClient = startAndAwaitBlocked(controller.defaultCluster()::requestProvisional);
+    var requested = startAndAwaitBlocked(() -> controller.createCluster(OTHER));
+
+    TestDeployment.value(controller.deleteCluster(DefaultCluster.NAME));
+
+    assertThat(TestDeployment.error(provisional.get()).detail()).endsWith("has deleted it");
+    TestDeployment.value(requested.get());
+    var _ = nextClient.get();
+    assertThat(controller.onlineClusters()).extracting(Cluster::name).containsExactly("other");
+  }
+
+  /** Starts a creation, and returns once it waits for a cluster or for another creation. */
+  private static <T> Future<T> startAndAwaitBlocked(Callable<T> creation) {
+    var result = new FutureTask<>(creation);
+    Thread thread = Thread.startVirtualThread(result);
+    await()
+        .until(
+            () ->
+                Stream.of(thread.getStackTrace())
+                    .map(StackTraceElement::getMethodName)
+                    .anyMatch(Set.of("awaitReady", "awaitUninterruptibly")::contains));
+    return result;
   }
 }

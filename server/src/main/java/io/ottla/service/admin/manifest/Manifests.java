@@ -82,7 +82,10 @@ public final class Manifests {
                     : deployment
                         .defaultCluster()
                         .createPermanent()
-                        .then(_ -> applyToExistingCluster(cluster, manifest, allowsDataLoss)));
+                        .then(
+                            name ->
+                                applyToExistingCluster(
+                                    name.or(() -> cluster), manifest, allowsDataLoss)));
   }
 
   private ServiceResult<List<ResourceChange>> applyToExistingCluster(
