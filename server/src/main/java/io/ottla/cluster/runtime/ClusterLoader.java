@@ -98,7 +98,7 @@ final class ClusterLoader {
   private String remedy(String logDirectory) {
     return "If it cannot be repaired, move away any remains of that directory"
         + (isMultiNode
-            ? ", and this node rebuilds it from the others"
+            ? ", and this node rebuilds it if the other nodes have it"
             : ", and delete the cluster as %s/ (in a URL, write / as %%2F)"
                 .formatted(logDirectory));
   }

@@ -107,7 +107,7 @@ public final class ClusterFiles {
       return new ReadResult.Damaged(
           "its cluster.json belongs to a cluster in log_directory "
               + newest.identity().logDirectory()
-              + ": was the directory moved or copied?");
+              + ": if the directory was moved, move it back");
     }
     return new ReadResult.Intact(newest);
   }
