@@ -215,7 +215,7 @@ public final class Deployment implements TopicResolver, AutoCloseable {
         });
   }
 
-  /** Implements {@link #createCluster}. Requires the provisioning lock. */
+  /** Implements {@link #createCluster} for a valid broker count. Requires the provisioning lock. */
   ServiceResult<Cluster> createOrReplace(ClusterSpec spec) {
     if (isStopping) {
       return ServiceResult.rejected(ErrorCode.NOT_READY, "the server is stopping");
@@ -227,8 +227,7 @@ public final class Deployment implements TopicResolver, AutoCloseable {
                   snapshot(), replaced.map(Cluster::name).orElse(spec.name()), spec.brokers())
               .withOwnPorts(bootstrapPorts);
       Optional<ServiceError> error =
-          mode.validateBrokerCount(spec.brokers())
-              .or(() -> replaced.isPresent() ? Optional.empty() : validate(spec))
+          (replaced.isPresent() ? Optional.<ServiceError>empty() : validate(spec))
               .or(() -> provisioner.checkNoBackup(spec, snapshot()))
               .or(() -> config.reserve().checkFreeSpace(config.disk(), config.dataDirectories()))
               .or(() -> spec.kafkaPort().stream().boxed().findAny().flatMap(ports::validate));

@@ -9,12 +9,19 @@ import io.ottla.cluster.runtime.ClusterSpec;
 import io.ottla.cluster.runtime.DefaultCluster;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.TestDeployment;
+import io.ottla.security.authorization.Permissions;
+import io.ottla.service.Services;
+import io.ottla.service.admin.TopicRequest;
+import io.ottla.service.admin.Topics;
+import io.ottla.service.admin.manifest.Manifest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -92,6 +99,28 @@ class DefaultClusterOnNodesTest {
   }
 
   @Test
+  void laterRequestsWaitForDefaultCluster() throws Exception {
+    Services services = nodes.services(nodes.controllerId());
+    var entry = new Manifest.TopicEntry(topic("declared"), new Manifest.Location(1, Map.of()));
+    var manifest = new Manifest(List.of(), List.of(entry), List.of(), List.of());
+    var first = startAndAwaitBlocked(controller.defaultCluster()::createPermanent);
+    var applied =
+        startAndAwaitBlocked(
+            () -> services.manifests(Permissions.ALL).apply(Optional.empty(), manifest, false));
+    var created = startAndAwaitBlocked(() -> new Topics(controller).create(topic("t")));
+
+    freeDefaultDirectory();
+
+    TestDeployment.value(first.get());
+    assertThat(TestDeployment.value(applied.get())).hasSize(1);
+    TestDeployment.value(created.get());
+  }
+
+  private static TopicRequest topic(String name) {
+    return TopicRequest.of(Optional.empty(), name, OptionalInt.empty(), config -> config);
+  }
+
+  @Test
   void requestedClusterWaitsForProvisionalClusterAndReplacesIt() throws Exception {
     var provisional = startAndAwaitBlocked(controller.defaultCluster()::requestProvisional);
     await().until(() -> !controller.onlineClusters().isEmpty());
@@ -119,16 +148,19 @@ class DefaultClusterOnNodesTest {
     assertThat(controller.onlineClusters()).extracting(Cluster::name).containsExactly("other");
   }
 
-  /** Starts a creation, and returns once it waits for a cluster or for another creation. */
+  /**
+   * Starts a creation, and returns once it has ended, or waits for a cluster or another creation.
+   */
   private static <T> Future<T> startAndAwaitBlocked(Callable<T> creation) {
     var result = new FutureTask<>(creation);
     Thread thread = Thread.startVirtualThread(result);
     await()
         .until(
             () ->
-                Stream.of(thread.getStackTrace())
-                    .map(StackTraceElement::getMethodName)
-                    .anyMatch(Set.of("awaitReady", "awaitUninterruptibly")::contains));
+                result.isDone()
+                    || Stream.of(thread.getStackTrace())
+                        .map(StackTraceElement::getMethodName)
+                        .anyMatch(Set.of("awaitReady", "awaitUninterruptibly")::contains));
     return result;
   }
 }

@@ -71,21 +71,28 @@ public final class Manifests {
    */
   public ServiceResult<List<ResourceChange>> apply(
       Optional<String> cluster, Manifest manifest, boolean allowsDataLoss) {
-    if (deployment.defaultCluster().preview(cluster).isEmpty()) {
+    if (!deployment.defaultCluster().isNeededBy(cluster)) {
       return applyToExistingCluster(cluster, manifest, allowsDataLoss);
     }
-    return plan(cluster, manifest)
+    Optional<ClusterView> preview = deployment.defaultCluster().preview(cluster);
+    // Without a preview, another request may be creating the cluster, which this one must wait for.
+    if (preview.isEmpty()) {
+      return applyToDefaultCluster(cluster, manifest, allowsDataLoss);
+    }
+    return planAgainst(Optional.empty(), preview.get(), manifest)
         .then(
             steps ->
                 steps.isEmpty()
                     ? ServiceResult.ok(List.of())
-                    : deployment
-                        .defaultCluster()
-                        .createPermanent()
-                        .then(
-                            name ->
-                                applyToExistingCluster(
-                                    name.or(() -> cluster), manifest, allowsDataLoss)));
+                    : applyToDefaultCluster(cluster, manifest, allowsDataLoss));
+  }
+
+  private ServiceResult<List<ResourceChange>> applyToDefaultCluster(
+      Optional<String> requested, Manifest manifest, boolean allowsDataLoss) {
+    return deployment
+        .defaultCluster()
+        .createPermanent()
+        .then(name -> applyToExistingCluster(name.or(() -> requested), manifest, allowsDataLoss));
   }
 
   private ServiceResult<List<ResourceChange>> applyToExistingCluster(
