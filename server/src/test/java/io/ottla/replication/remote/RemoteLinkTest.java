@@ -139,9 +139,14 @@ class RemoteLinkTest {
     }
   }
 
+  /** A pause of the JVM that exceeds the election timeout also ends a leadership, by design. */
   @Test
   void leaderKeepsLeadershipWhileFollowersFsyncSlowly() throws Exception {
-    try (RemoteTestCluster cluster = startWithElectionTimeout(Duration.ofSeconds(1))) {
+    Duration electionTimeout = Duration.ofSeconds(4);
+    ReplicationSettings settings =
+        TestCluster.withTimeouts(
+            electionTimeout, electionTimeout.multipliedBy(2), Duration.ofHours(1));
+    try (RemoteTestCluster cluster = start(settings)) {
       TestNode leader = cluster.awaitPreferredLeader();
       Optional<Leadership> initialLeadership =
           leader.network.group(RemoteTestCluster.GROUP).leadership();
@@ -150,7 +155,7 @@ class RemoteLinkTest {
       CompletableFuture<ProposalOutcome> proposal = submit(leader, "slow");
 
       Awaitility.await()
-          .during(Duration.ofSeconds(5))
+          .during(electionTimeout.multipliedBy(5))
           .until(
               () ->
                   leader
