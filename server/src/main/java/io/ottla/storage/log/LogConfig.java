@@ -1,6 +1,6 @@
 package io.ottla.storage.log;
 
-import io.ottla.storage.segment.OffsetIndex;
+import io.ottla.storage.segment.Segment;
 
 /**
  * The settings for rolling and indexing the segments of a log. Immutable.
@@ -12,7 +12,7 @@ import io.ottla.storage.segment.OffsetIndex;
  */
 public record LogConfig(long segmentBytes, long segmentMs, int indexIntervalBytes) {
   /** The default of Kafka's {@code index.interval.bytes}. */
-  public static final int DEFAULT_INDEX_INTERVAL_BYTES = OffsetIndex.DEFAULT_INTERVAL_BYTES;
+  public static final int DEFAULT_INDEX_INTERVAL_BYTES = Segment.DEFAULT_INDEX_INTERVAL_BYTES;
 
   public LogConfig {
     if (segmentBytes < 1 || segmentMs < 1 || indexIntervalBytes < 1) {

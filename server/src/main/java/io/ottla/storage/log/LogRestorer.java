@@ -18,7 +18,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Restores a log directory to a checkpoint. Truncates data written after the checkpoint, and
@@ -74,7 +73,7 @@ final class LogRestorer {
             Segment.openRemote(disk, directory, openFiles, summaries.get(i), nextOffset, object));
       } else {
         truncateOrExtend(summaries.get(i), nextOffset, files);
-        segments.add(openSegment(summaries.get(i), nextOffset, active, files));
+        segments.add(openSegment(summaries.get(i), nextOffset, active));
       }
     }
     return segments;
@@ -93,7 +92,12 @@ final class LogRestorer {
       boolean isRetained =
           name.endsWith(SegmentNames.ABORT_INDEX_SUFFIX)
               ? retainedAbortIndexes.contains(name)
-              : SegmentNames.stem(path).map(retainedStems::contains).orElse(true);
+              : SegmentNames.stem(path)
+                  .map(
+                      stem ->
+                          retainedStems.contains(stem)
+                              && !name.endsWith(SegmentNames.PARTIAL_SUFFIX))
+                  .orElse(true);
       if (isRetained) {
         remainingFiles.put(name, path);
       } else {
@@ -144,25 +148,13 @@ final class LogRestorer {
         "the file has only %d of %d bytes".formatted(sizeBytes, summary.sizeBytes()));
   }
 
-  private Segment openSegment(
-      SegmentSummary summary, long nextOffset, boolean active, Map<String, Path> files)
+  private Segment openSegment(SegmentSummary summary, long nextOffset, boolean active)
       throws IOException {
     Segment segment =
         Segment.open(disk, directory, openFiles, summary, nextOffset, config.indexIntervalBytes());
-    if (!active) {
-      return segment;
-    }
-    Path offsetIndex = files.get(SegmentNames.fileName(summary, SegmentNames.OFFSET_INDEX_SUFFIX));
-    Path timeIndex = files.get(SegmentNames.fileName(summary, SegmentNames.TIME_INDEX_SUFFIX));
-    boolean indexesRebuilt = segment.reopenForAppend();
-    if (indexesRebuilt
-        && (!segment.indexesAreEmpty() || !isEmpty(offsetIndex) || !isEmpty(timeIndex))) {
-      segment.writeIndexes();
+    if (active) {
+      segment.reopenForAppend();
     }
     return segment;
-  }
-
-  private boolean isEmpty(@Nullable Path index) throws IOException {
-    return index != null && disk.sizeBytes(index) == 0;
   }
 }

@@ -12,6 +12,7 @@ import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,14 +61,14 @@ public final class OpenFileCache {
   }
 
   /**
-   * Opens a file. If the process is out of file descriptors, evicts unused files and retries until
-   * the timeout, since other descriptors may be released in the meantime.
+   * Opens a file that the caller closes. If the process is out of file descriptors, evicts unused
+   * files and retries until the timeout, since other descriptors may be released in the meantime.
    */
-  private DiskFile open(Disk disk, Path path) throws IOException {
+  DiskFile open(Disk disk, Path path, Disk.OpenMode mode) throws IOException {
     long startedNanos = System.nanoTime();
     while (true) {
       try {
-        return disk.open(path, Disk.OpenMode.READ_WRITE);
+        return disk.open(path, mode);
       } catch (IOException e) {
         if (ResourceExhaustion.of(e).orElse(null) != ResourceExhaustion.DESCRIPTORS
             || System.nanoTime() - startedNanos > OPEN_TIMEOUT_NANOS) {
@@ -85,6 +86,11 @@ public final class OpenFileCache {
 
   /** Returns a handle for an existing file, which is opened on first use. */
   public Handle newHandle(Disk disk, Path path) {
+    return new Handle(disk, () -> path);
+  }
+
+  /** Like {@link #newHandle(Disk, Path)}, but does not keep the path on the heap. */
+  Handle newHandle(Disk disk, Supplier<Path> path) {
     return new Handle(disk, path);
   }
 
@@ -118,18 +124,27 @@ public final class OpenFileCache {
   /** A reference-counted handle to a file that is opened on demand. Thread-safe. */
   public final class Handle implements AutoCloseable {
     private final Disk disk;
-    private final Path path;
+    private final Supplier<Path> path;
     private @Nullable DiskFile file;
     private int refCount;
     private boolean closed;
 
-    private Handle(Disk disk, Path path) {
+    private Handle(Disk disk, Supplier<Path> path) {
       this.disk = disk;
       this.path = path;
     }
 
     public Path path() {
-      return path;
+      return path.get();
+    }
+
+    /** Throws {@link ClosedChannelException} if this handle is closed. */
+    void ensureNotClosed() throws IOException {
+      synchronized (OpenFileCache.this) {
+        if (closed) {
+          throw closedException();
+        }
+      }
     }
 
     /**
@@ -143,7 +158,7 @@ public final class OpenFileCache {
       if (acquired != null) {
         return acquired;
       }
-      DiskFile opened = open(disk, path);
+      DiskFile opened = open(disk, path(), Disk.OpenMode.READ_WRITE);
       List<DiskFile> toClose = new ArrayList<>();
       synchronized (OpenFileCache.this) {
         if (closed || file != null) {
@@ -219,7 +234,7 @@ public final class OpenFileCache {
 
     private IOException closedException() {
       ClosedChannelException failure = new ClosedChannelException();
-      failure.initCause(new IOException("file handle is closed: file=" + path));
+      failure.initCause(new IOException("file handle is closed: file=" + path()));
       return failure;
     }
   }

@@ -1,13 +1,13 @@
 package io.ottla.storage.segment;
 
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
 import io.ottla.platform.disk.DiskFile;
 import io.ottla.storage.record.CorruptBatchException;
 import java.io.IOException;
-import java.lang.ref.SoftReference;
 import java.nio.ByteBuffer;
 import java.nio.channels.NonWritableChannelException;
 import java.time.Duration;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Runs reads and lookups on the object of one offloaded segment. Thread-safe.
@@ -20,12 +20,25 @@ final class RemoteSegmentReader {
   /** Limits the downloads that retries cause while an object is damaged. */
   private static final long MIN_EVICTION_INTERVAL_NANOS = Duration.ofSeconds(5).toNanos();
 
+  /** Holds the indexes of the largest segment, even with the smallest heap. */
+  private static final long INDEX_CACHE_BYTES = Runtime.getRuntime().maxMemory() / 16;
+
+  /** The indexes of the recently read segments of all clusters. */
+  private static final Cache<RemoteSegmentReader, SegmentIndexes> INDEXES =
+      Caffeine.newBuilder()
+          .executor(Runnable::run)
+          .maximumWeight(INDEX_CACHE_BYTES)
+          .weigher(
+              (RemoteSegmentReader _, SegmentIndexes indexes) ->
+                  Segment.HEAP_BYTES + indexes.heapBytes())
+          .weakKeys()
+          .softValues()
+          .build();
+
   private final RemoteLogStore store;
   private final RemoteSegment object;
 
-  /** Null until the segment is first read. */
-  private volatile @Nullable SoftReference<SegmentIndexes> cachedIndexes;
-
+  private volatile boolean wasRead;
   private volatile long nextEvictionNanos = System.nanoTime();
 
   RemoteSegmentReader(RemoteLogStore store, RemoteSegment object) {
@@ -64,11 +77,11 @@ final class RemoteSegmentReader {
   }
 
   private SegmentIndexes indexes(Segment segment, boolean waits) throws IOException {
-    SoftReference<SegmentIndexes> cached = cachedIndexes;
-    SegmentIndexes indexes = cached == null ? null : cached.get();
+    SegmentIndexes indexes = INDEXES.getIfPresent(this);
     if (indexes == null) {
       indexes = SegmentObjects.readIndexes(store, object, segment.bounds(), waits);
-      cachedIndexes = new SoftReference<>(indexes);
+      INDEXES.put(this, indexes);
+      wasRead = true;
     }
     return indexes;
   }
@@ -78,7 +91,8 @@ final class RemoteSegmentReader {
    * disk.
    */
   void close() {
-    if (cachedIndexes != null) {
+    if (wasRead) {
+      INDEXES.invalidate(this);
       store.evict(object);
     }
   }

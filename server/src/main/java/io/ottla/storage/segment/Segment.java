@@ -5,12 +5,10 @@ import io.ottla.platform.disk.DiskFile;
 import io.ottla.storage.record.BatchFormat;
 import io.ottla.storage.record.CorruptBatchException;
 import java.io.IOException;
-import java.lang.ref.SoftReference;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicReferenceFieldUpdater;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,10 +25,9 @@ import org.slf4j.LoggerFactory;
  * 00000000000000001000.timeindex    time index
  * }</pre>
  *
- * <p>See {@link BatchFormat}, {@link OffsetIndex} and {@link TimeIndex} for the formats, and {@link
- * SegmentNames} for the file names of compacted segments. The indexes of the active segment are
- * kept in memory and written at checkpoints. Those of a closed segment are loaded on demand and
- * softly referenced.
+ * <p>See {@link BatchFormat} and {@link IndexType} for the formats, and {@link SegmentNames} for
+ * the file names of compacted segments. The indexes are searched in their files, so the heap of a
+ * segment does not depend on its size. They are never fsynced.
  *
  * <p>An offloaded segment has no files, and is read from the bucket; see {@link SegmentObjects}.
  *
@@ -44,7 +41,7 @@ import org.slf4j.LoggerFactory;
  * <h2>Threads</h2>
  *
  * The data group's apply thread is the only appender. Any thread may read below the published size,
- * and may replace corrupt batches there with intact copies. The checkpoint thread calls {@link
+ * and may replace corrupt batches and index entries there. The checkpoint thread calls {@link
  * PendingFlush#flush} and {@link #delete}.
  *
  * <h2>Failure</h2>
@@ -53,20 +50,17 @@ import org.slf4j.LoggerFactory;
  * restored.
  */
 public final class Segment {
-  /** The footprint of a segment or another file of a log, without indexes and object names. */
+  /** The footprint of a closed segment or another file of a log, without object names. */
   public static final int HEAP_BYTES = 400;
 
+  /** The default number of log bytes between two index entries. */
+  public static final int DEFAULT_INDEX_INTERVAL_BYTES = 4096;
+
   private static final Logger LOG = LoggerFactory.getLogger(Segment.class);
-  private static final AtomicReferenceFieldUpdater<Segment, @Nullable SegmentIndexes> INDEXES =
-      AtomicReferenceFieldUpdater.newUpdater(Segment.class, SegmentIndexes.class, "indexes");
 
-  private static final SoftReference<SegmentIndexes> NO_INDEXES = new SoftReference<>(null);
+  private final SegmentFiles files;
 
-  private final Disk disk;
-  private final Path directory;
-
-  // Exactly one of these two is null.
-  private final OpenFileCache.@Nullable Handle handle;
+  /** Null unless the segment is offloaded. */
   private final @Nullable RemoteSegmentReader remote;
 
   /** The index interval of this segment, also used when its indexes are rebuilt. */
@@ -74,33 +68,31 @@ public final class Segment {
 
   private volatile State state;
 
-  /** The indexes pinned in memory, or null if the segment is closed and its indexes are on disk. */
-  private volatile @Nullable SegmentIndexes indexes;
-
-  private volatile SoftReference<SegmentIndexes> cachedIndexes = NO_INDEXES;
+  /** Null once the segment is closed. Apply thread only. */
+  private @Nullable IndexWriter indexWriter;
 
   /**
-   * Indexes that a reader rebuilt while the segment was active, for the apply thread to adopt.
-   * Ignored once the segment is closed, because they may not cover all of it.
+   * Null until the files of a closed segment have been checked. Published after {@link #state}, and
+   * read before it, so that no entry lies beyond the size that a reader sees.
    */
-  private volatile @Nullable RebuiltIndexes pendingRebuild;
+  private volatile @Nullable SegmentIndexes indexes;
+
+  /** The result of a rebuild that met corrupt batches. It is reused until they are repaired. */
+  private volatile @Nullable SegmentIndexes partialIndexes;
 
   /** The error that left the file's content in an unknown state, or null if there was none. */
   private volatile @Nullable IOException writeFailure;
 
   private volatile long flushedBytes;
 
-  /** The number of offset index entries last written to disk, or -1 before the first write. */
-  private int writtenOffsetEntries = -1;
+  /** The number of offset index entries at the last flush, or -1. Used by {@link PendingFlush#flush}. */
+  private int flushedOffsetEntries = -1;
 
   /**
    * The extent of the segment, and whether it is closed. Immutable, so that it is published
    * atomically.
    */
   private record State(SegmentSummary summary, long nextOffset, boolean closed) {}
-
-  /** Rebuilt indexes, with the position and offset up to which they cover the segment. */
-  private record RebuiltIndexes(SegmentIndexes indexes, long sizeBytes, long nextOffset) {}
 
   /** A read or lookup that uses the indexes. */
   @FunctionalInterface
@@ -109,18 +101,14 @@ public final class Segment {
   }
 
   private Segment(
-      Disk disk,
-      Path directory,
-      OpenFileCache.@Nullable Handle handle,
+      SegmentFiles files,
       @Nullable RemoteSegmentReader remote,
       State state,
       int indexIntervalBytes) {
-    this.indexIntervalBytes = indexIntervalBytes;
-    this.disk = disk;
-    this.directory = directory;
-    this.handle = handle;
+    this.files = files;
     this.remote = remote;
     this.state = state;
+    this.indexIntervalBytes = indexIntervalBytes;
     this.flushedBytes = state.summary.sizeBytes();
   }
 
@@ -134,17 +122,12 @@ public final class Segment {
       int indexIntervalBytes)
       throws IOException {
     SegmentSummary summary = new SegmentSummary(baseOffset, compactions, 0, 0, -1, 0);
-    Path path = directory.resolve(SegmentNames.fileName(summary, SegmentNames.LOG_SUFFIX));
-    disk.open(path, Disk.OpenMode.CREATE).close();
-    Segment segment =
-        new Segment(
-            disk,
-            directory,
-            openFiles.newHandle(disk, path),
-            null,
-            new State(summary, baseOffset, false),
-            indexIntervalBytes);
-    segment.indexes = SegmentIndexes.empty(baseOffset);
+    var files = new SegmentFiles(disk, directory, openFiles, summary);
+    openFiles.open(disk, files.logPath(), Disk.OpenMode.CREATE).close();
+    var segment =
+        new Segment(files, null, new State(summary, baseOffset, false), indexIntervalBytes);
+    segment.indexWriter = IndexWriter.create(files, baseOffset, indexIntervalBytes, false);
+    segment.indexes = segment.indexWriter.indexes();
     segment.flushedBytes = -1;
     return segment;
   }
@@ -160,11 +143,8 @@ public final class Segment {
       SegmentSummary summary,
       long nextOffset,
       int indexIntervalBytes) {
-    Path path = directory.resolve(SegmentNames.fileName(summary, SegmentNames.LOG_SUFFIX));
     return new Segment(
-        disk,
-        directory,
-        openFiles.newHandle(disk, path),
+        new SegmentFiles(disk, directory, openFiles, summary),
         null,
         new State(summary, nextOffset, true),
         indexIntervalBytes);
@@ -181,24 +161,22 @@ public final class Segment {
       SegmentSummary summary,
       long nextOffset,
       RemoteSegment object) {
-    var remote = new RemoteSegmentReader(openFiles.remoteStore(), object);
     return new Segment(
-        disk,
-        directory,
-        null,
-        remote,
+        new SegmentFiles(disk, directory, openFiles, summary),
+        new RemoteSegmentReader(openFiles.remoteStore(), object),
         new State(summary, nextOffset, true),
-        OffsetIndex.DEFAULT_INTERVAL_BYTES);
+        DEFAULT_INDEX_INTERVAL_BYTES);
   }
 
   public Path path() {
-    return handle != null
-        ? handle.path()
-        : directory.resolve(SegmentNames.fileName(summary(), SegmentNames.LOG_SUFFIX));
+    return files.logPath();
   }
 
   private OpenFileCache.Handle handle() {
-    return Objects.requireNonNull(handle, "the segment is offloaded");
+    if (isRemote()) {
+      throw new IllegalStateException("the segment is offloaded");
+    }
+    return files.log();
   }
 
   /** Returns whether the segment is offloaded, and therefore has no files. */
@@ -211,12 +189,11 @@ public final class Segment {
     return Optional.ofNullable(remote).map(RemoteSegmentReader::object);
   }
 
-  /** Estimates the heap for this segment, including the indexes that are pinned in memory. */
+  /** Estimates the heap for this segment once it is closed. It is the same on all replicas. */
   public long heapBytes() {
-    SegmentIndexes pinned = indexes;
-    return HEAP_BYTES
-        + (pinned == null ? 0 : pinned.heapBytes())
-        + remoteObject().map(object -> object.key().length() + object.sha256().length()).orElse(0);
+    return remote == null
+        ? HEAP_BYTES
+        : HEAP_BYTES + remote.object().key().length() + remote.object().sha256().length();
   }
 
   /** Returns the bounds of the data currently visible to readers. */
@@ -256,15 +233,13 @@ public final class Segment {
     SegmentSummary summary = previous.summary;
     long lastOffset = previous.nextOffset + batch.getInt(BatchFormat.LAST_OFFSET_DELTA);
     long maxTimestampMs = batch.getLong(BatchFormat.MAX_TIMESTAMP);
-    adoptRebuiltIndexes();
     DiskFile file = handle().acquire();
     try {
       file.write(batch, summary.sizeBytes());
     } finally {
       handle().release();
     }
-    activeIndexes()
-        .append(lastOffset, maxTimestampMs, summary.sizeBytes(), sizeBytes, indexIntervalBytes);
+    indexWriter().append(lastOffset, maxTimestampMs, summary.sizeBytes(), sizeBytes);
     boolean isFirstBatch = summary.sizeBytes() == 0;
     state =
         new State(
@@ -277,14 +252,15 @@ public final class Segment {
                 isFirstBatch ? appendTimeMs : summary.firstAppendTimeMs()),
             lastOffset + 1,
             false);
+    indexes = indexWriter().indexes();
   }
 
   /** Closes the segment for appending. */
   public void seal() throws IOException {
-    adoptRebuiltIndexes();
-    activeIndexes().seal();
+    SegmentIndexes stored = indexWriter().seal().store();
     state = new State(state.summary, state.nextOffset, true);
-    pendingRebuild = null;
+    indexes = indexWriter().isPartial() ? null : stored;
+    indexWriter = null;
   }
 
   /**
@@ -345,12 +321,65 @@ public final class Segment {
     if (remote != null) {
       return remote.run(this, verifier, waitsForDownload, lookup);
     }
-    SegmentIndexes current = indexes();
+    return withIndexes((file, current) -> lookup.apply(reader(file, verifier), current));
+  }
+
+  /** An operation on the open file of a local segment, with its indexes. */
+  @FunctionalInterface
+  interface IndexedOperation<T> {
+    T apply(DiskFile file, SegmentIndexes indexes) throws IOException;
+  }
+
+  /** Runs an operation. If the indexes turn out to be corrupt, rebuilds them and repeats it. */
+  <T> T withIndexes(IndexedOperation<T> operation) throws IOException {
+    return withFile(
+        file -> {
+          try {
+            return operation.apply(file, openIndexes(file));
+          } catch (CorruptIndexException cause) {
+            SegmentIndexes partial = partialIndexes;
+            try {
+              return operation.apply(file, partial != null ? partial : rebuildIndexes(file, cause));
+            } catch (CorruptIndexException e) {
+              partialIndexes = null;
+              return operation.apply(file, SegmentIndexes.NONE);
+            }
+          }
+        });
+  }
+
+  private SegmentIndexes openIndexes(DiskFile file) throws IOException {
+    SegmentIndexes current = indexes;
+    if (current == null) {
+      current = new IndexLoader(files, file, bounds(), indexIntervalBytes).openClosed();
+      indexes = current;
+    }
+    return current;
+  }
+
+  /**
+   * Rebuilds the index files, and returns the indexes to repeat a lookup with. Reads continue
+   * without indexes if the files cannot be written, as on a full disk.
+   */
+  private SegmentIndexes rebuildIndexes(DiskFile file, CorruptIndexException cause)
+      throws IOException {
+    State current = state;
+    var indexed = new SegmentVerifier.Bounds(current.summary, current.nextOffset);
     try {
-      return withFile(file -> lookup.apply(reader(file, verifier), current));
-    } catch (CorruptIndexException e) {
-      SegmentIndexes rebuilt = rebuildIndexes(e);
-      return withFile(file -> lookup.apply(reader(file, verifier), rebuilt));
+      IndexWriter writer = new IndexLoader(files, file, indexed, indexIntervalBytes).rebuild();
+      SegmentIndexes rebuilt = (current.closed ? writer.seal() : writer.indexes()).store();
+      if (writer.isPartial()) {
+        partialIndexes = rebuilt;
+      } else if (current.closed) {
+        rebuilt.truncateFiles();
+        indexes = rebuilt;
+      }
+      LOG.warn("rebuilt index: file={} reason={}", path(), cause.getMessage());
+      return rebuilt.trusted();
+    } catch (IOException e) {
+      handle().ensureNotClosed();
+      LOG.warn("cannot rebuild index: file={} reason={}", path(), e.toString());
+      return SegmentIndexes.NONE;
     }
   }
 
@@ -376,8 +405,8 @@ public final class Segment {
   }
 
   /**
-   * Fsyncs the data written by {@link #overwrite}. Discards cached indexes, because they may omit
-   * the repaired batches.
+   * Fsyncs the data written by {@link #overwrite}. Discards partial indexes, because they omit the
+   * repaired batches.
    */
   public void flushRepairs() throws IOException {
     DiskFile file = handle().acquire();
@@ -389,7 +418,7 @@ public final class Segment {
     } finally {
       handle().release();
     }
-    cachedIndexes = NO_INDEXES;
+    partialIndexes = null;
   }
 
   /**
@@ -397,55 +426,37 @@ public final class Segment {
    * is nothing to flush. Called by the apply thread.
    */
   public Optional<PendingFlush> pendingFlush() {
-    State current = state;
-    SegmentIndexes inMemory = indexes;
-    boolean flushed =
-        flushedBytes >= current.summary.sizeBytes() && (inMemory == null || !current.closed);
-    return flushed && writeFailure == null
+    long sizeBytes = state.summary.sizeBytes();
+    return flushedBytes >= sizeBytes && writeFailure == null
         ? Optional.empty()
-        : Optional.of(pendingFlush(current, inMemory));
-  }
-
-  private PendingFlush pendingFlush(State current, @Nullable SegmentIndexes inMemory) {
-    int offsetEntries = inMemory == null ? 0 : inMemory.offsetIndex().count();
-    int timeEntries = inMemory == null ? 0 : inMemory.timeIndex().count();
-    return new PendingFlush(
-        this, current.summary.sizeBytes(), current.closed, inMemory, offsetEntries, timeEntries);
+        : Optional.of(
+            new PendingFlush(this, sizeBytes, indexWriter == null ? null : indexWriter.indexes()));
   }
 
   /**
    * A point-in-time state of a segment that is not yet durable.
    *
-   * @param indexes the indexes to write, or null if they are already on disk
+   * @param indexes those of the active segment, or null for a closed one, which has written its own
    */
-  public record PendingFlush(
-      Segment segment,
-      long sizeBytes,
-      boolean closed,
-      @Nullable SegmentIndexes indexes,
-      int offsetEntries,
-      int timeEntries) {
+  public record PendingFlush(Segment segment, long sizeBytes, @Nullable SegmentIndexes indexes) {
     /**
-     * Fsyncs the log file and writes the indexes. Called by the checkpoint thread or during a
-     * restore, never concurrently.
+     * Fsyncs the log file, and writes the buffered index entries so that a restart finds them.
+     * Called by the checkpoint thread or during a restore, never concurrently.
      */
     public void flush() throws IOException {
       segment.flushLog(sizeBytes);
-      segment.writeIndexes(this);
+      if (indexes != null && indexes.offsets().count() != segment.flushedOffsetEntries) {
+        indexes.store();
+        segment.flushedOffsetEntries = indexes.offsets().count();
+      }
     }
   }
 
   /** Closes and deletes the segment's files. Reads in progress may finish; new reads fail. */
   public void delete() throws IOException {
     close();
-    if (isRemote()) {
-      return; // Garbage collection deletes the object.
-    }
-    for (String suffix :
-        new String[] {
-          SegmentNames.OFFSET_INDEX_SUFFIX, SegmentNames.TIME_INDEX_SUFFIX, SegmentNames.LOG_SUFFIX
-        }) {
-      disk.delete(directory.resolve(SegmentNames.fileName(state.summary, suffix)));
+    if (!isRemote()) { // Garbage collection deletes an object.
+      files.delete();
     }
   }
 
@@ -457,127 +468,16 @@ public final class Segment {
     }
   }
 
-  /**
-   * Makes the segment appendable during a restore. If the last entries of the on-disk indexes match
-   * their batches, only the batch headers after them are scanned. Otherwise, the indexes are
-   * rebuilt.
-   *
-   * @return true if the indexes were rebuilt and are complete, and should therefore be written
-   */
-  public boolean reopenForAppend() throws IOException {
-    State current = state;
-    Optional<SegmentIndexes> loaded =
-        withFile(file -> SegmentIndexes.loadActive(disk, directory, indexScanner(file, bounds())));
-    SegmentIndexes recovered = loaded.isPresent() ? loaded.get() : buildIndexes(current, false);
-    indexes = recovered;
-    state = new State(current.summary, current.nextOffset, false);
-    return loaded.isEmpty() && !recovered.isPartial();
+  /** Makes the segment appendable during a restore. Rebuilds its indexes if necessary. */
+  public void reopenForAppend() throws IOException {
+    indexWriter =
+        withFile(file -> new IndexLoader(files, file, bounds(), indexIntervalBytes).openActive());
+    state = new State(state.summary, state.nextOffset, false);
+    indexes = indexWriter().indexes();
   }
 
-  private IndexScanner indexScanner(DiskFile file, SegmentVerifier.Bounds scanBounds) {
-    return new IndexScanner(file, path(), scanBounds, indexIntervalBytes);
-  }
-
-  /** Returns whether both indexes are empty. Valid after {@link #reopenForAppend}. */
-  public boolean indexesAreEmpty() {
-    return activeIndexes().offsetIndex().count() == 0 && activeIndexes().timeIndex().count() == 0;
-  }
-
-  /** Writes the rebuilt indexes to disk during a restore. */
-  public void writeIndexes() throws IOException {
-    writeIndexes(pendingFlush(state, activeIndexes()));
-  }
-
-  /**
-   * Builds indexes from the batch headers. If the headers are inconsistent, indexes only the intact
-   * batches.
-   */
-  private SegmentIndexes buildIndexes(State snapshot, boolean closed) throws IOException {
-    SegmentVerifier.Bounds scanBounds =
-        new SegmentVerifier.Bounds(snapshot.summary, snapshot.nextOffset);
-    SegmentIndexes newIndexes =
-        withFile(
-            file -> {
-              IndexScanner scanner = indexScanner(file, scanBounds);
-              SegmentIndexes fromHeaders = SegmentIndexes.empty(snapshot.summary.baseOffset());
-              return scanner.indexFrom(fromHeaders, 0, snapshot.summary.baseOffset())
-                  ? fromHeaders
-                  : scanner.indexIntactBatches();
-            });
-    if (closed) {
-      newIndexes.seal();
-    }
-    return newIndexes;
-  }
-
-  /**
-   * Rebuilds and returns the indexes after they were found to be missing or inconsistent with the
-   * batches.
-   */
-  SegmentIndexes rebuildIndexes(CorruptIndexException cause) throws IOException {
-    State current = state;
-    SegmentIndexes newIndexes = buildIndexes(current, current.closed);
-    if (!current.closed) {
-      pendingRebuild =
-          new RebuiltIndexes(newIndexes, current.summary.sizeBytes(), current.nextOffset);
-      if (state.closed) {
-        pendingRebuild = null;
-      }
-    } else if (newIndexes.isPartial()) {
-      cachedIndexes = new SoftReference<>(newIndexes);
-    } else {
-      indexes = newIndexes;
-    }
-    LOG.warn("rebuilt index: file={} reason={}", path(), cause.getMessage());
-    return newIndexes;
-  }
-
-  /**
-   * Extends any indexes that a reader rebuilt to the end of the segment, and switches to them.
-   * Called by the apply thread before it appends to or seals the segment.
-   */
-  private void adoptRebuiltIndexes() throws IOException {
-    RebuiltIndexes rebuilt = pendingRebuild;
-    if (rebuilt == null) {
-      return;
-    }
-    pendingRebuild = null;
-    boolean isComplete =
-        withFile(
-            file ->
-                indexScanner(file, bounds())
-                    .indexFrom(rebuilt.indexes, rebuilt.sizeBytes, rebuilt.nextOffset));
-    if (isComplete) {
-      indexes = rebuilt.indexes;
-    }
-  }
-
-  /** Returns the indexes of an active segment, which are always in memory. */
-  private SegmentIndexes activeIndexes() {
-    return Objects.requireNonNull(indexes, "the segment is closed");
-  }
-
-  /**
-   * Returns the indexes, loading or rebuilding them if necessary. Those of an active segment keep
-   * growing.
-   */
-  SegmentIndexes indexes() throws IOException {
-    RebuiltIndexes rebuilt = pendingRebuild;
-    SegmentIndexes inMemory = rebuilt == null || state.closed ? indexes : rebuilt.indexes;
-    if (inMemory == null) {
-      inMemory = cachedIndexes.get();
-    }
-    if (inMemory != null) {
-      return inMemory;
-    }
-    Optional<SegmentIndexes> loaded =
-        withFile(file -> SegmentIndexes.loadClosed(disk, directory, indexScanner(file, bounds())));
-    if (loaded.isEmpty()) {
-      return rebuildIndexes(
-          new CorruptIndexException("index is missing, out of order or truncated"));
-    }
-    cachedIndexes = new SoftReference<>(loaded.get());
-    return loaded.get();
+  private IndexWriter indexWriter() {
+    return Objects.requireNonNull(indexWriter, "the segment is closed");
   }
 
   private void flushLog(long upToBytes) throws IOException {
@@ -594,33 +494,5 @@ public final class Segment {
       handle().release();
     }
     flushedBytes = upToBytes;
-  }
-
-  private void writeIndexes(PendingFlush pending) throws IOException {
-    SegmentIndexes inMemory = pending.indexes;
-    if (inMemory == null) {
-      return;
-    }
-    int entries = pending.offsetEntries;
-    if (inMemory.isPartial()) {
-      releaseIndexes(pending);
-      return;
-    }
-    if (!pending.closed && entries == writtenOffsetEntries) {
-      return;
-    }
-    inMemory.write(disk, directory, state.summary, entries, pending.timeEntries, pending.closed);
-    writtenOffsetEntries = entries;
-    releaseIndexes(pending);
-  }
-
-  /**
-   * Demotes a closed segment's indexes to a soft reference, unless a reader has replaced them
-   * concurrently. They are either on disk, or partial and therefore never written.
-   */
-  private void releaseIndexes(PendingFlush pending) {
-    if (pending.closed && INDEXES.compareAndSet(this, pending.indexes, null)) {
-      cachedIndexes = new SoftReference<>(pending.indexes);
-    }
   }
 }

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks a segment for corruption, up to the size that was published when this object was created.
@@ -43,7 +44,7 @@ public final class SegmentChecker {
 
   /** An operation on an open file. */
   @FunctionalInterface
-  public interface FileOperation<T> {
+  public interface FileOperation<T extends @Nullable Object> {
     T apply(DiskFile file) throws IOException;
   }
 
@@ -60,10 +61,10 @@ public final class SegmentChecker {
    * position.
    */
   public List<CorruptRange> corruptRangesUpTo(long positionBytes) throws IOException {
-    return segment.withFile(
-        file -> {
+    return segment.withIndexes(
+        (file, indexes) -> {
           List<CorruptRange> corruptRanges = new ArrayList<>();
-          SegmentVerifier verifier = verifierBefore(file, positionBytes);
+          SegmentVerifier verifier = verifierBefore(file, indexes.offsets(), positionBytes);
           while (verifier.next() && verifier.positionBytes() <= positionBytes) {
             if (!verifier.isIntact()) {
               corruptRanges.add(verifier.corruptRange());
@@ -75,9 +76,9 @@ public final class SegmentChecker {
 
   /** Returns a copy of the intact batch that starts at a position, or empty if there is none. */
   public Optional<ByteBuffer> batchAt(long positionBytes) throws IOException {
-    return segment.withFile(
-        file -> {
-          SegmentVerifier verifier = verifierBefore(file, positionBytes);
+    return segment.withIndexes(
+        (file, indexes) -> {
+          SegmentVerifier verifier = verifierBefore(file, indexes.offsets(), positionBytes);
           while (verifier.next() && verifier.positionBytes() <= positionBytes) {
             if (verifier.positionBytes() == positionBytes && verifier.isIntact()) {
               return Optional.of(copy(verifier.batch()));
@@ -93,11 +94,12 @@ public final class SegmentChecker {
    * @throws CorruptBatchException if the offset is in a corrupt range
    */
   public ByteBuffer batchContaining(long offset) throws IOException {
-    return segment.withFile(
-        file -> {
-          SegmentIndexes indexes = segment.indexes();
-          int entry = indexes.offsetIndex().floor(offset - bounds.summary().baseOffset());
-          SegmentVerifier verifier = verifierFromEntry(file, indexes, entry);
+    return segment.withIndexes(
+        (file, indexes) -> {
+          SparseIndex.Entry entry =
+              indexes.offsets().floorByKey(offset - bounds.summary().baseOffset());
+          SegmentVerifier verifier =
+              verifierBefore(file, indexes.offsets(), entry == null ? 0 : entry.value());
           while (verifier.next()) {
             if (verifier.nextOffset() > offset) {
               if (verifier.isIntact()) {
@@ -152,24 +154,20 @@ public final class SegmentChecker {
     }
   }
 
-  private SegmentVerifier verifierBefore(DiskFile file, long positionBytes) throws IOException {
-    SegmentIndexes indexes = segment.indexes();
-    return verifierFromEntry(file, indexes, indexes.offsetIndex().floorByPosition(positionBytes));
-  }
-
   /**
-   * Returns a verifier that starts at the given index entry, or at the closest earlier one that
-   * points to an intact batch. Does not search for batch boundaries, so each skipped entry costs at
-   * most a read of its batch.
+   * Returns a verifier that starts at the last index entry at or before a position that points to
+   * an intact batch. Does not search for batch boundaries, so each skipped entry costs at most a
+   * lookup and a read of its batch.
    */
-  private SegmentVerifier verifierFromEntry(DiskFile file, SegmentIndexes indexes, int firstEntry)
+  private SegmentVerifier verifierBefore(DiskFile file, SparseIndex offsets, long positionBytes)
       throws IOException {
-    for (int entry = firstEntry; entry >= 0; entry--) {
-      long position = indexes.offsetIndex().positionBytes(entry);
-      long lastOffset = bounds.summary().baseOffset() + indexes.offsetIndex().relativeOffset(entry);
-      OptionalLong baseOffset = baseOffsetIfIntact(file, position, lastOffset);
+    for (SparseIndex.Entry entry = offsets.floorByValue(positionBytes);
+        entry != null;
+        entry = offsets.floorByValue(entry.value() - 1L)) {
+      long lastOffset = bounds.summary().baseOffset() + entry.key();
+      OptionalLong baseOffset = baseOffsetIfIntact(file, entry.value(), lastOffset);
       if (baseOffset.isPresent()) {
-        return verifierAt(file, position, baseOffset.getAsLong());
+        return verifierAt(file, entry.value(), baseOffset.getAsLong());
       }
     }
     return verifierAt(file, 0, bounds.summary().baseOffset());

@@ -1,7 +1,6 @@
 package io.ottla.storage.segment;
 
 import java.nio.file.Path;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -25,17 +24,22 @@ public final class SegmentNames {
   public static final String TIME_INDEX_SUFFIX = ".timeindex";
   public static final String ABORT_INDEX_SUFFIX = ".abortindex";
 
+  /** Follows the suffix of an index that omits corrupt batches. A restore deletes such files. */
+  public static final String PARTIAL_SUFFIX = ".partial";
+
+  private static final int OFFSET_DIGITS = 20;
+
   private static final Pattern FILE_NAME_PATTERN =
-      Pattern.compile("(\\d{20}(?:\\.\\d+)?)\\.(?:log|index|timeindex)(?:\\.tmp)?");
+      Pattern.compile("(\\d{20}(?:\\.\\d+)?)\\.(?:log|index|timeindex)(?:\\.partial)?");
 
   private static final Pattern UNCOMPACTED_LOG_PATTERN = Pattern.compile("\\d{20}\\.log");
 
   private SegmentNames() {}
 
   public static String stem(long baseOffset, int compactions) {
-    return compactions == 0
-        ? String.format(Locale.ROOT, "%020d", baseOffset)
-        : String.format(Locale.ROOT, "%020d.%d", baseOffset, compactions);
+    String digits = Long.toString(baseOffset);
+    String padded = "0".repeat(OFFSET_DIGITS - digits.length()) + digits;
+    return compactions == 0 ? padded : padded + "." + compactions;
   }
 
   public static String fileName(SegmentSummary segment, String suffix) {

@@ -37,7 +37,7 @@ public final class SegmentObjects {
   @SuppressWarnings("ThreadPriorityCheck") // The yield affects only the latency of other threads.
   public static byte[] trailer(DiskFile file, Path path, SegmentSummary summary, long nextOffset)
       throws IOException {
-    SegmentIndexes indexes = SegmentIndexes.empty(summary.baseOffset());
+    var writer = IndexWriter.onHeap(summary.baseOffset(), Segment.DEFAULT_INDEX_INTERVAL_BYTES);
     var bounds = new SegmentVerifier.Bounds(summary, nextOffset);
     var verifier =
         new SegmentVerifier(file, path, bounds, BatchVerifier.ANY_EPOCH, 0, summary.baseOffset());
@@ -51,17 +51,13 @@ public final class SegmentObjects {
         throw verifier.corruptRange().toException();
       }
       RecordBatch batch = verifier.batch();
-      indexes.append(
-          batch.lastOffset(),
-          batch.maxTimestampMs(),
-          verifier.positionBytes(),
-          batch.sizeBytes(),
-          OffsetIndex.DEFAULT_INTERVAL_BYTES);
+      writer.append(
+          batch.lastOffset(), batch.maxTimestampMs(), verifier.positionBytes(), batch.sizeBytes());
     }
-    indexes.seal();
+    SegmentIndexes indexes = writer.seal();
 
-    ByteBuffer offsets = indexes.offsetIndex().encode(indexes.offsetIndex().count());
-    ByteBuffer times = indexes.timeIndex().encode(indexes.timeIndex().count());
+    ByteBuffer offsets = indexes.offsets().buffered();
+    ByteBuffer times = indexes.times().buffered();
     ByteBuffer trailer =
         ByteBuffer.allocate(HEADER_BYTES + offsets.remaining() + times.remaining());
     trailer.position(Integer.BYTES).putInt(offsets.remaining()).put(offsets).put(times);
@@ -77,23 +73,21 @@ public final class SegmentObjects {
     if (offsetIndexBytes < 0 || offsetIndexBytes > trailer.remaining()) {
       throw malformedIndexes();
     }
-    byte[] offsets = new byte[offsetIndexBytes];
-    byte[] times = new byte[trailer.remaining() - offsets.length];
-    trailer.get(offsets).get(times);
-    OffsetIndex offsetIndex =
-        OffsetIndex.decode(offsets, Long.MAX_VALUE, Long.MAX_VALUE)
-            .orElseThrow(SegmentObjects::malformedIndexes);
-    TimeIndex timeIndex =
-        TimeIndex.decode(times, Long.MAX_VALUE, Long.MAX_VALUE)
-            .orElseThrow(SegmentObjects::malformedIndexes);
-
-    long baseOffset = bounds.summary().baseOffset();
-    int offsetCount = (int) (bounds.nextOffset() - baseOffset);
-    return new SegmentIndexes(
-        baseOffset,
-        offsetIndex.truncatedTo(offsetCount, bounds.sizeBytes()),
-        timeIndex.truncatedTo(offsetCount - 1),
-        true);
+    byte[] offsetBytes = new byte[offsetIndexBytes];
+    byte[] timeBytes = new byte[trailer.remaining() - offsetIndexBytes];
+    trailer.get(offsetBytes).get(timeBytes);
+    try {
+      SparseIndex offsets = SparseIndex.decode(IndexType.OFFSET, offsetBytes);
+      SparseIndex times = SparseIndex.decode(IndexType.TIME, timeBytes);
+      long lastRelativeOffset = bounds.nextOffset() - 1 - bounds.summary().baseOffset();
+      offsets = offsets.upTo(offsets.floorByKey(lastRelativeOffset));
+      return new SegmentIndexes(
+          offsets.upTo(offsets.floorByValue(bounds.sizeBytes() - 1)),
+          times.upTo(times.floorByValue(lastRelativeOffset)),
+          true);
+    } catch (CorruptIndexException e) {
+      throw malformedIndexes();
+    }
   }
 
   /** Returns the verified trailer, positioned after its checksum. */

@@ -31,24 +31,23 @@ record SegmentReader(
   /**
    * Extra bytes to read, because the requested batch may start some distance after the index entry.
    */
-  private static final int READ_AHEAD_BYTES = 2 * OffsetIndex.DEFAULT_INTERVAL_BYTES;
+  private static final int READ_AHEAD_BYTES = 2 * Segment.DEFAULT_INDEX_INTERVAL_BYTES;
 
   /** See {@link Segment#read}. */
   ByteBuffer read(SegmentIndexes indexes, long offset, int maxBytes, ReadTarget target)
       throws IOException {
-    int entry = indexes.offsetIndex().floor(offset - baseOffset);
-    long positionBytes = entry < 0 ? 0 : indexes.offsetIndex().positionBytes(entry);
+    SparseIndex.Entry unchecked = floorEntry(indexes, offset);
+    long positionBytes = unchecked == null ? 0 : unchecked.value();
     long expectedOffset = baseOffset;
-    boolean checkEntry = entry >= 0;
     while (positionBytes < sizeBytes) {
       ByteBuffer chunk =
-          checkEntry && shouldSkip(indexes.offsetIndex(), entry, offset)
+          unchecked != null && shouldSkip(unchecked, offset)
               ? readAt(positionBytes, BatchFormat.HEADER_BYTES, ReadTarget.HEAP)
               : readAt(positionBytes, (long) maxBytes + READ_AHEAD_BYTES, target);
-      if (checkEntry) {
-        verifyIndexEntry(indexes, entry, chunk, positionBytes);
+      if (unchecked != null) {
+        verifyIndexEntry(indexes, unchecked, chunk);
         expectedOffset = chunk.getLong(BatchFormat.BASE_OFFSET);
-        checkEntry = false;
+        unchecked = null;
       }
       int positionInChunk = 0;
       while (positionInChunk < chunk.limit()) {
@@ -78,17 +77,37 @@ record SegmentReader(
    * only its header is worth another file read. This is usual for sequential reads of large
    * batches, because an entry has its batch's last offset.
    */
-  private boolean shouldSkip(OffsetIndex index, int entry, long offset) {
-    long endBytes = entry + 1 < index.count() ? index.positionBytes(entry + 1) : sizeBytes;
-    return baseOffset + index.relativeOffset(entry) < offset
-        && endBytes - index.positionBytes(entry) > READ_AHEAD_BYTES;
+  private boolean shouldSkip(SparseIndex.Entry entry, long offset) {
+    return baseOffset + entry.key() < offset
+        && Math.min(entry.nextValue(), sizeBytes) - entry.value() > READ_AHEAD_BYTES;
+  }
+
+  /** Returns the last offset index entry at or below an offset, or null if there is none. */
+  private SparseIndex.@Nullable Entry floorEntry(SegmentIndexes indexes, long offset)
+      throws IOException {
+    SparseIndex.Entry entry = indexes.offsets().floorByKey(offset - baseOffset);
+    if (entry != null && entry.value() >= sizeBytes) {
+      throw new CorruptIndexException("index entry points past the end of the segment");
+    }
+    return entry;
+  }
+
+  /** Returns the position of a batch that ends at or below an offset, or 0. */
+  private long floorPosition(SegmentIndexes indexes, long offset) throws IOException {
+    SparseIndex.Entry entry = floorEntry(indexes, offset);
+    if (entry == null) {
+      return 0;
+    }
+    verifyIndexEntry(
+        indexes, entry, readAt(entry.value(), BatchFormat.HEADER_BYTES, ReadTarget.HEAP));
+    return entry.value();
   }
 
   /** See {@link Segment#readTail}. */
   ByteBuffer readTail(SegmentIndexes indexes, long fromOffset, long nextOffset, int maxBytes)
       throws IOException {
-    int entry = indexes.offsetIndex().floorByPosition(sizeBytes - maxBytes);
-    long startBytes = entry < 0 ? 0 : indexes.offsetIndex().positionBytes(entry);
+    SparseIndex.Entry entry = indexes.offsets().floorByValue(sizeBytes - maxBytes);
+    long startBytes = entry == null ? 0 : entry.value();
     BatchScanner scanner = new BatchScanner(file, path, startBytes, sizeBytes);
     while (scanner.next()) {
       startBytes = scanner.positionBytes();
@@ -151,16 +170,8 @@ record SegmentReader(
 
   /** See {@link SegmentTimestamps#maxTimestamp}. */
   long maxTimestamp(SegmentIndexes indexes, long fromOffset) throws IOException {
-    int entry = indexes.offsetIndex().floor(fromOffset - baseOffset);
-    long positionBytes = entry < 0 ? 0 : indexes.offsetIndex().positionBytes(entry);
-    if (entry >= 0) {
-      verifyIndexEntry(
-          indexes,
-          entry,
-          readAt(positionBytes, BatchFormat.HEADER_BYTES, ReadTarget.HEAP),
-          positionBytes);
-    }
-    BatchScanner scanner = new BatchScanner(file, path, positionBytes, sizeBytes);
+    BatchScanner scanner =
+        new BatchScanner(file, path, floorPosition(indexes, fromOffset), sizeBytes);
     long maxTimestampMs = -1;
     while (scanner.next()) {
       if (scanner.baseOffset() >= fromOffset) {
@@ -232,16 +243,7 @@ record SegmentReader(
    * one.
    */
   private Optional<BatchScanner> scanTo(SegmentIndexes indexes, long offset) throws IOException {
-    int entry = indexes.offsetIndex().floor(offset - baseOffset);
-    long positionBytes = entry < 0 ? 0 : indexes.offsetIndex().positionBytes(entry);
-    if (entry >= 0) {
-      verifyIndexEntry(
-          indexes,
-          entry,
-          readAt(positionBytes, BatchFormat.HEADER_BYTES, ReadTarget.HEAP),
-          positionBytes);
-    }
-    BatchScanner scanner = new BatchScanner(file, path, positionBytes, sizeBytes);
+    BatchScanner scanner = new BatchScanner(file, path, floorPosition(indexes, offset), sizeBytes);
     while (scanner.next()) {
       if (scanner.lastOffset() >= offset) {
         return Optional.of(scanner);
@@ -255,41 +257,33 @@ record SegmentReader(
    * timestampMs}.
    */
   private long scanStartPosition(SegmentIndexes indexes, long timestampMs) throws IOException {
-    int timeEntry = indexes.timeIndex().lastBefore(timestampMs);
-    if (timeEntry < 0) {
+    SparseIndex.Entry timeEntry =
+        timestampMs > 0 ? indexes.times().floorByKey(timestampMs - 1) : null;
+    if (timeEntry == null) {
       return 0;
     }
-    long offset = baseOffset + indexes.timeIndex().relativeOffset(timeEntry);
-    int entry = indexes.offsetIndex().floor(offset - baseOffset);
-    long positionBytes = entry < 0 ? 0 : indexes.offsetIndex().positionBytes(entry);
-    if (entry >= 0) {
-      verifyIndexEntry(
-          indexes,
-          entry,
-          readAt(positionBytes, BatchFormat.HEADER_BYTES, ReadTarget.HEAP),
-          positionBytes);
-    }
+    long offset = baseOffset + timeEntry.value();
+    long positionBytes = floorPosition(indexes, offset);
     if (indexes.isTrusted()) {
       return positionBytes;
     }
     BatchScanner scanner = new BatchScanner(file, path, positionBytes, sizeBytes);
     while (scanner.next()) {
       if (scanner.lastOffset() >= offset) {
-        if (scanner.lastOffset() != offset
-            || scanner.maxTimestampMs() != indexes.timeIndex().timestampMs(timeEntry)) {
+        if (scanner.lastOffset() != offset || scanner.maxTimestampMs() != timeEntry.key()) {
           break;
         }
         return positionBytes;
       }
     }
     throw new CorruptIndexException(
-        "time index entry %d does not match any batch".formatted(timeEntry));
+        "time index entry %d does not match any batch".formatted(timeEntry.number()));
   }
 
   /** Checks that the chunk starts with the batch that the index entry describes. */
-  private void verifyIndexEntry(
-      SegmentIndexes indexes, int entry, ByteBuffer chunk, long positionBytes) throws IOException {
-    long expectedLastOffset = baseOffset + indexes.offsetIndex().relativeOffset(entry);
+  private void verifyIndexEntry(SegmentIndexes indexes, SparseIndex.Entry entry, ByteBuffer chunk)
+      throws IOException {
+    long expectedLastOffset = baseOffset + entry.key();
     boolean matches;
     try {
       matches = BatchFormat.sizeBytesAt(chunk, 0) > 0 && lastOffset(chunk, 0) == expectedLastOffset;
@@ -301,7 +295,7 @@ record SegmentReader(
     }
     String message = "index entry does not point to a batch with last offset " + expectedLastOffset;
     throw indexes.isTrusted()
-        ? new CorruptBatchException(message).withLocation(path, positionBytes)
+        ? new CorruptBatchException(message).withLocation(path, entry.value())
         : new CorruptIndexException(message);
   }
 

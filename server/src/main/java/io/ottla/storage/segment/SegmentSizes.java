@@ -14,8 +14,10 @@ public record SegmentSizes(Segment segment) {
     if (segment.isRemote()) {
       return sizeBytes;
     }
-    OffsetIndex offsetIndex = segment.indexes().offsetIndex();
-    int entry = offsetIndex.floor(offset - segment.baseOffset());
-    return entry < 0 ? sizeBytes : Math.max(0, sizeBytes - offsetIndex.positionBytes(entry));
+    return segment.withIndexes(
+        (_, indexes) -> {
+          SparseIndex.Entry entry = indexes.offsets().floorByKey(offset - segment.baseOffset());
+          return entry == null ? sizeBytes : Math.max(0, sizeBytes - entry.value());
+        });
   }
 }

@@ -53,8 +53,9 @@ class RebuiltIndexTest {
   @Test
   @Tag("merge")
   void rebuildsClosedSegmentIndexTruncatedAtEntryBoundary() throws IOException {
-    assertRebuilt(SegmentNames.OFFSET_INDEX_SUFFIX, OffsetIndex.ENTRY_BYTES, Lookup.BY_OFFSET);
-    assertRebuilt(SegmentNames.TIME_INDEX_SUFFIX, TimeIndex.ENTRY_BYTES, Lookup.BY_TIMESTAMP);
+    assertRebuilt(
+        SegmentNames.OFFSET_INDEX_SUFFIX, IndexType.OFFSET.entryBytes(), Lookup.BY_OFFSET);
+    assertRebuilt(SegmentNames.TIME_INDEX_SUFFIX, IndexType.TIME.entryBytes(), Lookup.BY_TIMESTAMP);
   }
 
   /** The kind of index lookup. In these tests, the timestamp of each batch equals its offset. */
@@ -123,10 +124,10 @@ class RebuiltIndexTest {
     }
     Path index = DIRECTORY.resolve(SegmentNames.stem(0, 0) + SegmentNames.OFFSET_INDEX_SUFFIX);
     byte[] bytes = rawDisk.readAll(index);
-    int entries = bytes.length / OffsetIndex.ENTRY_BYTES;
+    int entries = bytes.length / IndexType.OFFSET.entryBytes();
     assertThat(entries).isGreaterThan(20);
     for (int entry = 1; entry < entries - 1; entry++) {
-      bytes[entry * OffsetIndex.ENTRY_BYTES + 7] ^= 1;
+      bytes[entry * IndexType.OFFSET.entryBytes() + 7] ^= 1;
     }
     Logs.overwrite(rawDisk, index, bytes);
     return PartitionLog.restore(

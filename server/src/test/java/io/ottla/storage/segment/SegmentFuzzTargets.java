@@ -101,8 +101,8 @@ public final class SegmentFuzzTargets {
         new RemoteSegment("key", INDEXED.sizeBytes() + trailer.length, "hash", INDEXED.sizeBytes());
     SegmentIndexes indexes =
         SegmentObjects.readIndexes((_, target, _, _) -> target.put(trailer), object, INDEXED, true);
-    var _ = indexes.timeIndex().lastBefore(RawBatches.TIMESTAMP_MS);
-    var _ = indexes.offsetIndex().floor(1);
-    return indexes.offsetIndex().count() > 0;
+    var _ = indexes.times().floorByKey(RawBatches.TIMESTAMP_MS);
+    var _ = indexes.offsets().floorByKey(1);
+    return indexes.offsets().count() > 0;
   }
 }
