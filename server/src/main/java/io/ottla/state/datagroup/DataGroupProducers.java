@@ -240,7 +240,7 @@ final class DataGroupProducers {
     for (PartitionReplica replica : partitions) {
       replica.producers().remove(ids);
     }
-    command.producerIds().forEach(expired.http()::add);
+    expired.addHttp(command.producerIds());
     return CommandResult.DONE;
   }
 

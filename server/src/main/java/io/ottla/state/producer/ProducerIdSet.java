@@ -63,6 +63,13 @@ public final class ProducerIdSet {
     }
   }
 
+  /** Removes the lowest ranges until at most {@code maxRanges} remain. */
+  void removeLowestRanges(int maxRanges) {
+    while (ranges.size() > maxRanges) {
+      ranges.pollFirstEntry();
+    }
+  }
+
   public ProducerIdSet copy() {
     return new ProducerIdSet(ranges);
   }

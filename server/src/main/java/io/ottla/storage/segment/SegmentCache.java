@@ -63,8 +63,8 @@ public final class SegmentCache {
   private static final int MIN_CHUNKS = 16;
   private static final int COPY_BYTES = 128 * 1024;
 
-  /** Bounds the number of entries, since chunks may be tiny. */
-  private static final int MAX_ENTRIES = 32_768;
+  /** Bounds the entries to about 2% of the heap, since chunks may be tiny. */
+  private static final long MAX_ENTRIES = Runtime.getRuntime().maxMemory() / (16 << 10);
 
   /** Failures that are at most this far apart belong to one outage. */
   private static final long OUTAGE_GAP_NANOS = Duration.ofSeconds(10).toNanos();
