@@ -167,12 +167,12 @@ groups:
           description: Compare its fsync latency with that of the other brokers. A replica that cannot catch up is rebuilt automatically.
 
       - alert: OttlaCheckpointOld
-        expr: ottla_replica_checkpoint_age_seconds > 600
+        expr: ottla_replica_checkpoint_overdue_seconds > 600
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: Broker {{ $labels.broker }} of cluster {{ $labels.cluster }} has not checkpointed Raft group {{ $labels.raft_group }} for {{ $value | humanizeDuration }}.
+          summary: Broker {{ $labels.broker }} of cluster {{ $labels.cluster }} is {{ $value | humanizeDuration }} late with a checkpoint of Raft group {{ $labels.raft_group }}.
           description: Search the server log for "checkpoint", and check the disk. Until a checkpoint is written, the journal grows and a restart takes longer.
 
       - alert: OttlaBackupLagHigh

@@ -230,12 +230,12 @@ public final class RaftBroker implements AutoCloseable {
   }
 
   /**
-   * Returns the age of a replica's latest checkpoint, or zero if no entry has been applied since
-   * then or the replica is not running on this broker.
+   * Returns by how much a replica's next checkpoint is late, or zero if it is not or the replica is
+   * not running on this broker.
    */
-  public Duration checkpointAge(int group) {
+  public Duration checkpointOverdue(int group) {
     HostedReplica hosted = replicas.get(group);
-    return hosted == null ? Duration.ZERO : hosted.checkpoints().age();
+    return hosted == null ? Duration.ZERO : hosted.checkpoints().overdue();
   }
 
   /**

@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Takes a replica's checkpoints and purges the journal entries that they cover. Confined to the
- * broker's maintenance thread, except that any thread may call {@link #age}, {@link
+ * broker's maintenance thread, except that any thread may call {@link #overdue}, {@link
  * #erasureOverdue} and {@link #estimatedJournalBytes}.
  *
  * <p>Two checkpoints are retained. The replica must be able to start from either, since one may be
@@ -62,6 +62,9 @@ final class ReplicaCheckpoints {
    */
   private static final int LOW_DISK_INTERVAL_DIVISOR = 30;
 
+  /** A checkpoint up to this size is never deferred. */
+  private static final int SMALL_CHECKPOINT_BYTES = 64 * 1024;
+
   private final GroupReplica replica;
   private final CheckpointStore store;
   private final Disk disk;
@@ -74,8 +77,17 @@ final class ReplicaCheckpoints {
   private final List<Long> pinnedIndexes = new ArrayList<>();
   private long takenAtNanos = System.nanoTime();
 
-  /** When the latest checkpoint became durable, or when the replica was restored from it. */
-  private volatile long durableAtNanos = takenAtNanos;
+  /** When a checkpoint was last begun or deferred. The next interval starts then. */
+  private long intervalStartNanos = takenAtNanos;
+
+  /** When a checkpoint last became durable or was deferred, or when the replica was restored. */
+  private volatile long settledAtNanos = takenAtNanos;
+
+  /** The size of the latest checkpoint that this process has written, or 0. */
+  private long latestSizeBytes;
+
+  /** The size of the entries between the two checkpoints, which the next one lets be purged. */
+  private long coveredJournalBytes;
 
   /** Index of the older of the two checkpoints usable at startup, or -1 if there is none. */
   private long previousIndex = -1;
@@ -120,7 +132,7 @@ final class ReplicaCheckpoints {
    * <ul>
    *   <li>Enough bytes or entries have been applied since the last checkpoint.
    *   <li>The checkpoint interval has elapsed, and there are new entries or the latest checkpoint
-   *       has no duplicate yet.
+   *       has no duplicate yet. See {@link #shouldDefer} for the exception.
    *   <li>A long replay has just finished.
    * </ul>
    *
@@ -136,7 +148,12 @@ final class ReplicaCheckpoints {
     boolean sizeLimitReached =
         replica.bytesSinceCapture() >= settings.checkpointIntervalBytes()
             || replica.status().appliedIndex() - latestIndex >= maxRetainedEntries() / 4;
-    boolean intervalElapsed = System.nanoTime() - takenAtNanos >= interval().toNanos();
+    boolean intervalElapsed = System.nanoTime() - intervalStartNanos >= interval().toNanos();
+    if (intervalElapsed && needsCheckpoint() && shouldDefer()) {
+      intervalStartNanos = System.nanoTime();
+      settledAtNanos = intervalStartNanos;
+      intervalElapsed = false;
+    }
     boolean replayEnded = hasLongReplayEnded();
     boolean isDue = replayEnded || sizeLimitReached || (intervalElapsed && needsCheckpoint());
     boolean needsPurge = isPurgeDue() && intervalElapsed;
@@ -155,14 +172,35 @@ final class ReplicaCheckpoints {
   }
 
   /**
+   * Returns whether a checkpoint would write more than it lets the replica delete. Each one holds
+   * the entire state, so this makes their cost proportional to what has changed.
+   */
+  private boolean shouldDefer() {
+    long excessBytes =
+        latestSizeBytes
+            - SMALL_CHECKPOINT_BYTES
+            - replica.bytesSinceCapture()
+            - coveredJournalBytes;
+    return excessBytes > 0
+        && System.nanoTime() - takenAtNanos
+            < settings.erasureDeadline().checkpointDeferral().toNanos()
+        && !isPurgeDue()
+        && !needsSpace()
+        && replica.state().obsoleteBytes() < excessBytes;
+  }
+
+  /** Returns whether checkpoints would free space on a nearly full disk. */
+  private boolean needsSpace() {
+    return network.isLocalDiskLow(replica.brokerId())
+        && (isRetainingForBackup || replica.state().obsoleteBytes() > 0);
+  }
+
+  /**
    * Returns the checkpoint interval, which is shorter if checkpoints free space on a nearly full
    * disk.
    */
   private Duration interval() {
-    boolean isUrgent =
-        network.isLocalDiskLow(replica.brokerId())
-            && (isRetainingForBackup || replica.state().hasObsoleteFiles());
-    return isUrgent
+    return needsSpace()
         ? settings.checkpointInterval().dividedBy(LOW_DISK_INTERVAL_DIVISOR)
         : settings.checkpointInterval();
   }
@@ -178,7 +216,7 @@ final class ReplicaCheckpoints {
   /** Returns the time until {@link #takeIfDue} must be called again if no entry is applied. */
   Duration timeUntilDue() {
     return needsCheckpoint() || isPurgeDue()
-        ? interval().minusNanos(System.nanoTime() - takenAtNanos)
+        ? interval().minusNanos(System.nanoTime() - intervalStartNanos)
         : settings.erasureDeadline().checkInterval();
   }
 
@@ -221,11 +259,13 @@ final class ReplicaCheckpoints {
     }
   }
 
-  /** Returns the age of the latest checkpoint, or zero if no entry has been applied since. */
-  Duration age() {
-    return replica.bytesSinceCapture() == 0
-        ? Duration.ZERO
-        : Duration.ofNanos(System.nanoTime() - durableAtNanos);
+  /**
+   * Returns for how long applied entries have been waiting for a checkpoint that is due, or zero.
+   */
+  Duration overdue() {
+    Duration late =
+        Duration.ofNanos(System.nanoTime() - settledAtNanos).minus(settings.checkpointInterval());
+    return replica.bytesSinceCapture() > 0 && late.isPositive() ? late : Duration.ZERO;
   }
 
   /** Returns by how much the oldest journal entry has exceeded the erasure deadline, or zero. */
@@ -259,8 +299,10 @@ final class ReplicaCheckpoints {
    */
   private void take(boolean duplicateIfUnchanged) throws IOException {
     network.idleTracker().markActive(); // The watchdog must notice if the disk hangs.
+    long appliedBytes = replica.bytesSinceCapture();
     CapturedState captured = replica.capture();
     takenAtNanos = System.nanoTime();
+    intervalStartNanos = takenAtNanos;
     long index = captured.termIndex().getIndex();
     if (index > latestIndex || (duplicateIfUnchanged && index >= 0)) {
       captured.capture().force();
@@ -271,13 +313,11 @@ final class ReplicaCheckpoints {
               index,
               captured.capture().files(),
               ByteBuffer.wrap(captured.capture().state()));
-      if (index > latestIndex) {
-        store.write(checkpoint);
-      } else {
-        store.writeDuplicate(checkpoint);
-      }
+      latestSizeBytes =
+          index > latestIndex ? store.write(checkpoint) : store.writeDuplicate(checkpoint);
+      coveredJournalBytes = appliedBytes;
       replica.onCheckpointDurable(captured.termIndex());
-      durableAtNanos = System.nanoTime();
+      settledAtNanos = System.nanoTime();
       previousIndex = latestIndex;
       latestIndex = index;
       store.retainOnly(previousIndex, latestIndex);

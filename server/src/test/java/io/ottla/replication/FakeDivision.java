@@ -156,7 +156,12 @@ public final class FakeDivision {
 
   /** Applies an empty entry of the current term to the replica, at the given index. */
   public CompletableFuture<Message> apply(long index) {
-    ByteString data = new Envelope(term, -1, 0, 0, ByteString.EMPTY).toBytes();
+    return apply(index, ByteString.EMPTY);
+  }
+
+  /** Applies an entry of the current term to the replica, at the given index. */
+  public CompletableFuture<Message> apply(long index, ByteString payload) {
+    ByteString data = new Envelope(term, -1, 0, 0, payload).toBytes();
     return replica.applyTransaction(
         TransactionContext.newBuilder()
             .setServerRole(RaftPeerRole.FOLLOWER)

@@ -49,6 +49,7 @@ class ReplicaCheckpointsTest {
   private GroupReplica replica;
   private ReplicaCheckpoints checkpoints;
   private boolean enforcesErasure;
+  private ByteString payload = ByteString.EMPTY;
 
   /**
    * A state machine that simulates creating a file for each entry and making some older files
@@ -60,6 +61,9 @@ class ReplicaCheckpointsTest {
 
     /** All files, including obsolete ones that no checkpoint has released yet. */
     private final Set<Long> existingFiles = new HashSet<>();
+
+    private long fileBytes = 1;
+    private int stateBytes;
 
     @Override
     public void restore(Optional<byte[]> checkpoint) {}
@@ -86,7 +90,7 @@ class ReplicaCheckpointsTest {
 
         @Override
         public byte[] state() {
-          return new byte[0];
+          return new byte[stateBytes];
         }
 
         @Override
@@ -102,8 +106,8 @@ class ReplicaCheckpointsTest {
     }
 
     @Override
-    public boolean hasObsoleteFiles() {
-      return !existingFiles.equals(referencedFiles);
+    public long obsoleteBytes() {
+      return (existingFiles.size() - referencedFiles.size()) * fileBytes;
     }
 
     boolean hasAllFilesOf(Checkpoint checkpoint) {
@@ -155,7 +159,7 @@ class ReplicaCheckpointsTest {
     for (int i = 0; i < count; i++) {
       ratis.append(1);
       ratis.commitIndex = ratis.journal.lastKey();
-      ratis.apply(ratis.commitIndex).get();
+      ratis.apply(ratis.commitIndex, payload).get();
     }
   }
 
@@ -187,6 +191,71 @@ class ReplicaCheckpointsTest {
     assertThat(checkpoints.timeUntilDue()).isLessThanOrEqualTo(soon);
     network.setLowDiskCheck(_ -> false);
     assertThat(checkpoints.timeUntilDue()).isGreaterThan(soon);
+  }
+
+  /** Takes two checkpoints of a large state. The checkpoint interval has always elapsed. */
+  private void checkpointLargeState(ErasureDeadline deadline) throws Exception {
+    ReplicationSettings manual = TestCluster.withManualCheckpoints();
+    var settings =
+        new ReplicationSettings(
+            manual.electionTimeoutMin(),
+            manual.electionTimeoutMax(),
+            manual.firstElectionTimeoutMin(),
+            manual.firstElectionTimeoutMax(),
+            manual.journalSegmentBytes(),
+            manual.journalPreallocateBytes(),
+            manual.checkpointIntervalBytes(),
+            Duration.ZERO,
+            manual.lagRetentionBytes(),
+            manual.lagRetentionEntries(),
+            manual.stallTimeout(),
+            manual.leaderBalanceInterval(),
+            deadline);
+    checkpoints = createCheckpoints(new SystemDisk(), settings);
+    state.stateBytes = 500_000;
+    payload = ByteString.copyFrom(new byte[10_000]);
+    apply(1);
+    checkpoints.takeUntilBothCover(0);
+  }
+
+  private long applyAndReturnLatestCheckpoint(int entries) throws Exception {
+    for (int i = 0; i < entries; i++) {
+      apply(1);
+      checkpoints.takeIfDue();
+    }
+    return intactCheckpoints().getLast().index();
+  }
+
+  @Test
+  void largeCheckpointWaitsUntilTheEntriesAreAboutAsLarge() throws Exception {
+    checkpointLargeState(ErasureDeadline.DEFAULT);
+
+    assertThat(applyAndReturnLatestCheckpoint(40)).isZero();
+    assertThat(applyAndReturnLatestCheckpoint(10)).isBetween(41L, 50L);
+    assertThat(ratis.journal.firstKey()).as("purged by a second one").isGreaterThan(40);
+  }
+
+  @Test
+  void largeCheckpointDoesNotWaitIfItFreesAsMuchSpace() throws Exception {
+    checkpointLargeState(ErasureDeadline.DEFAULT);
+    state.fileBytes = 500_000;
+
+    assertThat(applyAndReturnLatestCheckpoint(3)).isEqualTo(3);
+  }
+
+  @Test
+  void largeCheckpointDoesNotWaitOnANearlyFullDisk() throws Exception {
+    checkpointLargeState(ErasureDeadline.DEFAULT);
+    network.setLowDiskCheck(_ -> true);
+
+    assertThat(applyAndReturnLatestCheckpoint(3)).isEqualTo(3);
+  }
+
+  @Test
+  void largeCheckpointWaitsOnlyForAPartOfTheErasureDeadline() throws Exception {
+    checkpointLargeState(new ErasureDeadline(Duration.ofNanos(16)));
+
+    assertThat(applyAndReturnLatestCheckpoint(1)).isOne();
   }
 
   @Test

@@ -2,6 +2,7 @@ package io.ottla.replication.api;
 
 import io.ottla.platform.disk.Disk;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -63,29 +64,31 @@ public final class CheckpointStore {
     return listFiles().isEmpty();
   }
 
-  /** Durably writes a checkpoint. */
-  public void write(Checkpoint checkpoint) throws IOException {
-    write(checkpoint, SUFFIX);
+  /** Durably writes a checkpoint, and returns the size of its file. */
+  public long write(Checkpoint checkpoint) throws IOException {
+    return write(checkpoint, SUFFIX);
   }
 
   /**
    * Durably writes a duplicate of a checkpoint under a second file name, so that both retained
-   * files have the same index.
+   * files have the same index. Returns the size of the file.
    */
-  public void writeDuplicate(Checkpoint checkpoint) throws IOException {
-    write(checkpoint, DUPLICATE_SUFFIX);
+  public long writeDuplicate(Checkpoint checkpoint) throws IOException {
+    return write(checkpoint, DUPLICATE_SUFFIX);
   }
 
-  private void write(Checkpoint checkpoint, String suffix) throws IOException {
+  private long write(Checkpoint checkpoint, String suffix) throws IOException {
     if (!parentsSynced) {
       // Needed even if the directory exists: the process that created it may have been killed
       // before the fsync.
       disk.createDirectories(directory);
       syncParentDirectories();
     }
+    List<ByteBuffer> parts = checkpoint.toBuffers();
+    long sizeBytes = parts.stream().mapToLong(ByteBuffer::remaining).sum();
     disk.writeDurably(
-        directory.resolve(String.format("%020d", checkpoint.index()) + suffix),
-        checkpoint.toBuffers());
+        directory.resolve(String.format("%020d", checkpoint.index()) + suffix), parts);
+    return sizeBytes;
   }
 
   private void syncParentDirectories() throws IOException {

@@ -30,6 +30,11 @@ public record ErasureDeadline(Duration duration) {
     return duration.toMillis() / 4;
   }
 
+  /** Returns how long a large checkpoint may be deferred. A deletion takes two of them. */
+  public Duration checkpointDeferral() {
+    return duration.dividedBy(8);
+  }
+
   /** Returns the age up to which journal entries are retained for a lagging follower. */
   public long lagRetentionMs() {
     return duration.toMillis() * 3 / 4;

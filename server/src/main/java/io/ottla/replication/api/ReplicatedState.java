@@ -56,9 +56,12 @@ public interface ReplicatedState extends AutoCloseable {
     return payload;
   }
 
-  /** Returns whether further checkpoints would let the state machine delete files. Thread-safe. */
-  default boolean hasObsoleteFiles() {
-    return false;
+  /**
+   * Returns the size of the files that further checkpoints would let the state machine delete, or
+   * {@link Long#MAX_VALUE} if there are some of unknown size. Thread-safe.
+   */
+  default long obsoleteBytes() {
+    return 0;
   }
 
   /**

@@ -14,14 +14,15 @@ import java.time.Duration;
  *     leader can exist yet
  * @param firstElectionTimeoutMax the maximum timeout for the first election
  * @param journalSegmentBytes the size at which a journal segment is rolled. Only entire segments
- *     are purged. The entries of the open segment and of one closed segment stay in memory
+ *     are purged. It is reduced on small heaps (see {@link #maxJournalSegmentBytes})
  * @param journalPreallocateBytes the increment in which a segment is preallocated with zeros, so
  *     that a flush does not change the file size. Large increments waste writes on zeros that are
  *     soon overwritten
  * @param checkpointIntervalBytes the number of journal bytes that triggers a checkpoint; bounds
  *     replay at startup
  * @param checkpointInterval the time after which a checkpoint is taken if any entry was applied;
- *     bounds replay for low-traffic groups
+ *     bounds replay for low-traffic groups. A checkpoint that is larger than those entries is
+ *     deferred
  * @param lagRetentionBytes the journal size up to which entries are retained for a lagging
  *     follower; beyond it, the follower is rebuilt
  * @param lagRetentionEntries the same limit as an entry count. It is reduced on small heaps,
@@ -111,6 +112,16 @@ public record ReplicationSettings(
         stallTimeout,
         leaderBalanceInterval,
         deadline);
+  }
+
+  /**
+   * Returns the size at which this process rolls a journal segment. Ratis keeps the entries of the
+   * open segment and of one or two closed ones on the heap. The replicas of a process share new
+   * entries, but each has its own copy of those that it reads from disk, as in the replay at
+   * startup.
+   */
+  public long maxJournalSegmentBytes() {
+    return Math.min(journalSegmentBytes, Runtime.getRuntime().maxMemory() / 64);
   }
 
   /**

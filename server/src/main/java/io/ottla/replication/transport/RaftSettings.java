@@ -111,7 +111,7 @@ public final class RaftSettings {
     RaftServerConfigKeys.Log.setWriteBufferSize(
         properties, SizeInBytes.valueOf(MAX_ENTRY_BYTES + 64 * 1024));
     RaftServerConfigKeys.Log.setSegmentSizeMax(
-        properties, SizeInBytes.valueOf(settings.journalSegmentBytes()));
+        properties, SizeInBytes.valueOf(settings.maxJournalSegmentBytes()));
     RaftServerConfigKeys.Log.setPreallocatedSize(
         properties, SizeInBytes.valueOf(settings.journalPreallocateBytes()));
     // Save heap by evicting closed segments from the cache once all members have their entries.

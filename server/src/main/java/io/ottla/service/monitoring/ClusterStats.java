@@ -64,7 +64,7 @@ public record ClusterStats(
    * @param isLeader whether the replica is the leader and is accepting entries
    * @param lag the number of committed entries that the replica has not applied
    * @param stalled whether a component of the replica has stopped making progress
-   * @param checkpointAge the age of the latest checkpoint; zero if nothing has been applied since
+   * @param checkpointOverdue by how much the next checkpoint is late, or zero
    */
   public record ReplicaStats(
       int group,
@@ -76,7 +76,7 @@ public record ClusterStats(
       long appliedIndex,
       long lag,
       boolean stalled,
-      Duration checkpointAge) {}
+      Duration checkpointOverdue) {}
 
   /**
    * Statistics of a broker.

@@ -146,7 +146,7 @@ public final class DeploymentStatsCollector {
               status.appliedIndex(),
               Math.max(0, maxCommitIndex - status.appliedIndex()),
               status.isStalled(),
-              broker.raft().map(raft -> raft.checkpointAge(group)).orElse(Duration.ZERO)));
+              broker.raft().map(raft -> raft.checkpointOverdue(group)).orElse(Duration.ZERO)));
     }
     return replicas;
   }

@@ -150,13 +150,15 @@ final class DataGroupCapture implements ReplicatedState.Capture {
 
   @Override
   public ReplicatedState.ObsoleteFiles obsoleteFiles() {
-    Map<PartitionReplica, LogCapture> logs = new LinkedHashMap<>();
-    partitions.forEach(partition -> logs.put(partition.replica(), partition.log()));
+    Map<PartitionReplica, LogCapture.ObsoleteFiles> logs = new LinkedHashMap<>();
+    for (PartitionCapture partition : partitions) {
+      partition.log().obsoleteFiles().ifPresent(files -> logs.put(partition.replica(), files));
+    }
     return new ObsoletePartitionFiles(logs, directories, directoriesToDelete, deletionQueue);
   }
 
   private record ObsoletePartitionFiles(
-      Map<PartitionReplica, LogCapture> logs,
+      Map<PartitionReplica, LogCapture.ObsoleteFiles> logs,
       PartitionDirectories directories,
       List<String> directoriesToDelete,
       Queue<String> deletionQueue)

@@ -110,6 +110,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
   private final PartitionTable partitions = new PartitionTable();
 
   private final DataGroupLimits limits = new DataGroupLimits();
+  private final SegmentLimit segmentLimit = new SegmentLimit(partitions.values(), limits);
   private final DataGroupProducers producers;
   private final DataGroupTransactions transactions;
   private final EventIdTracker eventIds;
@@ -169,7 +170,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
             fences,
             compactions,
             attempts);
-    this.appender = new PartitionAppender(this, producers, eventIds, listener);
+    this.appender = new PartitionAppender(this, producers, eventIds, segmentLimit, listener);
     this.opener =
         new PartitionOpener(this, group, disk, directories, openFiles, producers, otherReplicas);
   }
@@ -322,6 +323,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     UsageReport report = new UsageReport();
     producers.reportUsage(report);
     eventIds.reportUsage(report);
+    segmentLimit.reportUsage(report);
     components.forEach(component -> component.reportUsage(report));
     return report.summarize(StateKind.Scope.DATA_GROUP, limits());
   }
@@ -639,8 +641,10 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
   }
 
   @Override
-  public boolean hasObsoleteFiles() {
-    return partitions().stream().anyMatch(partition -> partition.obsoleteBytes() > 0);
+  public long obsoleteBytes() {
+    return directoriesToDelete.isEmpty()
+        ? partitions().stream().mapToLong(PartitionReplica::obsoleteBytes).sum()
+        : Long.MAX_VALUE;
   }
 
   @Override

@@ -34,7 +34,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.UUID;
 
 /**
  * Applies the commands that append to a partition: deduplicates each batch, writes it to the log,
@@ -45,31 +44,32 @@ final class PartitionAppender {
   private final DataGroupStateMachine state;
   private final DataGroupProducers producers;
   private final EventIdTracker eventIds;
+  private final SegmentLimit segmentLimit;
   private final PartitionListener listener;
 
   PartitionAppender(
       DataGroupStateMachine state,
       DataGroupProducers producers,
       EventIdTracker eventIds,
+      SegmentLimit segmentLimit,
       PartitionListener listener) {
     this.state = state;
     this.producers = producers;
     this.eventIds = eventIds;
+    this.segmentLimit = segmentLimit;
     this.listener = listener;
   }
 
   CommandResult append(Append append, Entry entry) throws IOException {
-    return append(
-        append, entry, checkSchedule(append.topicId(), append.delays(), entry.appendTimeMs()));
+    return append(append, entry, /* isLimited= */ true);
   }
 
   /**
    * Appends a batch, unless it is a duplicate or is rejected.
    *
-   * @param overLimit the result for a batch that is not a duplicate, or empty to append it
+   * @param isLimited whether the limits on scheduled events and segments apply
    */
-  private CommandResult append(Append append, Entry entry, Optional<CommandResult> overLimit)
-      throws IOException {
+  private CommandResult append(Append append, Entry entry, boolean isLimited) throws IOException {
     PartitionReplica replica = state.find(append.topicId(), append.partition());
     if (replica == null) {
       return CommandResult.NO_SUCH_PARTITION;
@@ -80,6 +80,10 @@ final class PartitionAppender {
     } catch (CorruptBatchException e) {
       return CommandResult.INVALID_BATCH;
     }
+    Optional<CommandResult> overLimit =
+        isLimited
+            ? checkLimits(replica, append.batch(), append.delays(), entry.appendTimeMs(), entry)
+            : Optional.empty();
     Optional<CommandResult> error =
         producers.checkAppend(replica, append.dedupToken(), batch, entry.appendTimeMs());
     if (error.isEmpty() && !(append.dedupToken().orElse(null) instanceof IdDedupToken)) {
@@ -122,15 +126,20 @@ final class PartitionAppender {
 
   /** Appends a committed transaction's batch, which a limit can no longer reject. */
   CommandResult appendCommitted(Append append, Entry entry) throws IOException {
-    return append(append, entry, Optional.empty());
+    return append(append, entry, /* isLimited= */ false);
   }
 
-  /** Returns the error if the events that are due after the given time do not fit in the index. */
-  private Optional<CommandResult> checkSchedule(UUID topicId, List<Delay> delays, long afterMs) {
+  /**
+   * Returns the error if there is no memory for the batch's segment, or for those of its events
+   * that are due after the given time.
+   */
+  private Optional<CommandResult> checkLimits(
+      PartitionReplica replica, ByteBuffer batch, List<Delay> delays, long afterMs, Entry entry) {
     return state
         .queues()
         .schedules()
-        .checkSchedule(topicId, ScheduleTable.countDueAfter(delays, afterMs))
+        .checkSchedule(replica.topicId(), ScheduleTable.countDueAfter(delays, afterMs))
+        .or(() -> segmentLimit.check(replica, batch, entry))
         .map(CommandResult.OverLimit::new);
   }
 
@@ -142,7 +151,7 @@ final class PartitionAppender {
             ? BatchPatch.withLogAppendTime(append.batch(), entry.appendTimeMs())
             : append.batch();
     state.changes().beforeChange(replica.metadata().id());
-    long baseOffset = replica.log().append(bytes, (int) entry.term(), entry.appendTimeMs());
+    long baseOffset = segmentLimit.append(replica, bytes, (int) entry.term(), entry);
     producers.recordAppend(replica, append.dedupToken(), batch, baseOffset, entry.appendTimeMs());
     if (!append.delays().isEmpty()) {
       state
@@ -247,14 +256,12 @@ final class PartitionAppender {
     }
     if (replica.endOffset() == append.baseOffset()) {
       Optional<CommandResult> overLimit =
-          checkSchedule(append.topicId(), append.delays(), Long.MIN_VALUE);
+          checkLimits(replica, append.batch(), append.delays(), Long.MIN_VALUE, entry);
       if (overLimit.isPresent()) {
         return overLimit.get();
       }
       state.changes().beforeChange(replica.metadata().id());
-      replica
-          .log()
-          .append(append.batch(), restoredEpoch(batch, replica, entry), entry.appendTimeMs());
+      segmentLimit.append(replica, append.batch(), restoredEpoch(batch, replica, entry), entry);
       state
           .queues()
           .schedules()

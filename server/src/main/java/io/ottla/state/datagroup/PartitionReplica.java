@@ -293,9 +293,9 @@ public final class PartitionReplica {
    *
    * <p>The lock is deliberately held during I/O, to block a concurrent drop.
    */
-  synchronized void deleteObsoleteFiles(LogCapture capture) throws IOException {
+  synchronized void deleteObsoleteFiles(LogCapture.ObsoleteFiles files) throws IOException {
     if (!dropped) {
-      capture.deleteObsoleteFiles();
+      files.delete();
     }
   }
 

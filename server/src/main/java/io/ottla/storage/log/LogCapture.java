@@ -3,6 +3,7 @@ package io.ottla.storage.log;
 import io.ottla.storage.segment.LogFile;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * A point-in-time view of a log, taken for a checkpoint. Created by the apply thread, and used by
@@ -22,8 +23,14 @@ public interface LogCapture {
   List<LogFile> files();
 
   /**
-   * Deletes the files that neither this checkpoint nor any later one references. Call only after
-   * the checkpoint is durable.
+   * Returns the files that neither this checkpoint nor any later one references, if there are any.
+   * The result does not keep this capture on the heap.
    */
-  void deleteObsoleteFiles() throws IOException;
+  Optional<ObsoleteFiles> obsoleteFiles();
+
+  /** Files of a log that only older checkpoints reference. */
+  interface ObsoleteFiles {
+    /** Deletes the files. Call only after the checkpoint is durable. */
+    void delete() throws IOException;
+  }
 }

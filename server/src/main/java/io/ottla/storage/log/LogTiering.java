@@ -137,7 +137,7 @@ public final class LogTiering {
   }
 
   /**
-   * Offloads a segment. {@link LogCapture#deleteObsoleteFiles} deletes its files.
+   * Offloads a segment. {@link LogCapture#obsoleteFiles} then lists its files.
    *
    * @return false, leaving the log unchanged, unless the segment is {@linkplain
    *     #offloadableSegments offloadable} and the object holds all of it

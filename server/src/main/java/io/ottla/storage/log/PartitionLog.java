@@ -44,7 +44,7 @@ import java.util.Set;
  *   <li>The last segment is the active segment. All others are closed and non-empty.
  *   <li>Each segment starts at the offset where the previous one ends.
  *   <li>The files of trimmed, compacted and offloaded segments stay in place until {@link
- *       LogCapture#deleteObsoleteFiles}, because an older checkpoint still references them.
+ *       LogCapture.ObsoleteFiles#delete}, because an older checkpoint still references them.
  * </ul>
  *
  * <h2>Threads</h2>
@@ -157,16 +157,21 @@ public final class PartitionLog implements AutoCloseable {
    * @return the base offset assigned to the batch
    */
   public long append(ByteBuffer batch, int leaderEpoch, long appendTimeMs) throws IOException {
+    return append(batch, leaderEpoch, appendTimeMs, config);
+  }
+
+  /** Appends one batch, with other limits for the active segment than those of {@link #config}. */
+  public long append(ByteBuffer batch, int leaderEpoch, long appendTimeMs, LogConfig limits)
+      throws IOException {
     int sizeBytes = batch.remaining();
     BatchPatch.requireSingleBatch(batch);
     ensureNotFailed();
     long baseOffset = endOffset;
     LeaderEpochCache updatedEpochs = epochs.withAppend(leaderEpoch, baseOffset);
-    long nextOffset =
-        baseOffset + batch.getInt(batch.position() + BatchFormat.LAST_OFFSET_DELTA) + 1;
+    long nextOffset = nextOffsetAfter(batch);
     failed = true;
-    if (shouldRoll(segments.getLast().summary(), sizeBytes, nextOffset, appendTimeMs)) {
-      roll();
+    if (beginsSegment(batch, appendTimeMs, limits)) {
+      rollIfNotEmpty();
     }
     ByteBuffer patched = BatchPatch.withOffsetAndEpoch(batch, sizeBytes, baseOffset, leaderEpoch);
     epochs = updatedEpochs;
@@ -174,6 +179,24 @@ public final class PartitionLog implements AutoCloseable {
     failed = false;
     endOffset = nextOffset;
     return baseOffset;
+  }
+
+  /**
+   * Returns whether a batch would be the first of its segment, because the active segment is empty,
+   * or has reached one of the given limits.
+   */
+  public boolean beginsSegment(ByteBuffer batch, long appendTimeMs, LogConfig limits) {
+    SegmentSummary active = segments.getLast().summary();
+    long sizeBytes = active.sizeBytes() + batch.remaining();
+    return active.sizeBytes() == 0
+        || sizeBytes > limits.segmentBytes()
+        || sizeBytes > Integer.MAX_VALUE
+        || nextOffsetAfter(batch) - active.baseOffset() > Integer.MAX_VALUE
+        || appendTimeMs - active.firstAppendTimeMs() >= limits.segmentMs();
+  }
+
+  private long nextOffsetAfter(ByteBuffer batch) {
+    return endOffset + batch.getInt(batch.position() + BatchFormat.LAST_OFFSET_DELTA) + 1;
   }
 
   /** Commits or aborts the producer's open transaction, if it has one in this log. */
@@ -224,8 +247,8 @@ public final class PartitionLog implements AutoCloseable {
 
   /**
    * Rewrites consecutive closed segments as one segment that contains only the retained records, at
-   * their original offsets. The result is written to new files; {@link
-   * LogCapture#deleteObsoleteFiles} deletes the old ones.
+   * their original offsets. The result is written to new files; {@link LogCapture#obsoleteFiles}
+   * then lists the old ones.
    *
    * @return false, leaving the log unchanged, if there are no such local segments below the last
    *     stable offset, or if the retained records do not fit in one segment
@@ -309,8 +332,16 @@ public final class PartitionLog implements AutoCloseable {
   /** Rolls the active segment unless it is empty, so that all records are in immutable files. */
   public void rollIfNotEmpty() throws IOException {
     if (segments.getLast().summary().sizeBytes() > 0) {
-      roll();
+      List<Segment> updated = new ArrayList<>(segments);
+      updated.getLast().seal();
+      updated.add(createSegment(endOffset, 0));
+      segments = new SegmentList(updated);
     }
+  }
+
+  /** Returns the configuration. Apply thread only. */
+  public LogConfig config() {
+    return config;
   }
 
   /** Replaces the configuration. Existing files are not affected. */
@@ -447,12 +478,26 @@ public final class PartitionLog implements AutoCloseable {
     return onDisk;
   }
 
-  /** Estimates the heap for the parts of this log that can grow. Apply thread only. */
+  public boolean hasClosedSegments() {
+    return segments.size() > 1;
+  }
+
+  /**
+   * Estimates the heap for what a log accumulates: closed segments, abort indexes and past leader
+   * epochs. It is the same on all replicas, and takes constant time.
+   */
+  public long historyBytes() {
+    return segments.closedHeapBytes()
+        + (long) transactions.indexes().size() * Segment.HEAP_BYTES
+        + epochs.pastEpochsHeapBytes();
+  }
+
+  /** Estimates the heap for what can grow besides {@link #historyBytes}. Apply thread only. */
   public long heapBytes() {
-    return segmentsOnDisk().stream().mapToLong(Segment::heapBytes).sum()
-        + (long) transactions.indexesOnDisk().size() * Segment.HEAP_BYTES
-        + (long) transactions.open().size() * HeapLimit.MAP_ENTRY_BYTES
-        + (long) epochs.epochs().size() * HeapLimit.LIST_ELEMENT_BYTES;
+    long otherFiles =
+        segmentsOnDisk().size() - (segments.size() - 1) + transactions.obsoleteIndexes().size();
+    return otherFiles * Segment.HEAP_BYTES
+        + (long) transactions.open().size() * HeapLimit.MAP_ENTRY_BYTES;
   }
 
   /** Returns the timestamp lookups for this log. */
@@ -549,25 +594,6 @@ public final class PartitionLog implements AutoCloseable {
     }
   }
 
-  private boolean shouldRoll(
-      SegmentSummary active, int batchBytes, long nextOffset, long appendTimeMs) {
-    if (active.sizeBytes() == 0) {
-      return false;
-    }
-    long sizeBytes = active.sizeBytes() + batchBytes;
-    return sizeBytes > config.segmentBytes()
-        || sizeBytes > Integer.MAX_VALUE
-        || nextOffset - active.baseOffset() > Integer.MAX_VALUE
-        || appendTimeMs - active.firstAppendTimeMs() >= config.segmentMs();
-  }
-
-  private void roll() throws IOException {
-    List<Segment> updated = new ArrayList<>(segments);
-    updated.getLast().seal();
-    updated.add(createSegment(endOffset, 0));
-    segments = new SegmentList(updated);
-  }
-
   private void ensureNotFailed() throws IOException {
     if (failed) {
       throw new IOException(
@@ -606,8 +632,19 @@ public final class PartitionLog implements AutoCloseable {
     }
 
     @Override
-    public void deleteObsoleteFiles() throws IOException {
-      log.deleteFiles(obsoleteSegments, obsoleteIndexes);
+    public Optional<ObsoleteFiles> obsoleteFiles() {
+      return obsoleteSegments.isEmpty() && obsoleteIndexes.isEmpty()
+          ? Optional.empty()
+          : Optional.of(new ObsoleteLogFiles(log, obsoleteSegments, obsoleteIndexes));
+    }
+  }
+
+  private record ObsoleteLogFiles(
+      PartitionLog log, List<Segment> segments, List<AbortIndex> indexes)
+      implements LogCapture.ObsoleteFiles {
+    @Override
+    public void delete() throws IOException {
+      log.deleteFiles(segments, indexes);
     }
   }
 }

@@ -68,7 +68,7 @@ public final class PrefixEraser {
 
   /**
    * Replaces the first segment with one that has no records below an offset. {@link
-   * LogCapture#deleteObsoleteFiles} deletes the old files.
+   * LogCapture#obsoleteFiles} then lists the old files.
    *
    * @param compression the codec for rewriting a compacted segment
    * @return false if the segment was not replaced, as when the offset is not inside it or exceeds

@@ -17,20 +17,24 @@ final class SegmentList extends AbstractList<Segment> implements RandomAccess {
   private final long[] precedingBytes;
 
   private final RemoteExtent remoteExtent;
+  private final long closedHeapBytes;
 
   SegmentList(List<Segment> segments) {
     this.segments = List.copyOf(segments);
     this.precedingBytes = new long[segments.size()];
     long remoteBytes = 0;
     long remoteEndOffset = 0;
+    long heapBytes = 0;
     for (int i = 0; i < segments.size() - 1; i++) {
       Segment closed = segments.get(i);
       precedingBytes[i + 1] = precedingBytes[i] + closed.summary().sizeBytes();
+      heapBytes += closed.heapBytes();
       if (closed.isRemote()) {
         remoteBytes += closed.summary().sizeBytes();
         remoteEndOffset = closed.nextOffset();
       }
     }
+    this.closedHeapBytes = heapBytes;
     this.remoteExtent =
         remoteBytes == 0 ? RemoteExtent.NONE : new RemoteExtent(remoteBytes, remoteEndOffset);
   }
@@ -47,6 +51,11 @@ final class SegmentList extends AbstractList<Segment> implements RandomAccess {
 
   RemoteExtent remoteExtent() {
     return remoteExtent;
+  }
+
+  /** Estimates the heap for all segments but the active one. */
+  long closedHeapBytes() {
+    return closedHeapBytes;
   }
 
   /** Returns the total size of the segments from an index on, which may equal {@link #size}. */

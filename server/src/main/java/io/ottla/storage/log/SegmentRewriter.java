@@ -24,7 +24,8 @@ import java.util.function.Predicate;
  * Single use; runs on the apply thread.
  *
  * <ul>
- *   <li>A retained record keeps its offset, timestamp, key, value, headers and leader epoch.
+ *   <li>A retained record keeps its offset, timestamp, key, value, headers and leader epoch. One
+ *       that is older than the {@link LeaderEpochCache} gets its first epoch.
  *   <li>The new batches cover the source offsets without gaps, so every removed offset lies within
  *       a batch. An epoch without retained records is covered by an empty batch.
  *   <li>Batches of the same epoch are merged up to {@link #MAX_MERGED_BYTES}. A log append time

@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  * epoch cache.
  *
  * @param epochs the log's leader epochs, or null to accept any epoch
- * @param startOffset the log start offset; below it, only an upper bound on the epoch is known
+ * @param startOffset the log start offset; below it, and below the first of the epochs, only an
+ *     upper bound on the epoch is known
  */
 public record BatchVerifier(@Nullable LeaderEpochCache epochs, long startOffset) {
   /** A verifier that skips the leader epoch check. */
@@ -25,7 +26,9 @@ public record BatchVerifier(@Nullable LeaderEpochCache epochs, long startOffset)
       return true;
     }
     int expected = epochs.epochAt(Math.max(baseOffset, startOffset));
-    return lastOffset < startOffset ? leaderEpoch <= expected : leaderEpoch == expected;
+    return lastOffset < Math.max(startOffset, epochs.firstKnownOffset())
+        ? leaderEpoch <= expected
+        : leaderEpoch == expected;
   }
 
   /**

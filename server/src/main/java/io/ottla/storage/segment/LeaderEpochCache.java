@@ -4,8 +4,18 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 
-/** The leader epochs of a log, each with its start offset, in ascending order. Immutable. */
+/**
+ * The latest leader epochs of a log, each with its start offset, in ascending order. Immutable.
+ *
+ * <p>Earlier offsets are attributed to the first of these epochs. That is an upper bound, so a
+ * reader of those offsets is never told that the log was truncated.
+ */
 public record LeaderEpochCache(List<EpochStart> epochs) {
+  /** Without a limit, a log that is never trimmed would grow on the heap with each election. */
+  public static final int MAX_EPOCHS = 32;
+
+  private static final int EPOCH_HEAP_BYTES = 28;
+
   public LeaderEpochCache {
     epochs = List.copyOf(epochs);
   }
@@ -16,6 +26,16 @@ public record LeaderEpochCache(List<EpochStart> epochs) {
   /** Returns the latest epoch, or -1 if nothing has been appended. */
   public int latestEpoch() {
     return epochs.isEmpty() ? -1 : epochs.getLast().epoch();
+  }
+
+  /** Returns the first offset whose epoch is known exactly, or 0 if nothing has been appended. */
+  long firstKnownOffset() {
+    return epochs.isEmpty() ? 0 : epochs.getFirst().startOffset();
+  }
+
+  /** Estimates the heap for all epochs but the latest. */
+  public long pastEpochsHeapBytes() {
+    return Math.max(0L, epochs.size() - 1) * EPOCH_HEAP_BYTES;
   }
 
   /** Returns the epoch in which an offset was appended, or -1 if nothing has been appended. */
@@ -77,7 +97,8 @@ public record LeaderEpochCache(List<EpochStart> epochs) {
     }
     List<EpochStart> updated = new ArrayList<>(epochs);
     updated.add(new EpochStart(epoch, offset));
-    return new LeaderEpochCache(updated);
+    return new LeaderEpochCache(
+        updated.subList(Math.max(0, updated.size() - MAX_EPOCHS), updated.size()));
   }
 
   /**

@@ -85,7 +85,10 @@ public final class Segment {
 
   private volatile long flushedBytes;
 
-  /** The number of offset index entries at the last flush, or -1. Used by {@link PendingFlush#flush}. */
+  /**
+   * The number of offset index entries at the last flush, or -1. Used by {@link
+   * PendingFlush#flush}.
+   */
   private int flushedOffsetEntries = -1;
 
   /**

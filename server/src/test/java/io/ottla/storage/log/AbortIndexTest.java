@@ -262,7 +262,7 @@ class AbortIndexTest {
   private static LogCheckpoint checkpoint(PartitionLog log) throws IOException {
     LogCapture capture = log.capture();
     capture.flush();
-    capture.deleteObsoleteFiles();
+    Logs.deleteObsoleteFiles(capture);
     return capture.checkpoint();
   }
 

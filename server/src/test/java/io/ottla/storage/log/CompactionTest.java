@@ -14,6 +14,7 @@ import io.ottla.storage.record.RawBatches;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.TestRecords;
+import io.ottla.storage.segment.LeaderEpochCache;
 import io.ottla.storage.segment.OpenFileCache;
 import io.ottla.storage.segment.ReadResult;
 import io.ottla.storage.segment.SegmentNames;
@@ -59,6 +60,27 @@ class CompactionTest {
       assertThat(batches.getFirst().nextOffset()).isEqualTo(nextOffset);
       assertThat(Logs.readAll(log, 100)).contains("0=value-0", "3=value-3").endsWith("19=value-19");
       assertThat(Logs.readAll(log, 100)).doesNotContain("1=value-1");
+    }
+  }
+
+  @Test
+  void recordsOfForgottenEpochsAreReadAndCompacted() throws IOException {
+    int epochs = 3 * LeaderEpochCache.MAX_EPOCHS;
+    try (PartitionLog log = PartitionLog.create(disk, directory, CONFIG, new OpenFileCache(3))) {
+      for (int epoch = 1; epoch <= epochs; epoch++) {
+        log.append(Logs.batch(epoch, "value-" + epoch), epoch, 0);
+      }
+      assertThat(log.epochs().epochs()).hasSize(LeaderEpochCache.MAX_EPOCHS);
+      assertThat(log.epochs().endOffsetFor(5, log.endOffset()).endOffset())
+          .as("no truncation is reported")
+          .isGreaterThanOrEqualTo(5);
+      List<String> values = Logs.readAll(log, 100);
+      assertThat(values).hasSize(epochs);
+
+      assertThat(compact(log, 3, _ -> true)).isTrue();
+      log.append(Logs.batch(0, "last"), epochs + 1, 0);
+
+      assertThat(Logs.readAll(log, 100).subList(0, epochs)).isEqualTo(values);
     }
   }
 
@@ -211,11 +233,11 @@ class CompactionTest {
       compact(log, 1, offset -> offset % 4 == 0);
       List<String> values = Logs.readAll(log, 100);
 
-      before.deleteObsoleteFiles();
+      Logs.deleteObsoleteFiles(before);
       assertThat(logFiles()).hasSize(closedSegments + 3);
       LogCapture after = log.capture();
       after.flush();
-      after.deleteObsoleteFiles();
+      Logs.deleteObsoleteFiles(after);
 
       assertThat(logFiles()).containsExactly("00000000000000000000.2.log", activeFileName);
       assertThat(after.files().getFirst().path()).hasToString("00000000000000000000.2.log");
@@ -314,7 +336,7 @@ class CompactionTest {
       compact(log, 1, offset -> offset != 1);
       LogCapture capture = log.capture();
       capture.flush();
-      capture.deleteObsoleteFiles();
+      Logs.deleteObsoleteFiles(capture);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -53,7 +53,7 @@ class ConcurrentReadersTest {
               .submit(
                   () -> {
                     capture.flush();
-                    capture.deleteObsoleteFiles();
+                    Logs.deleteObsoleteFiles(capture);
                     return null;
                   })
               .get();
@@ -93,7 +93,7 @@ class ConcurrentReadersTest {
               log, firstSegment, closedSegments - firstSegment, Compression.NONE, o -> o % 10 == 0);
           LogCapture capture = log.capture();
           capture.flush();
-          capture.deleteObsoleteFiles();
+          Logs.deleteObsoleteFiles(capture);
         }
       }
       writerDone.set(true);

@@ -93,7 +93,7 @@ class DumpLogSegmentsTest {
           .isTrue();
       LogCapture capture = log.capture();
       capture.flush();
-      capture.deleteObsoleteFiles();
+      Logs.deleteObsoleteFiles(capture);
       for (long offset = 0; offset < log.endOffset(); ) {
         for (RecordBatch batch :
             RecordBatches.iterate(((ReadResult.Batches) log.read(offset, 1 << 20)).bytes())) {

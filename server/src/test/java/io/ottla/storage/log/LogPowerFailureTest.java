@@ -173,7 +173,7 @@ class LogPowerFailureTest {
       }
       capture.flush();
       disk.writeDurably(CHECKPOINT_FILE, bytes.toByteArray());
-      capture.deleteObsoleteFiles();
+      Logs.deleteObsoleteFiles(capture);
     }
 
     private LogCheckpoint expectedCheckpoint(int operationCount) throws IOException {
@@ -185,7 +185,7 @@ class LogPowerFailureTest {
     private Map<String, ByteBuffer> referenceFiles() throws IOException {
       SimulatedDisk referenceDisk = new SimulatedDisk();
       try (PartitionLog model = replay(operations.size(), referenceDisk)) {
-        model.capture().deleteObsoleteFiles();
+        Logs.deleteObsoleteFiles(model.capture());
         assertThat(Logs.readAll(log, 300)).isEqualTo(Logs.readAll(model, 3000));
       }
       return Logs.readFiles(referenceDisk, LOG_DIR, ".log");

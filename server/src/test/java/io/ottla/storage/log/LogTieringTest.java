@@ -106,7 +106,7 @@ class LogTieringTest {
     }
     for (PartitionLog log : List.of(leader, follower)) {
       log.prefixEraser().erase(log.startOffset(), Compression.NONE);
-      log.capture().deleteObsoleteFiles();
+      Logs.deleteObsoleteFiles(log.capture());
       assertThat(readCommitted(log)).isEqualTo(committed);
       log.close();
     }
@@ -273,7 +273,7 @@ class LogTieringTest {
     }
     log.rollIfNotEmpty();
     assertThat(log.tiering().offload(0, upload(log, log.segments().getFirst()))).isTrue();
-    log.capture().deleteObsoleteFiles();
+    Logs.deleteObsoleteFiles(log.capture());
     return log;
   }
 

@@ -112,4 +112,11 @@ public final class Logs {
     }
     return files;
   }
+
+  /** Deletes the files that are obsolete as of a capture. */
+  public static void deleteObsoleteFiles(LogCapture capture) throws IOException {
+    if (capture.obsoleteFiles().isPresent()) {
+      capture.obsoleteFiles().get().delete();
+    }
+  }
 }

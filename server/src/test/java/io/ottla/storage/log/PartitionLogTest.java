@@ -196,10 +196,10 @@ class PartitionLogTest {
       LogCapture after = log.capture();
       after.flush();
 
-      before.deleteObsoleteFiles();
+      Logs.deleteObsoleteFiles(before);
       assertThat(logFiles()).hasSize(5);
-      after.deleteObsoleteFiles();
-      after.deleteObsoleteFiles();
+      Logs.deleteObsoleteFiles(after);
+      Logs.deleteObsoleteFiles(after);
 
       assertThat(logFiles()).containsExactly(segmentName(3), segmentName(4));
       assertThat(disk.list(directory)).hasSize(6);
@@ -215,7 +215,7 @@ class PartitionLogTest {
       log.advanceLogStartOffset(2);
       LogCapture capture = log.capture();
       capture.flush();
-      capture.deleteObsoleteFiles();
+      Logs.deleteObsoleteFiles(capture);
 
       assertThat(log.startOffset()).isEqualTo(2);
       assertThat(log.sizeBytes()).isZero();
@@ -237,7 +237,7 @@ class PartitionLogTest {
     capture.flush();
     log.close();
 
-    capture.deleteObsoleteFiles();
+    Logs.deleteObsoleteFiles(capture);
 
     assertThat(logFiles()).hasSize(2);
   }

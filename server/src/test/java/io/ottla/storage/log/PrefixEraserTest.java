@@ -61,7 +61,7 @@ class PrefixEraserTest {
 
     for (PartitionLog log : List.of(leader, follower)) {
       log.prefixEraser().erase(log.startOffset(), Compression.NONE);
-      log.capture().deleteObsoleteFiles();
+      Logs.deleteObsoleteFiles(log.capture());
       assertThat(readCommitted(log)).isEqualTo(committed);
       log.close();
     }

@@ -154,7 +154,7 @@ class RandomCompactionTest {
       LogCapture capture = log.capture();
       capture.flush();
       if (random.nextBoolean()) {
-        capture.deleteObsoleteFiles();
+        Logs.deleteObsoleteFiles(capture);
       }
       log.close();
       if (random.nextBoolean()) {

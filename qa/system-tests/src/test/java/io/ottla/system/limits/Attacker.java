@@ -34,6 +34,7 @@ final class Attacker implements AutoCloseable {
   private static final String NARROW_TOPIC = padded("attacker-narrow", "x");
   private static final String ID_TOPIC = "attacker-ids";
   private static final String SCHEDULED_TOPIC = "attacker-scheduled";
+  private static final String SEGMENTED_TOPIC = "attacker-segments";
   private static final String KEYED_JOBS = "attacker-keyed-jobs";
   private static final String JOBS = "attacker-jobs";
   private static final int CONSUMERS_PER_GROUP = 40;
@@ -91,12 +92,19 @@ final class Attacker implements AutoCloseable {
     server.createTopic(NARROW_TOPIC, 1).expect(201);
     server.createTopic(WIDE_TOPIC, WIDE_PARTITIONS).expect(201);
     server.createTopic(ABORTED_TOPIC, WIDE_PARTITIONS).expect(201);
-    for (String topic : List.of(ID_TOPIC, SCHEDULED_TOPIC, JOBS, KEYED_JOBS, LARGE_TOPIC)) {
+    for (String topic :
+        List.of(ID_TOPIC, SCHEDULED_TOPIC, JOBS, KEYED_JOBS, LARGE_TOPIC, SEGMENTED_TOPIC)) {
       server.createTopic(topic, DATA_GROUPS).expect(201);
     }
     server
         .admin()
         .patch("/topic/" + LARGE_TOPIC, Api.object().put("compression", "none"))
+        .expect(200);
+    server
+        .admin()
+        .patch(
+            "/topic/" + SEGMENTED_TOPIC,
+            Api.object().put("compression", "none").put("segment_bytes", 1024))
         .expect(200);
     var attacker =
         new Attacker(server, server.createToken("attacker"), AttemptLogFiller.create(server));
@@ -149,7 +157,7 @@ final class Attacker implements AutoCloseable {
       case SCHEDULED_EVENTS ->
           new Attack(this::schedule, 2 * DATA_GROUPS)
               .rejectedWith("too_many_delayed")
-              .freedBy(this::deleteScheduledEvents);
+              .freedBy(() -> deleteEvents(SCHEDULED_TOPIC));
       case TRANSACTIONAL_IDS ->
           new Attack(kafka(Attacker::initTransactionalId), 256)
               .freedBy(() -> delete("/transactional-id?prefix=attacker-"));
@@ -161,6 +169,9 @@ final class Attacker implements AutoCloseable {
           new Attack(_ -> commitLargeTransaction(), 3).rejectedWith("too_many_transactions");
       case IDEMPOTENCY_KEYS -> new Attack(this::commitWithKey, 1024);
       case WEBHOOK_ATTEMPTS -> new Attack(attemptLogs::grow, 1);
+      case SEGMENTS ->
+          new Attack(this::fillSegment, 512 * DATA_GROUPS)
+              .freedBy(() -> deleteEvents(SEGMENTED_TOPIC));
     };
   }
 
@@ -283,6 +294,12 @@ final class Attacker implements AutoCloseable {
     post(
         "/events",
         batch(ID_TOPIC, 4000, i -> event(number % DATA_GROUPS).put("id", number + "-" + i)));
+  }
+
+  private void fillSegment(int number) throws Exception {
+    post(
+        "/events",
+        batch(SEGMENTED_TOPIC, 1, _ -> event(number % DATA_GROUPS).put("value", "x".repeat(1024))));
   }
 
   private void schedule(int number) throws Exception {
@@ -408,9 +425,9 @@ final class Attacker implements AutoCloseable {
     }
   }
 
-  private void deleteScheduledEvents() throws Exception {
+  private void deleteEvents(String topic) throws Exception {
     for (int partition = 0; partition < DATA_GROUPS; partition++) {
-      delete("/topic/" + SCHEDULED_TOPIC + "/events?before=100000&partition=" + partition);
+      delete("/topic/" + topic + "/events?before=100000&partition=" + partition);
     }
   }
 

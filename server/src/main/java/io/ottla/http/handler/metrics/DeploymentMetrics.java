@@ -129,7 +129,7 @@ final class DeploymentMetrics {
       scrape.add(Metric.REPLICA_APPLIED, replica.appliedIndex(), labels);
       scrape.add(Metric.REPLICA_LAG, replica.lag(), labels);
       scrape.add(Metric.REPLICA_STALLED, replica.stalled(), labels);
-      scrape.add(Metric.CHECKPOINT_AGE, replica.checkpointAge().toNanos() / 1e9, labels);
+      scrape.add(Metric.CHECKPOINT_OVERDUE, replica.checkpointOverdue().toNanos() / 1e9, labels);
     }
   }
 

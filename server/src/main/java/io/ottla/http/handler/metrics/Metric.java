@@ -328,10 +328,10 @@ enum Metric {
       "cluster",
       "raft_group",
       "broker"),
-  CHECKPOINT_AGE(
+  CHECKPOINT_OVERDUE(
       GAUGE,
-      "ottla_replica_checkpoint_age_seconds",
-      "Age of the latest checkpoint, or 0 if no entries have been applied since.",
+      "ottla_replica_checkpoint_overdue_seconds",
+      "Time by which the next checkpoint is late, or 0.",
       "cluster",
       "raft_group",
       "broker"),

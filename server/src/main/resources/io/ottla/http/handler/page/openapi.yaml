@@ -741,7 +741,7 @@ paths:
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [backup_running, too_many_clusters, too_many_groups, too_many_partitions, too_many_queues]
+              x-codes: [backup_running, too_many_clusters, too_many_groups, too_many_partitions, too_many_queues, too_many_segments]
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         '507': {$ref: '#/components/responses/DiskFull'}
@@ -2383,11 +2383,11 @@ paths:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [delay_exceeds_retention, id_reused, key_required, offset_beyond_end, partition_out_of_range, schema_violation]
         '429':
-          description: '`rate_limited`, `too_many_delayed`, `too_many_groups`, `too_many_producers`, `too_many_transactions`'
+          description: '`rate_limited`, `too_many_delayed`, `too_many_groups`, `too_many_producers`, `too_many_segments`, `too_many_transactions`'
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [rate_limited, too_many_delayed, too_many_groups, too_many_producers, too_many_transactions]
+              x-codes: [rate_limited, too_many_delayed, too_many_groups, too_many_producers, too_many_segments, too_many_transactions]
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         '507': {$ref: '#/components/responses/DiskFull'}
@@ -5398,12 +5398,12 @@ components:
           schema: {$ref: '#/components/schemas/Problem'}
           x-codes: [too_many_groups, too_many_partitions, too_many_queues]
     TooManyProducers:
-      description: '`too_many_producers`, or `too_many_delayed` for events with `delay_ms`: the memory limit is reached'
+      description: '`too_many_producers`, `too_many_segments`, or `too_many_delayed` for events with `delay_ms`: the memory limit is reached'
       headers: {Retry-After: {$ref: '#/components/headers/Retry-After'}}
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
-          x-codes: [too_many_delayed, too_many_producers]
+          x-codes: [too_many_delayed, too_many_producers, too_many_segments]
     TooManyConsumers:
       description: '`too_many_consumers`, or `too_many_groups`: the memory limit is reached'
       headers: {Retry-After: {$ref: '#/components/headers/Retry-After'}}
