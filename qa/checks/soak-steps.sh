@@ -16,11 +16,12 @@ for_each_step() {
   "$step" tests-other "${tests[@]}" -Dtest='*Test,!io/ottla/replication/**,!io/ottla/cluster/**,!io/ottla/http/**,!MinioStoreTest,!ProtocDifferentialTest,!AvailabilityTest'
   "$step" availability "${tests[@]}" -Dtest=AvailabilityTest
   "$step" tests-cli "${tests[@]}" -Dit.test='io/ottla/cli/*IT'
-  "$step" tests-system "${tests[@]}" -Dit.test='io/ottla/system/*IT,!ScaleOutIT'
+  "$step" tests-system "${tests[@]}" -Dit.test='io/ottla/system/*IT,!ScaleOutIT,!AgeingIT'
   "$step" tests-consumers "${tests[@]}" -Dit.test='io/ottla/system/client/*IT,io/ottla/system/groups/*IT,io/ottla/system/queue/*IT'
   "$step" tests-kafka "${tests[@]}" -Dit.test='io/ottla/system/kafka/*IT,!*ExactlyOnceIT'
   "$step" tests-torture "${tests[@]}" -Dit.test='io/ottla/torture/**/*IT,!BankIT,!SeededBugsIT'
   "$step" guides "${tests[@]}" -Dit.test=DocumentsIT
+  "$step" ageing "${tests[@]}" -Dit.test=AgeingIT
   "$step" scale-out "${tests[@]}" -Dit.test=ScaleOutIT
   "$step" state-limits "${tests[@]}" -Dit.test=StateLimitsIT
   "$step" feature-matrix "${tests[@]}" -Dit.test=FeatureMatrixIT
