@@ -18,6 +18,7 @@ import dev.cel.parser.CelStandardMacro;
 import dev.cel.runtime.CelEvaluationException;
 import dev.cel.runtime.CelRuntime;
 import dev.cel.runtime.CelRuntimeFactory;
+import io.ottla.platform.memory.CacheBudget;
 import io.ottla.platform.memory.FairPermits;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
@@ -30,7 +31,7 @@ import java.util.Optional;
 /** Compiles filters with cel-java, which is initialized on first use. Thread-safe. */
 final class FilterCompiler {
   private static final int MAX_NESTING_DEPTH = 32;
-  private static final long CACHE_BYTES = 16 * 1024 * 1024;
+  private static final long CACHE_BYTES = CacheBudget.COMPILED_FILTERS.bytes();
 
   /** The length up to which a filter compiles too quickly to need a permit. */
   private static final int UNTHROTTLED_CHARS = 128;

@@ -6,8 +6,8 @@ package io.ottla.platform.memory;
  *
  * <p>A budget from {@link #ofHeap} always leaves headroom: even if all limits are reached at once,
  * at most {@link #MAX_HEAP_PERCENT} percent of the heap is used. The rest is for the server's own
- * classes, caches and short-lived objects. {@code docs/internals/bounds.md} describes the error for
- * each limit.
+ * classes, its {@linkplain CacheBudget caches} and short-lived objects. {@code
+ * docs/internals/bounds.md} describes the error for each limit.
  *
  * <p>Most processes host a single cluster, so the unused part of the broker budget is made
  * available for the state of data groups; see {@link #stateBytesFor}.

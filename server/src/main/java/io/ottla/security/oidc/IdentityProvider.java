@@ -20,6 +20,7 @@ import com.nimbusds.jose.proc.SecurityContext;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.proc.DefaultJWTClaimsVerifier;
 import com.nimbusds.jwt.proc.DefaultJWTProcessor;
+import io.ottla.platform.memory.CacheBudget;
 import io.ottla.security.authentication.Authentication;
 import io.ottla.security.authentication.Authenticator;
 import io.ottla.security.authentication.Principal;
@@ -61,7 +62,7 @@ public final class IdentityProvider implements Authenticator {
   /** Keeps one end user of an application from taking the streams and memory of the others. */
   private static final int MAX_END_USER_REQUESTS = 32;
 
-  private static final int MAX_CACHE_BYTES = 16 << 20;
+  private static final int MAX_CACHE_BYTES = CacheBudget.VERIFIED_JWTS.bytes();
   private static final int MAX_TOKEN_CHARS = 16 * 1024;
 
   private static final Set<JWSAlgorithm> ALGORITHMS = new HashSet<>();

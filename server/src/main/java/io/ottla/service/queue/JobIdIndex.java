@@ -3,6 +3,7 @@ package io.ottla.service.queue;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.ottla.cluster.append.Event;
+import io.ottla.platform.memory.CacheBudget;
 import io.ottla.state.queue.DeliveryRange;
 import io.ottla.state.queue.JobPage;
 import io.ottla.state.queue.QueueState;
@@ -30,10 +31,15 @@ import org.jspecify.annotations.Nullable;
  * true because a finished job remains finished until the {@linkplain JobPage#epoch epoch} changes.
  */
 final class JobIdIndex {
-  private static final int MAX_CACHE_BYTES = 16 << 20;
+  private static final int MAX_CACHE_BYTES = CacheBudget.JOB_IDS.bytes();
   private static final int INDEX_BYTES = 256;
   private static final int ENTRY_BYTES = Long.BYTES + Integer.BYTES;
-  private static final int MAX_ENTRIES = 1 << 19;
+
+  /** One partition may use half of the cache. */
+  private static final int MAX_ENTRIES = MAX_CACHE_BYTES / 2 / ENTRY_BYTES;
+
+  /** An index grows by an eighth, so that unused capacity does not evict other indexes. */
+  private static final int GROWTH_DIVISOR = 8;
 
   /** The age from which a full index is rebuilt, which drops the jobs that have finished. */
   private static final long REBUILD_AFTER_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -138,7 +144,7 @@ final class JobIdIndex {
   }
 
   /** The offsets and id hashes of one partition's jobs. Concurrent searches extend it together. */
-  private static final class PartitionIndex {
+  static final class PartitionIndex {
     private final long epoch;
     private final long createdNanos = System.nanoTime();
     private long[] offsets = new long[1];
@@ -163,8 +169,9 @@ final class JobIdIndex {
       endOffset = offset + 1;
       if (id != null) {
         if (size == offsets.length) {
-          offsets = Arrays.copyOf(offsets, 2 * size);
-          hashes = Arrays.copyOf(hashes, 2 * size);
+          int capacity = Math.min(size + size / GROWTH_DIVISOR + 1, MAX_ENTRIES);
+          offsets = Arrays.copyOf(offsets, capacity);
+          hashes = Arrays.copyOf(hashes, capacity);
         }
         offsets[size] = offset;
         hashes[size++] = Arrays.hashCode(id);

@@ -2,6 +2,7 @@ package io.ottla.service.queue;
 
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.platform.memory.CacheBudget;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Owner;
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * member simply rejoins. Thread-safe.
  */
 public final class ShareMembers {
-  private static final int MAX_CACHE_BYTES = 4 << 20;
+  private static final int MAX_CACHE_BYTES = CacheBudget.SHARE_MEMBERS.bytes();
 
   /** Estimated heap size of an entry with its key, without the text that the client chooses. */
   private static final int ENTRY_BYTES = 512;

@@ -2,6 +2,7 @@ package io.ottla.service.transaction;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import io.ottla.platform.memory.CacheBudget;
 import java.util.UUID;
 
 /**
@@ -10,7 +11,7 @@ import java.util.UUID;
  * costs one request to the coordinator. Thread-safe.
  */
 final class VerifiedProducers {
-  private static final int MAX_BYTES = 2 << 20;
+  private static final int MAX_BYTES = CacheBudget.VERIFIED_PRODUCERS.bytes();
   private static final int ENTRY_OVERHEAD_BYTES = 160;
 
   private record ClusterProducer(UUID cluster, long producerId) {}

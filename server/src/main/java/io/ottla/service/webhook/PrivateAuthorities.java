@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import io.ottla.platform.memory.CacheBudget;
 import io.ottla.platform.result.ServiceError;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -21,7 +22,7 @@ import javax.net.ssl.TrustManagerFactory;
 /** Creates TLS socket factories that trust only a webhook's own CA certificates. Thread-safe. */
 final class PrivateAuthorities {
   private static final int MAX_PEM_CHARS = 8192;
-  private static final int MAX_CACHE_BYTES = 8 << 20;
+  private static final int MAX_CACHE_BYTES = CacheBudget.PRIVATE_AUTHORITIES.bytes();
 
   /** Estimated heap size of a factory without its certificates. */
   private static final int FACTORY_BYTES = 16 * 1024;

@@ -5,6 +5,7 @@ import com.github.benmanes.caffeine.cache.Caffeine;
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.platform.memory.CacheBudget;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.ClusterView;
@@ -26,7 +27,7 @@ public final class TopicPatterns {
   public static final String FIELD = "pattern";
 
   private static final int MAX_EXPANDED_LENGTH = 2_000;
-  private static final int MAX_CACHE_BYTES = 1 << 20;
+  private static final int MAX_CACHE_BYTES = CacheBudget.TOPIC_PATTERNS.bytes();
   private static final int ENTRY_OVERHEAD_BYTES = 200;
 
   /** Matches a counted repetition and captures its largest count. */

@@ -4,6 +4,7 @@ import com.github.benmanes.caffeine.cache.AsyncCache;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.Scheduler;
+import io.ottla.platform.memory.CacheBudget;
 import io.ottla.platform.metrics.TopicTraffic;
 import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
 import io.ottla.state.partition.LogOffsets;
@@ -41,7 +42,7 @@ public final class BatchReader {
    */
   private static final long MAX_TAIL_DISTANCE = 4_096;
 
-  private static final long TAIL_CACHE_BYTES = 24L * 1024 * 1024;
+  private static final long TAIL_CACHE_BYTES = CacheBudget.TAIL_BATCHES.bytes();
   private static final long PARTIAL_BATCHES_BYTES = Runtime.getRuntime().maxMemory() / 8;
   private static final Duration PARTIAL_BATCH_TTL = Duration.ofSeconds(30);
 
