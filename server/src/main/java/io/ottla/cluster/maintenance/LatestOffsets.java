@@ -9,15 +9,13 @@ import java.security.NoSuchAlgorithmException;
  * table that stores 128 bits of each key's SHA-256, so that clients cannot feasibly craft
  * collisions. Not thread-safe.
  *
- * <p>A slot takes 24 bytes. The table doubles at a load factor of 0.75, up to its size limit.
+ * <p>A slot takes 24 bytes. The table has a fixed size, and is full at a load factor of 0.75.
  */
 final class LatestOffsets {
   static final int SLOT_BYTES = 3 * Long.BYTES;
 
   /** Returned by {@link #latest} for an absent key. */
   static final long NONE = -1;
-
-  private static final int INITIAL_SLOTS = 1024;
 
   private final MessageDigest digest;
   private final int maxKeys;
@@ -26,24 +24,29 @@ final class LatestOffsets {
    * Three longs per slot: the two halves of the hash, then the offset plus 1, or 0 if the slot is
    * free.
    */
-  private long[] slots;
+  private final long[] slots;
 
   private int keyCount;
 
   /**
    * Creates an empty map.
    *
-   * @param maxBytes the maximum size of the table
+   * @param sizeBytes the size of the table
    */
-  LatestOffsets(int maxBytes) {
-    int maxSlots = Integer.highestOneBit(Math.max(2, maxBytes / SLOT_BYTES));
-    this.maxKeys = capacityOf(maxSlots);
-    this.slots = new long[3 * Math.min(INITIAL_SLOTS, maxSlots)];
+  LatestOffsets(int sizeBytes) {
+    int slotCount = Math.max(2, sizeBytes / SLOT_BYTES);
+    this.maxKeys = Math.max(1, slotCount / 4 * 3);
+    this.slots = new long[3 * slotCount];
     try {
       this.digest = MessageDigest.getInstance("SHA-256");
     } catch (NoSuchAlgorithmException e) {
       throw new IllegalStateException("SHA-256 is not available", e);
     }
+  }
+
+  /** Returns the size of a table that holds this many keys. */
+  static long bytesFor(long keyCount) {
+    return (Math.min(keyCount, Integer.MAX_VALUE) / 3 + 1) * 4 * SLOT_BYTES;
   }
 
   /**
@@ -60,10 +63,6 @@ final class LatestOffsets {
       if (keyCount == maxKeys) {
         return false;
       }
-      if (keyCount == capacityOf(slots.length / 3)) {
-        grow();
-        slot = findSlot(high, low);
-      }
       keyCount++;
       slots[slot] = high;
       slots[slot + 1] = low;
@@ -78,10 +77,6 @@ final class LatestOffsets {
     return slots[findSlot(hash.getLong(), hash.getLong()) + 2] - 1;
   }
 
-  private static int capacityOf(int slotCount) {
-    return Math.max(1, slotCount / 4 * 3);
-  }
-
   private ByteBuffer hash(ByteBuffer key) {
     digest.update(key.duplicate());
     return ByteBuffer.wrap(digest.digest());
@@ -92,23 +87,13 @@ final class LatestOffsets {
    */
   private int findSlot(long high, long low) {
     int slotCount = slots.length / 3;
-    int slot = (int) low & (slotCount - 1);
+    int slot = Math.floorMod(low, slotCount);
     while (true) {
       int index = 3 * slot;
       if (slots[index + 2] == 0 || (slots[index] == high && slots[index + 1] == low)) {
         return index;
       }
-      slot = (slot + 1) & (slotCount - 1);
-    }
-  }
-
-  private void grow() {
-    long[] oldSlots = slots;
-    slots = new long[oldSlots.length * 2];
-    for (int index = 0; index < oldSlots.length; index += 3) {
-      if (oldSlots[index + 2] != 0) {
-        System.arraycopy(oldSlots, index, slots, findSlot(oldSlots[index], oldSlots[index + 1]), 3);
-      }
+      slot = slot + 1 == slotCount ? 0 : slot + 1;
     }
   }
 }

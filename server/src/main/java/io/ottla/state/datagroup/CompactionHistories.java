@@ -6,7 +6,9 @@ import io.ottla.state.limit.UsageReport;
 import io.ottla.state.partition.PartitionId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -15,15 +17,17 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Supplier;
 
 /**
- * The {@link CompactionHistory} of each partition that has had tombstones. Modified only by the
+ * The {@link CompactionHistory} of each partition that has been compacted. Modified only by the
  * apply thread; any thread may read it.
  *
  * <pre>{@code
- * (long topicId msb, lsb | int partition | long endOffset | long timeMs) for each pass
+ * (long topicId msb, lsb | int partition | long cleanOffset | byte count
+ *  | count × (long endOffset | long timeMs)) for each partition
  * }</pre>
  */
 final class CompactionHistories implements StateComponent {
-  private static final int PASS_BYTES = 4 * Long.BYTES + Integer.BYTES;
+  private static final int PARTITION_BYTES = 3 * Long.BYTES + Integer.BYTES + 1;
+  private static final int PASS_BYTES = 2 * Long.BYTES;
 
   private final ConcurrentSkipListMap<PartitionId, CompactionHistory> histories =
       new ConcurrentSkipListMap<>(
@@ -33,16 +37,12 @@ final class CompactionHistories implements StateComponent {
     return histories.getOrDefault(partition, CompactionHistory.EMPTY);
   }
 
-  void add(PartitionId partition, Pass pass, long firstTombstoneOffset) {
-    histories.put(partition, get(partition).with(pass, firstTombstoneOffset));
-  }
-
   CommandResult apply(DataCommand.CompleteCompaction complete, PartitionTable partitions) {
     PartitionId id = new PartitionId(complete.topicId(), complete.partition());
     if (!partitions.contains(id)) {
       return CommandResult.NO_SUCH_PARTITION;
     }
-    add(id, complete.pass(), complete.firstTombstoneOffset());
+    histories.put(id, get(id).with(complete.pass(), complete.firstTombstoneOffset()));
     return CommandResult.DONE;
   }
 
@@ -59,11 +59,12 @@ final class CompactionHistories implements StateComponent {
 
   private static byte[] toBytes(Map<PartitionId, CompactionHistory> sorted) {
     int passCount = sorted.values().stream().mapToInt(history -> history.passes().size()).sum();
-    ByteBuffer out = ByteBuffer.allocate(passCount * PASS_BYTES);
+    ByteBuffer out = ByteBuffer.allocate(sorted.size() * PARTITION_BYTES + passCount * PASS_BYTES);
     sorted.forEach(
         (id, history) -> {
+          DataEntryCodec.writePartitionId(id.topicId(), id.partition(), out);
+          out.putLong(history.cleanOffset()).put((byte) history.passes().size());
           for (Pass pass : history.passes()) {
-            DataEntryCodec.writePartitionId(id.topicId(), id.partition(), out);
             out.putLong(pass.endOffset()).putLong(pass.timeMs());
           }
         });
@@ -72,14 +73,25 @@ final class CompactionHistories implements StateComponent {
 
   @Override
   public void restore(byte[] section) throws IOException {
-    if (section.length % PASS_BYTES != 0) {
-      throw new IOException("malformed compaction histories: bytes=" + section.length);
-    }
     ByteBuffer in = ByteBuffer.wrap(section);
-    HeapLimit.charge((long) section.length / PASS_BYTES * HeapLimit.MAP_ENTRY_BYTES);
     while (in.hasRemaining()) {
+      require(in.remaining() >= PARTITION_BYTES, in);
       var id = new PartitionId(new UUID(in.getLong(), in.getLong()), in.getInt());
-      add(id, new Pass(in.getLong(), in.getLong()), 0);
+      long cleanOffset = in.getLong();
+      int count = Byte.toUnsignedInt(in.get());
+      require(count <= CompactionHistory.MAX_PASSES && in.remaining() >= count * PASS_BYTES, in);
+      HeapLimit.charge((1L + count) * HeapLimit.MAP_ENTRY_BYTES);
+      List<Pass> passes = new ArrayList<>();
+      for (int i = 0; i < count; i++) {
+        passes.add(new Pass(in.getLong(), in.getLong()));
+      }
+      histories.put(id, new CompactionHistory(cleanOffset, passes));
+    }
+  }
+
+  private static void require(boolean isWellFormed, ByteBuffer in) throws IOException {
+    if (!isWellFormed) {
+      throw new IOException("malformed compaction histories: positionBytes=" + in.position());
     }
   }
 
@@ -107,7 +119,7 @@ final class CompactionHistories implements StateComponent {
   }
 
   long heapBytes() {
-    return histories.values().stream().mapToLong(history -> history.passes().size()).sum()
+    return histories.values().stream().mapToLong(history -> 1L + history.passes().size()).sum()
         * HeapLimit.MAP_ENTRY_BYTES;
   }
 }

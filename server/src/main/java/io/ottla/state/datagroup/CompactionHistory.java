@@ -1,22 +1,26 @@
 package io.ottla.state.datagroup;
 
+import io.ottla.storage.segment.SegmentSummary;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * When the tombstones of a partition were first compacted. That time plus {@code
- * delete.retention.ms} is a tombstone's delete horizon, as in KIP-534. Immutable.
+ * How far a partition is compacted, and when its tombstones were first compacted. That time plus
+ * {@code delete.retention.ms} is a tombstone's delete horizon, as in KIP-534. Immutable.
  *
  * <p>Invariant: by the time of a pass, all records that are superseded below its end offset had
  * been removed. Omitting a pass can therefore only postpone a horizon.
  *
- * @param passes at most 16 completed passes, in ascending order of their end offsets
+ * @param cleanOffset the offset below which keys are unique
+ * @param passes at most 16 completed passes, in ascending order of their end offsets. The first one
+ *     covers the oldest retained tombstone; empty if there is none below the clean offset
  */
-public record CompactionHistory(List<Pass> passes) {
-  static final CompactionHistory EMPTY = new CompactionHistory(List.of());
+public record CompactionHistory(long cleanOffset, List<Pass> passes) {
+  static final CompactionHistory EMPTY = new CompactionHistory(0, List.of());
 
-  private static final int MAX_PASSES = 16;
+  static final int MAX_PASSES = 16;
 
   /**
    * A completed compaction pass.
@@ -40,18 +44,37 @@ public record CompactionHistory(List<Pass> passes) {
     return OptionalLong.empty();
   }
 
-  /** Adds a pass if it covers new offsets, and drops the passes before the first tombstone. */
-  CompactionHistory with(Pass pass, long firstTombstoneOffset) {
-    if (!passes.isEmpty() && pass.endOffset() <= passes.getLast().endOffset()) {
-      return this;
+  /** Returns the pass that covered the oldest retained tombstone, if there is one. */
+  public Optional<Pass> oldestTombstonePass() {
+    return passes.stream().findFirst();
+  }
+
+  /**
+   * Returns those of a partition's segments that extend past the clean offset, and the last one.
+   */
+  public List<SegmentSummary> dirtySegments(List<SegmentSummary> segments) {
+    int first = 0;
+    while (first + 1 < segments.size() && segments.get(first + 1).baseOffset() <= cleanOffset) {
+      first++;
     }
+    return segments.subList(first, segments.size());
+  }
+
+  /**
+   * Adds a pass if it covers new offsets, and drops the passes before the first tombstone. A pass
+   * tells nothing about the tombstones from its end offset on.
+   */
+  CompactionHistory with(Pass pass, long firstTombstoneOffset) {
     List<Pass> updated = new ArrayList<>(passes);
-    updated.removeIf(earlier -> earlier.endOffset() <= firstTombstoneOffset);
-    updated.add(pass);
+    if (pass.endOffset() > cleanOffset) {
+      updated.add(pass);
+    }
+    long noTombstonesBelow = Math.min(firstTombstoneOffset, pass.endOffset());
+    updated.removeIf(earlier -> earlier.endOffset() <= noTombstonesBelow);
     if (updated.size() > MAX_PASSES) {
       updated.remove(indexWithClosestNeighbors(updated));
     }
-    return new CompactionHistory(updated);
+    return new CompactionHistory(Math.max(cleanOffset, pass.endOffset()), updated);
   }
 
   /**

@@ -148,7 +148,8 @@ public sealed interface DataCommand {
   /**
    * Adds a completed pass to the partition's {@link CompactionHistory}.
    *
-   * @param firstTombstoneOffset the offset of the first tombstone that the pass retained
+   * @param firstTombstoneOffset the offset of the first tombstone that the pass retained, or {@link
+   *     Long#MAX_VALUE}
    */
   record CompleteCompaction(
       UUID topicId, int partition, CompactionHistory.Pass pass, long firstTombstoneOffset)

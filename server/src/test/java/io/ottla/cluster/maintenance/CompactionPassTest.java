@@ -7,6 +7,7 @@ import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.replication.api.Entry;
 import io.ottla.state.datagroup.CommandResult;
+import io.ottla.state.datagroup.CompactionHistory;
 import io.ottla.state.datagroup.DataCommand;
 import io.ottla.state.datagroup.DataEntryCodec;
 import io.ottla.state.datagroup.DataGroupStateMachine;
@@ -59,7 +60,7 @@ class CompactionPassTest {
   private long index;
   private long nowMs;
   private GuardedClock clock;
-  private CompactionProgress progress;
+  private SimulatedDisk disk;
   private long minLagMs;
   private long maxLagMs = Long.MAX_VALUE;
   private double minDirtyRatio = 0.5;
@@ -73,19 +74,11 @@ class CompactionPassTest {
 
   @BeforeEach
   void createPartition() throws IOException {
-    SimulatedDisk disk = new SimulatedDisk();
-    stateMachine =
-        new DataGroupStateMachine(
-            1,
-            disk,
-            PartitionDirectories.open(disk, BROKER),
-            new OpenFileCache(5),
-            PartitionListener.NONE);
-    stateMachine.restore(Optional.empty());
+    disk = new SimulatedDisk();
+    open(Optional.empty());
     index = 0;
     nowMs = 0;
     clock = GuardedClock.start(new TestTime(() -> nowMs), Optional.empty());
-    progress = new CompactionProgress();
     expectedTable.clear();
     keysByOffset.clear();
     apply(
@@ -104,7 +97,7 @@ class CompactionPassTest {
 
     runPass(AMPLE_MEMORY_BYTES);
 
-    assertThat(progress.cleanOffset()).isEqualTo(end);
+    assertThat(history().cleanOffset()).isEqualTo(end);
     assertThat(readBelow(end).keySet()).containsExactly(56L, 57L, 58L, 59L);
     assertThat(readTable()).isEqualTo(expectedTable);
   }
@@ -120,9 +113,7 @@ class CompactionPassTest {
     var id = new PartitionId(TOPIC, 0);
     List<DataCommand> commands = new ArrayList<>();
 
-    new CompactionPass(
-            id, stateMachine, policy(), progress, clock, AMPLE_MEMORY_BYTES, commands::add)
-        .run();
+    new CompactionPass(id, stateMachine, policy(), clock, AMPLE_MEMORY_BYTES, commands::add).run();
     for (DataCommand command : commands) {
       assertThat(apply(command)).isEqualTo(CommandResult.DONE);
     }
@@ -147,26 +138,98 @@ class CompactionPassTest {
         append("k" + random.nextInt(3), random.nextBoolean() ? null : "v");
         roll();
         runPass(AMPLE_MEMORY_BYTES);
-        long deadlineMs = policy().nextDeadlineMs(replica.segments(), progress, clock::ageMs);
+        long deadlineMs = policy().nextDeadlineMs(replica.segments(), history(), clock::ageMs);
 
         nowMs += random.nextInt(1500);
 
-        var pass =
-            new CompactionPass(
-                new PartitionId(TOPIC, 0),
-                stateMachine,
-                policy(),
-                progress,
-                clock,
-                1024,
-                _ -> false);
-        if (pass.isDue()) {
+        if (isPassDue()) {
           assertThat(deadlineMs).as("seed %s", seed).isLessThanOrEqualTo(nowMs);
           passesAtDeadline++;
         }
       }
     }
     assertThat(passesAtDeadline).isPositive();
+  }
+
+  @Test
+  void newLeaderContinuesAtTheCleanOffsetAndRepeatsNoPass() throws IOException {
+    maxLagMs = 1;
+    for (int i = 0; i < 30; i++) {
+      append("k" + i, "v");
+    }
+    roll();
+    nowMs += 2;
+    int bytesForTwelveKeys = 16 * LatestOffsets.SLOT_BYTES;
+    List<Long> cleanOffsets = new ArrayList<>();
+
+    for (int pass = 0; pass < 3; pass++) {
+      runPass(bytesForTwelveKeys);
+      changeLeader();
+      cleanOffsets.add(history().cleanOffset());
+    }
+
+    assertThat(cleanOffsets).containsExactly(12L, 24L, activeBaseOffset());
+    assertThat(isPassDue()).isFalse();
+  }
+
+  @Test
+  void newLeaderRunsOnePassWhenATombstoneExpires() throws IOException {
+    append("k", null);
+    roll();
+    runPass(AMPLE_MEMORY_BYTES);
+    changeLeader();
+    assertThat(isPassDue()).isFalse();
+
+    nowMs += TOMBSTONE_RETENTION_MS + DEFERRAL_MS + 1;
+    runPass(AMPLE_MEMORY_BYTES);
+    changeLeader();
+
+    assertThat(readBelow(activeBaseOffset())).doesNotContainValue("k=null");
+    assertThat(isPassDue()).isFalse();
+  }
+
+  @Test
+  void raisedMinimumLagPostponesExpiredTombstonesWithoutRepeatedPasses() throws IOException {
+    fillAndRoll();
+    nowMs += DAY_MS;
+    append("k", null);
+    roll();
+    runPass(AMPLE_MEMORY_BYTES);
+    minLagMs = DAY_MS;
+
+    nowMs += TOMBSTONE_RETENTION_MS + DEFERRAL_MS + 1;
+    assertThat(isPassDue()).isFalse();
+
+    nowMs += DAY_MS;
+    runPass(AMPLE_MEMORY_BYTES);
+    assertThat(readBelow(activeBaseOffset())).doesNotContainValue("k=null");
+  }
+
+  @Test
+  void lateCompletionOfAShorterPassKeepsTheCleanOffsetAndLaterTombstones() throws IOException {
+    append("other", "x");
+    append("k", null);
+    roll();
+    runPass(AMPLE_MEMORY_BYTES);
+    CompactionHistory before = history();
+
+    var shorter = new CompactionHistory.Pass(1, nowMs);
+    apply(new DataCommand.CompleteCompaction(TOPIC, 0, shorter, Long.MAX_VALUE));
+
+    assertThat(history()).isEqualTo(before);
+    assertThat(before.oldestTombstonePass()).isPresent();
+  }
+
+  @Test
+  void recreatedPartitionIsDirtyFromItsStart() throws IOException {
+    fillAndRoll();
+    runPass(AMPLE_MEMORY_BYTES);
+    assertThat(history().cleanOffset()).isPositive();
+
+    apply(new DataCommand.DropPartition(TOPIC, 0));
+    apply(new DataCommand.CreatePartition(TOPIC, "t", 0, replica.config()));
+
+    assertThat(history().cleanOffset()).isZero();
   }
 
   @Test
@@ -335,7 +398,7 @@ class CompactionPassTest {
       runPass(AMPLE_MEMORY_BYTES);
       assertThat(readBelow(2).values()).containsExactly("k=null");
     }
-    nowMs = TOMBSTONE_RETENTION_MS + 1;
+    nowMs = TOMBSTONE_RETENTION_MS + DEFERRAL_MS + 1;
     changeLeader();
     runPass(AMPLE_MEMORY_BYTES);
 
@@ -347,13 +410,13 @@ class CompactionPassTest {
     long seed = Seeds.current();
     Random random = new Random(seed);
     TreeMap<Long, Long> offsetsByTime = new TreeMap<>();
+    minDirtyRatio = 0;
     for (int i = 0; i < 150; i++) {
       nowMs += 1 + random.nextInt(40);
       append("k" + i, "old");
       offsetsByTime.put(nowMs, replica.endOffset());
       append("k" + i, null);
       roll();
-      changeLeader();
       runPass(AMPLE_MEMORY_BYTES);
 
       var overdue = offsetsByTime.headMap(nowMs - TOMBSTONE_RETENTION_MS * 9 / 8, false);
@@ -514,9 +577,9 @@ class CompactionPassTest {
     fillAndRoll();
     long before;
     do {
-      before = progress.cleanOffset();
+      before = history().cleanOffset();
       runPass(10 * LatestOffsets.SLOT_BYTES);
-    } while (progress.cleanOffset() != before);
+    } while (history().cleanOffset() != before);
     assertCompacted();
   }
 
@@ -525,14 +588,14 @@ class CompactionPassTest {
    * range.
    */
   private void assertCompacted() throws IOException {
-    Map<Long, String> records = readBelow(progress.cleanOffset());
+    Map<Long, String> records = readBelow(history().cleanOffset());
     Set<String> seenKeys = new HashSet<>();
     for (String record : records.values()) {
       assertThat(seenKeys.add(record.substring(0, record.indexOf('=')))).as(record).isTrue();
     }
     Map<String, Long> latestOffsets = new HashMap<>();
     keysByOffset
-        .headMap(progress.cleanOffset())
+        .headMap(history().cleanOffset())
         .forEach((offset, key) -> latestOffsets.put(key, offset));
     for (long offset : records.keySet()) {
       assertThat(latestOffsets).containsEntry(keysByOffset.get(offset), offset);
@@ -555,7 +618,6 @@ class CompactionPassTest {
             new PartitionId(TOPIC, 0),
             stateMachine,
             policy(),
-            progress,
             clock,
             memoryBytes,
             command -> count[0]++ < failAtCommand && compact(command));
@@ -563,11 +625,37 @@ class CompactionPassTest {
   }
 
   private int recordedPasses() {
-    return stateMachine.compactionHistory(new PartitionId(TOPIC, 0)).passes().size();
+    return history().passes().size();
   }
 
-  private void changeLeader() {
-    progress = new CompactionProgress();
+  /** Leaves only the replicated state, as a new leader or a restarted replica has it. */
+  private void changeLeader() throws IOException {
+    var capture = stateMachine.capture();
+    capture.force();
+    byte[] checkpoint = capture.state();
+    stateMachine.close();
+    open(Optional.of(checkpoint));
+    replica = stateMachine.partition(TOPIC, 0).orElseThrow();
+  }
+
+  private void open(Optional<byte[]> checkpoint) throws IOException {
+    stateMachine =
+        new DataGroupStateMachine(
+            1,
+            disk,
+            PartitionDirectories.open(disk, BROKER),
+            new OpenFileCache(5),
+            PartitionListener.NONE);
+    stateMachine.restore(checkpoint);
+  }
+
+  private CompactionHistory history() {
+    return stateMachine.compactionHistory(new PartitionId(TOPIC, 0));
+  }
+
+  private boolean isPassDue() {
+    var id = new PartitionId(TOPIC, 0);
+    return new CompactionPass(id, stateMachine, policy(), clock, 1024, _ -> false).isDue();
   }
 
   private CompactionPolicy policy() {
@@ -583,7 +671,7 @@ class CompactionPassTest {
 
   private boolean compact(DataCommand command) {
     try {
-      compactCommands++;
+      compactCommands += command instanceof DataCommand.Compact ? 1 : 0;
       assertThat(apply(command)).isEqualTo(CommandResult.DONE);
       assertThat(readTable()).isEqualTo(expectedTable);
       return true;

@@ -14,6 +14,17 @@ class LatestOffsetsTest {
   private final Random random = new Random(seed);
 
   @Test
+  void tableSizedForANumberOfKeysHoldsThem() {
+    for (int keyCount = 0; keyCount < 20; keyCount++) {
+      var offsets = new LatestOffsets((int) LatestOffsets.bytesFor(keyCount));
+
+      for (int i = 0; i < keyCount; i++) {
+        assertThat(offsets.put(ByteBuffer.wrap(new byte[] {(byte) i}), i)).isTrue();
+      }
+    }
+  }
+
+  @Test
   void tracksLatestOffsetOfManyKeys() {
     LatestOffsets offsets = new LatestOffsets(1 << 20);
     Map<ByteBuffer, Long> expected = new HashMap<>();
