@@ -229,6 +229,15 @@ groups:
           summary: The {{ $labels.step }} step of erasing deleted events in cluster {{ $labels.cluster }} is {{ $value | humanizeDuration }} late.
           description: Check the free disk space, and look for a long backup, rebuild or transaction.
 
+      - alert: OttlaDisksUnverified
+        expr: ottla_scrub_age_seconds > 864000
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: A broker of cluster {{ $labels.cluster }} has not been scrubbed for {{ $value | humanizeDuration }}.
+          description: Corruption may go unnoticed. Start any stopped broker, and search the server log for "cannot scrub".
+
       - alert: OttlaDataCorruption
         expr: increase(ottla_scrub_damaged_ranges_total[1h]) > 0
         labels:

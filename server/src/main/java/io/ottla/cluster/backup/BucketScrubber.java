@@ -16,18 +16,21 @@ import java.util.Optional;
  * hashes. That includes all offloaded segments. Confined to the {@link DamageMonitor}'s thread.
  *
  * <p>A scrub can take days, so it proceeds in <i>slices</i> of about an hour. Each slice is chosen
- * from the restore point that is the newest at that time, and its last key is then replicated.
+ * from the restore point that is the newest at that time. The position is replicated about once per
+ * minute. The read rate grows with the restore point, so that a scrub ends in time.
  */
 final class BucketScrubber {
-  private static final long BYTES_PER_SECOND = 8 << 20;
+  private static final long MIN_BYTES_PER_SECOND = 8 << 20;
+  private static final Duration MAX_SCRUB_DURATION = Duration.ofDays(5);
 
-  /** What an object counts as at least, which allows 32 requests per second. */
+  /** What an object counts as at least, which allows 32 requests per second at the lowest rate. */
   private static final long MIN_OBJECT_BYTES = 256 << 10;
 
-  private static final long SLICE_BYTES = 3600 * BYTES_PER_SECOND;
+  private static final long SLICE_SECONDS = 3600;
   private static final int SLICE_OBJECTS = 8192;
 
   private final ClusterArchive archive;
+  private final long reportIntervalMs;
 
   /** The unread objects of the current slice. */
   private final Deque<ObjectRef> remaining = new ArrayDeque<>();
@@ -35,16 +38,21 @@ final class BucketScrubber {
   /** The last key of the current slice, or the empty string if it ends the scrub. */
   private String endKey = "";
 
+  private long bytesPerSecond = MIN_BYTES_PER_SECOND;
+  private long unreportedMs;
+
   /**
    * The outcome of reading one object.
    *
    * @param pause the time from this read to the next, which bounds the traffic
-   * @param scrubbedKey present after the last object of a slice; the empty string if that has
-   *     completed the scrub
+   * @param scrubbedKey the key up to which all objects have been read, if it is time to record
+   *     that; the empty string if the scrub is complete
    */
   record Step(String key, boolean isIntact, Duration pause, Optional<String> scrubbedKey) {}
 
-  BucketScrubber(ClusterArchive archive) {
+  /** Creates a scrubber that reports its position whenever its pauses add up to the interval. */
+  BucketScrubber(ClusterArchive archive, Duration reportInterval) {
+    this.reportIntervalMs = reportInterval.toMillis();
     this.archive = archive;
   }
 
@@ -57,7 +65,7 @@ final class BucketScrubber {
    * Reads the next object. After a failure, the next call continues with the other objects of the
    * slice, and then repeats this one.
    *
-   * @param scrubbedKey where the previous slice has ended; the empty string to begin a scrub
+   * @param scrubbedKey the recorded position; the empty string to begin a scrub
    */
   Step readNext(String scrubbedKey) throws IOException {
     if (remaining.isEmpty()) {
@@ -68,28 +76,47 @@ final class BucketScrubber {
       return new Step("", true, Duration.ZERO, Optional.of(""));
     }
     try {
-      return new Step(
-          object.key(),
-          archive.isIntact(object),
-          Duration.ofMillis(1000 * costBytes(object) / BYTES_PER_SECOND),
-          remaining.isEmpty() ? Optional.of(endKey) : Optional.empty());
+      boolean isIntact = archive.isIntact(object);
+      long pauseMs = 1000 * costBytes(object) / bytesPerSecond;
+      unreportedMs += pauseMs;
+      return new Step(object.key(), isIntact, Duration.ofMillis(pauseMs), positionAfter(object));
     } catch (IOException e) {
       remaining.add(object);
       throw e;
     }
   }
 
+  /** Returns the position to report, if one is due. It never passes an object that has failed. */
+  private Optional<String> positionAfter(ObjectRef object) {
+    if (remaining.isEmpty()) {
+      return Optional.of(endKey);
+    }
+    if (unreportedMs < reportIntervalMs) {
+      return Optional.empty();
+    }
+    unreportedMs = 0;
+    return Optional.of(object.key())
+        .filter(key -> remaining.stream().allMatch(unread -> unread.key().compareTo(key) > 0));
+  }
+
+  /** Returns the rate that reads objects of this total cost in time. */
+  static long bytesPerSecond(long totalBytes) {
+    return Math.max(MIN_BYTES_PER_SECOND, Math.ceilDiv(totalBytes, MAX_SCRUB_DURATION.toSeconds()));
+  }
+
   private void chooseSlice(String afterKey) throws IOException {
     try (RestorePoint point =
         RestorePoint.load(archive, archive.manifest(archive.newestNumber()))) {
+      List<ObjectRef> objects = point.objects();
+      bytesPerSecond = bytesPerSecond(objects.stream().mapToLong(BucketScrubber::costBytes).sum());
       List<ObjectRef> unread =
-          point.objects().stream()
+          objects.stream()
               .filter(object -> object.key().compareTo(afterKey) > 0)
               .sorted(Comparator.comparing(ObjectRef::key))
               .toList();
       long sliceBytes = 0;
       for (ObjectRef object : unread) {
-        if (remaining.size() < SLICE_OBJECTS && sliceBytes < SLICE_BYTES) {
+        if (remaining.size() < SLICE_OBJECTS && sliceBytes < SLICE_SECONDS * bytesPerSecond) {
           remaining.add(object);
           sliceBytes += costBytes(object);
         }

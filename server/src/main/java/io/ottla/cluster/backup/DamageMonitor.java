@@ -39,6 +39,9 @@ final class DamageMonitor {
 
   private static final long MAX_FIRST_SCRUB_DELAY_MS = Duration.ofHours(1).toMillis();
 
+  /** How much of a scrub a restart or a new leader repeats. */
+  private static final Duration POSITION_INTERVAL = Duration.ofMinutes(1);
+
   private final BackupHost host;
   private final Participants participants;
   private final DamageReports reports;
@@ -53,7 +56,7 @@ final class DamageMonitor {
   private long recheckAtMs = NEVER;
   private long earliestReadMs;
 
-  /** The end of a slice that is not yet recorded; see {@link BackupDamage#scrubbedKey}. */
+  /** A position that is not yet recorded; see {@link BackupDamage#scrubbedKey}. */
   private Optional<String> scrubbedKey = Optional.empty();
 
   private boolean isFailing;
@@ -63,7 +66,7 @@ final class DamageMonitor {
     this.participants = participants;
     this.reports = participants.local().damageReports();
     this.archive = ClusterArchive.of(settings.bucket(), host.identity());
-    this.scrubber = new BucketScrubber(archive);
+    this.scrubber = new BucketScrubber(archive, POSITION_INTERVAL);
     this.gapMs =
         Math.min(MAX_CHECK_GAP_MS, CHECK_GAP_ROUNDS * settings.backupInterval().toMillis());
     this.scrubIntervalMs = settings.scrubInterval().toMillis();

@@ -13,6 +13,7 @@ import java.time.Duration;
  * @param corruptRanges the corrupt ranges found by the scrubber; an unrepaired range is counted
  *     again in each pass
  * @param repairedRanges the corrupt ranges that were repaired
+ * @param scrubAge the longest time since a complete scrub of a local broker, also across restarts
  * @param erasureOverdue by how much the rewrite of a partly deleted segment has missed the erasure
  *     deadline
  * @param compactionOverdue by how much a compaction has missed its maximum lag plus that deadline
@@ -24,5 +25,6 @@ public record MaintenanceStats(
     long scrubbedBytes,
     long corruptRanges,
     long repairedRanges,
+    Duration scrubAge,
     Duration erasureOverdue,
     Duration compactionOverdue) {}

@@ -2,52 +2,52 @@ package io.ottla.cluster.maintenance;
 
 import io.ottla.platform.concurrent.RecurringTask;
 import io.ottla.state.datagroup.DataGroupStateMachine;
-import io.ottla.state.datagroup.PartitionReplica;
 import io.ottla.storage.log.LogRepair;
-import io.ottla.storage.log.LogRepair.ScrubCursor;
 import io.ottla.storage.log.LogRepair.ScrubResult;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayDeque;
+import java.time.InstantSource;
 import java.util.Collection;
-import java.util.Collections;
-import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
-import java.util.WeakHashMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Periodically reads all local replicas of a cluster, one at a time and at a throttled rate, to
- * detect and repair corruption while another replica still has an intact copy. Repairs of known
- * corruption are retried periodically, even under load.
+ * Periodically reads all local replicas of a cluster, to detect and repair corruption while another
+ * replica still has an intact copy. Repairs of known corruption are retried periodically, even
+ * under load.
+ *
+ * <p>It reads at the throttler's rate, and yields to clients. A {@link BrokerScrub} that would not
+ * end in time reads more. The progress is saved every minute and on closing, so a restart repeats
+ * little more than one segment per broker.
  *
  * <p>Runs on a dedicated platform thread. Until that is started, another thread may call {@link
- * #step}. Progress is not persisted, so a restart begins a new pass.
+ * #step}.
  */
 public final class Scrubber implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Scrubber.class);
   private static final Duration STEP_INTERVAL = Duration.ofMillis(250);
+  static final Duration SAVE_INTERVAL = Duration.ofMinutes(1);
 
-  private static final Duration MIN_PASS_INTERVAL = Duration.ofSeconds(20);
-  private static final Duration MAX_PASS_INTERVAL = Duration.ofHours(1);
-
-  /** The average read rate that the interval between passes aims for, within its bounds. */
-  private static final long AVERAGE_BYTES_PER_SECOND = 256 << 10;
-
-  /** The cost of opening a partition's files, expressed as bytes read. */
-  private static final long PARTITION_COST_BYTES = 64 << 10;
+  /** Bounds a broker's part of a step, so that repairs and other brokers do not wait long. */
+  private static final long MAX_STEP_BYTES = 256 << 20;
 
   private static final long REPAIR_RETRY_NANOS = Duration.ofSeconds(5).toNanos();
 
   /** The maximum number of consecutive steps that are skipped under load. */
   private static final int MAX_SKIPPED_STEPS = 20;
 
-  private final Supplier<Collection<DataGroupStateMachine>> stateMachines;
+  private final LocalBrokers brokers;
+  private final InstantSource clock;
+  private final ScrubFile file;
   private final BooleanSupplier busy;
   private final ScrubThrottler throttler;
   private final RecurringTask task;
@@ -55,41 +55,54 @@ public final class Scrubber implements AutoCloseable {
   /** Whether a partition may have known corruption. */
   private final AtomicBoolean needsRepair = new AtomicBoolean();
 
-  /** The replicas that a pass has included. Weak, so that it does not retain closed ones. */
-  private final Set<DataGroupStateMachine> knownStateMachines =
-      Collections.newSetFromMap(new WeakHashMap<>());
+  /** By broker id. Keeps brokers that are not local, because they may not have been started yet. */
+  private final Map<Integer, BrokerScrub> scrubs = new ConcurrentHashMap<>();
 
-  private final Deque<PartitionReplica> remainingReplicas = new ArrayDeque<>();
-  private Optional<ScrubCursor> resumePoint = Optional.empty();
-  private long passStartNanos = System.nanoTime() - MIN_PASS_INTERVAL.toNanos();
-  private long passCostBytes;
+  /**
+   * The single permit to write the file and {@link #savedProgress}. It is not returned after the
+   * last write.
+   */
+  private final Semaphore savePermit = new Semaphore(1);
+
+  private final AtomicBoolean isClosed = new AtomicBoolean();
+  private Map<Integer, ScrubProgress> savedProgress = Map.of();
+  private long lastSaveMs;
   private long lastRetryNanos = System.nanoTime() - REPAIR_RETRY_NANOS;
   private int skippedSteps;
-  private volatile ScrubStats stats = new ScrubStats(0, 0, 0, 0);
+  private volatile ScrubStats stats = new ScrubStats(0, 0, 0);
 
   /**
    * Cumulative counters since the scrubber was created. Immutable.
    *
-   * @param passes the completed passes over all replicas
    * @param bytes the bytes read
    * @param corruptRanges the corrupt ranges found; an unrepaired range is counted again in each
    *     pass
    * @param repairedRanges the ranges repaired
    */
-  record ScrubStats(long passes, long bytes, long corruptRanges, long repairedRanges) {}
+  record ScrubStats(long bytes, long corruptRanges, long repairedRanges) {}
+
+  /** Supplies the replicas to scrub. Thread-safe. */
+  @FunctionalInterface
+  public interface LocalBrokers {
+    /** Returns the state machines by broker id. A broker that is not running has none. */
+    Map<Integer, Collection<DataGroupStateMachine>> stateMachines();
+  }
 
   /**
    * Creates a scrubber without starting it.
    *
-   * @param stateMachines supplies the state machines of all local replicas, including followers
    * @param busy returns whether client requests are waiting for the disk
    */
   Scrubber(
       String cluster,
-      Supplier<Collection<DataGroupStateMachine>> stateMachines,
+      LocalBrokers brokers,
+      InstantSource clock,
+      ScrubFile file,
       BooleanSupplier busy,
       ScrubThrottler throttler) {
-    this.stateMachines = stateMachines;
+    this.brokers = brokers;
+    this.clock = clock;
+    this.file = file;
     this.busy = busy;
     this.throttler = throttler;
     this.task = RecurringTask.onDemand("scrubber-" + cluster, STEP_INTERVAL, this::step);
@@ -106,7 +119,14 @@ public final class Scrubber implements AutoCloseable {
     task.wakeUp();
   }
 
+  /** Reads the saved progress. Must be called before the first step. */
+  void load() {
+    file.read().forEach((id, progress) -> scrubs.put(id, new BrokerScrub(progress, clock)));
+    lastSaveMs = clock.millis();
+  }
+
   void start() {
+    load();
     task.start(Thread.ofPlatform().daemon());
   }
 
@@ -115,96 +135,93 @@ public final class Scrubber implements AutoCloseable {
   }
 
   /**
-   * Scrubs as many bytes as the throttler allows, and returns the time until the next step is due.
-   * Must not be called concurrently.
+   * Returns the longest time since a complete pass over a local broker ended. For a broker without
+   * one, it counts from when the broker was first seen. Thread-safe.
    */
-  Duration step() {
-    retryRepairsIfDue();
-    if (!continueOrStartPass()) {
-      return needsRepair.get() ? Duration.ofNanos(REPAIR_RETRY_NANOS) : timeUntilNextPass();
-    }
-    if (busy.getAsBoolean() && skippedSteps < MAX_SKIPPED_STEPS) {
-      skippedSteps++;
-      return Duration.ZERO;
-    }
-    skippedSteps = 0;
-    long availableBytes = throttler.available();
-    while (availableBytes > 0 && !task.isClosed() && continueOrStartPass()) {
-      long bytes = scrub(remainingReplicas.peek(), availableBytes);
-      throttler.consume(bytes);
-      passCostBytes += bytes;
-      availableBytes -= bytes;
-    }
-    return Duration.ZERO;
-  }
-
-  /** Returns the time between the starts of two passes, which grows with the cost of the first. */
-  private static Duration passInterval(long costBytes) {
-    return Duration.ofSeconds(
-        Math.clamp(
-            costBytes / AVERAGE_BYTES_PER_SECOND,
-            MIN_PASS_INTERVAL.toSeconds(),
-            MAX_PASS_INTERVAL.toSeconds()));
+  Duration age() {
+    long nowMs = clock.millis();
+    long oldestMs =
+        brokers.stateMachines().keySet().stream()
+            .map(scrubs::get)
+            .filter(Objects::nonNull)
+            .mapToLong(scrub -> scrub.progress().completedAtMs())
+            .reduce(nowMs, Math::min);
+    return Duration.ofMillis(nowMs - oldestMs);
   }
 
   /**
-   * A replica that has been started or rebuilt since the last pass makes the next one start early.
+   * Scrubs as many bytes as are allowed or overdue, and returns the time until the next step is
+   * due. Must not be called concurrently.
    */
-  private Duration timeUntilNextPass() {
-    Duration interval =
-        knownStateMachines.containsAll(stateMachines.get())
-            ? passInterval(passCostBytes)
-            : MIN_PASS_INTERVAL;
-    return interval.minusNanos(System.nanoTime() - passStartNanos);
+  Duration step() {
+    retryRepairsIfDue();
+    boolean yields = busy.getAsBoolean() && skippedSteps < MAX_SKIPPED_STEPS;
+    skippedSteps = yields ? skippedSteps + 1 : 0;
+    long nowMs = clock.millis();
+    long waitMs = SAVE_INTERVAL.toMillis();
+    for (int brokerId : brokers.stateMachines().keySet()) {
+      BrokerScrub scrub =
+          scrubs.computeIfAbsent(
+              brokerId,
+              _ -> new BrokerScrub(new ScrubProgress(nowMs, nowMs, Optional.empty()), clock));
+      waitMs = Math.min(waitMs, step(brokerId, scrub, yields));
+    }
+    if (nowMs - lastSaveMs >= SAVE_INTERVAL.toMillis() && savePermit.tryAcquire()) {
+      lastSaveMs = nowMs;
+      try {
+        save();
+      } finally {
+        savePermit.release();
+      }
+    }
+    Duration wait = Duration.ofMillis(waitMs);
+    return needsRepair.get() && wait.toNanos() > REPAIR_RETRY_NANOS
+        ? Duration.ofNanos(REPAIR_RETRY_NANOS)
+        : wait;
   }
 
-  private boolean continueOrStartPass() {
-    if (!remainingReplicas.isEmpty()) {
-      return true;
-    }
-    if (timeUntilNextPass().isPositive()) {
-      return false;
-    }
-    passStartNanos = System.nanoTime();
-    for (DataGroupStateMachine stateMachine : stateMachines.get()) {
-      knownStateMachines.add(stateMachine);
-      remainingReplicas.addAll(stateMachine.partitions());
-    }
-    passCostBytes = remainingReplicas.size() * PARTITION_COST_BYTES;
-    resumePoint = Optional.empty();
-    return !remainingReplicas.isEmpty();
-  }
-
-  /** Scrubs a replica from the resume point, and returns the number of bytes read. */
-  private long scrub(PartitionReplica replica, long maxBytes) {
-    try {
-      ScrubResult result = replica.repair().scrub(resumePoint, maxBytes);
-      resumePoint = result.next();
+  /** Continues a broker's pass, and returns the milliseconds until it has more to do. */
+  private long step(int brokerId, BrokerScrub scrub, boolean yields) {
+    long allowedBytes = yields ? 0 : throttler.available();
+    long stepBytes = 0;
+    while (!task.isClosed()) {
+      Map<Integer, Collection<DataGroupStateMachine>> byBroker = brokers.stateMachines();
+      Collection<DataGroupStateMachine> groups = byBroker.getOrDefault(brokerId, List.of());
+      if (!scrub.prepare(groups, byBroker.size())) {
+        return groups.isEmpty() ? Long.MAX_VALUE : scrub.progress().nextPassAtMs() - clock.millis();
+      }
+      long maxBytes =
+          Math.min(
+              Math.max(allowedBytes - stepBytes, scrub.overdueBytes()), MAX_STEP_BYTES - stepBytes);
+      ScrubResult result = maxBytes > 0 ? scrub.readNext(groups, maxBytes).orElse(null) : null;
+      if (result == null) {
+        break;
+      }
+      if (allowedBytes > stepBytes) {
+        throttler.consume(result.bytesRead());
+      }
+      stepBytes += result.bytesRead();
+      addToStats(result.bytesRead(), result.corruptCount(), result.repairedCount());
       if (result.corruptCount() > result.repairedCount()) {
         needsRepair.set(true);
       }
-      addToStats(result.bytesRead(), result.corruptCount(), result.repairedCount());
-      if (resumePoint.isEmpty()) {
-        finishReplica();
+      if (scrub.progress().position().isEmpty()) {
+        break;
       }
-      return result.bytesRead();
-    } catch (IOException e) {
-      // The broker is stopping, or the partition was dropped or trimmed. The next pass retries.
-      LOG.debug(
-          "scrub aborted: topic={} partition={}", replica.topicName(), replica.partition(), e);
-      finishReplica();
-      return 0;
     }
+    return 0;
   }
 
-  private void finishReplica() {
-    remainingReplicas.remove();
-    resumePoint = Optional.empty();
-    if (remainingReplicas.isEmpty()) {
-      ScrubStats before = stats;
-      stats =
-          new ScrubStats(
-              before.passes() + 1, before.bytes(), before.corruptRanges(), before.repairedRanges());
+  private void save() {
+    Map<Integer, ScrubProgress> progress = new HashMap<>();
+    scrubs.forEach((brokerId, scrub) -> progress.put(brokerId, scrub.progress()));
+    try {
+      if (!progress.isEmpty() && !progress.equals(savedProgress)) {
+        file.write(progress);
+        savedProgress = progress;
+      }
+    } catch (IOException e) {
+      LOG.warn("cannot save scrub progress: file={} reason={}", file.path(), e.getMessage());
     }
   }
 
@@ -214,11 +231,10 @@ public final class Scrubber implements AutoCloseable {
       return;
     }
     lastRetryNanos = nowNanos;
-    for (DataGroupStateMachine stateMachine : stateMachines.get()) {
-      for (PartitionReplica replica : stateMachine.partitions()) {
-        retryRepair(replica.repair());
-      }
-    }
+    brokers.stateMachines().values().stream()
+        .flatMap(Collection::stream)
+        .flatMap(stateMachine -> stateMachine.partitions().stream())
+        .forEach(replica -> retryRepair(replica.repair()));
   }
 
   private void retryRepair(LogRepair repair) {
@@ -238,7 +254,6 @@ public final class Scrubber implements AutoCloseable {
     ScrubStats before = stats;
     stats =
         new ScrubStats(
-            before.passes(),
             before.bytes() + bytes,
             before.corruptRanges() + corruptRanges,
             before.repairedRanges() + repairedRanges);
@@ -247,5 +262,9 @@ public final class Scrubber implements AutoCloseable {
   @Override
   public void close() {
     task.close();
+    if (!isClosed.getAndSet(true)) {
+      savePermit.acquireUninterruptibly();
+      save();
+    }
   }
 }

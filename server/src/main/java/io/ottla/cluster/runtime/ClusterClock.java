@@ -59,6 +59,11 @@ final class ClusterClock implements AutoCloseable {
     return clock;
   }
 
+  /** Returns the cluster directory that holds the file. */
+  Path directory() {
+    return file.path().resolveSibling("");
+  }
+
   /** Persists the state immediately, and every minute from then on. */
   void start() {
     persist();

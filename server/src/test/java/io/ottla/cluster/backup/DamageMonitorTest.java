@@ -1,6 +1,7 @@
 package io.ottla.cluster.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.cluster.archive.BackupManifest;
 import io.ottla.cluster.archive.ClusterArchive;
@@ -72,6 +73,32 @@ class DamageMonitorTest {
     cluster.advance(BucketSettings.of(store).scrubInterval().minus(Duration.ofHours(1)));
     cluster.monitorDamage();
     assertThat(store.requests()).hasSize(before + read.size());
+  }
+
+  @Test
+  void scrubOfALargeBackupEndsWithinFiveDays() {
+    long totalBytes = 50L << 40;
+
+    assertThat(BucketScrubber.bytesPerSecond(totalBytes) * Duration.ofDays(5).toSeconds())
+        .isGreaterThanOrEqualTo(totalBytes);
+  }
+
+  @Test
+  void positionIsReportedWithinASliceAndNeverPassesAFailedObject() throws IOException {
+    List<String> keys;
+    try (RestorePoint point = RestorePoint.load(archive, newest)) {
+      keys = point.objects().stream().map(ObjectRef::key).sorted().toList();
+    }
+    var scrubber = new BucketScrubber(ClusterArchive.of(store, cluster.identity()), Duration.ZERO);
+
+    assertThat(scrubber.readNext("").scrubbedKey()).contains(keys.getFirst());
+    var successor = new BucketScrubber(archive, Duration.ZERO);
+    assertThat(successor.readNext(keys.getFirst()).key()).isEqualTo(keys.get(1));
+
+    store.inject(FaultyStore.Fault.UNAVAILABLE);
+    assertThatThrownBy(() -> scrubber.readNext(keys.getFirst())).isInstanceOf(IOException.class);
+    store.heal();
+    assertThat(scrubber.readNext(keys.getFirst()).scrubbedKey()).isEmpty();
   }
 
   @Test

@@ -9,6 +9,7 @@ import io.ottla.cluster.append.Event;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.ClusterDataGroup;
 import io.ottla.cluster.runtime.TestDeployment;
+import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Clusters.StopMode;
@@ -43,6 +44,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
@@ -221,14 +223,17 @@ class SegmentCorruptionTest {
       Scrubber scrubber =
           new Scrubber(
               "test",
-              () -> cluster(deployment).brokers().get(follower - 1).stateMachines(),
+              () ->
+                  Map.of(follower, cluster(deployment).brokers().get(follower - 1).stateMachines()),
+              InstantSource.system(),
+              new ScrubFile(new SimulatedDisk(), Path.of("/scrub")),
               () -> true,
               new ScrubThrottler(1 << 30));
       await()
           .until(
               () -> {
                 scrubber.step();
-                return scrubber.stats().passes() > 0;
+                return scrubber.stats().bytes() >= intact.length;
               });
 
       assertThat(Files.readAllBytes(segmentFile(follower))).isEqualTo(intact);

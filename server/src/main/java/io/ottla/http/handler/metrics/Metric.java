@@ -533,6 +533,11 @@ enum Metric {
       "ottla_scrub_read_bytes_total",
       "Bytes read and verified by the scrubber.",
       "cluster"),
+  SCRUB_AGE(
+      GAUGE,
+      "ottla_scrub_age_seconds",
+      "Time since the last complete scrub of a local broker ended, for the broker where it is longest.",
+      "cluster"),
   CORRUPT_RANGES(
       COUNTER,
       "ottla_scrub_damaged_ranges_total",
