@@ -122,7 +122,7 @@ public final class ProducerExpiry {
   }
 
   /** Returns the time of each producer's last append. Fails if a group is unavailable. */
-  private ServiceResult<Map<Long, Long>> fetchLastUsedMs() {
+  ServiceResult<Map<Long, Long>> fetchLastUsedMs() {
     Map<Long, Long> lastUsedMs = new HashMap<>();
     List<? extends DataGroup> groups = cluster.dataGroups();
     for (DataGroup group : groups) {
@@ -176,7 +176,7 @@ public final class ProducerExpiry {
   }
 
   /** Removes producers from the metadata. Stops at the first failure. */
-  private ServiceResult<Done> expire(List<Long> ids) {
+  ServiceResult<Done> expire(List<Long> ids) {
     for (List<Long> chunk : chunks(ids.stream())) {
       if (cluster.submit(new MetadataCommand.ExpireProducers(chunk), SUBMIT_TIMEOUT)
           instanceof ServiceResult.Rejected<?>(ServiceError error)) {
@@ -191,7 +191,7 @@ public final class ProducerExpiry {
    * Removes those of the given producers that have expired in the metadata from a data group. Stops
    * at the first failure.
    */
-  private ServiceResult<Done> propagate(DataGroup group, Set<Long> ids) {
+  ServiceResult<Done> propagate(DataGroup group, Set<Long> ids) {
     ClusterView view = cluster.view();
     LongPredicate isExpired = id -> view.wasEverRegistered(id) && view.producer(id).isEmpty();
     for (List<Long> chunk : chunks(ids.stream().filter(isExpired::test))) {

@@ -273,8 +273,8 @@ final class DataGroupProducers {
 
   boolean wouldExpire(ExpireKafkaProducers command) {
     return partitions.stream()
-        .anyMatch(
-            replica -> replica.kafkaProducers().hasIdle(command.idleBeforeMs(), command.owner()));
+        .flatMapToLong(replica -> replica.kafkaProducersLastUsedMs(command.owner()))
+        .anyMatch(usedMs -> usedMs < command.idleBeforeMs());
   }
 
   /** Returns the ids of all tracked producers, possibly with duplicates. */

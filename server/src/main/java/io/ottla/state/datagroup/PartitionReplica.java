@@ -1,6 +1,7 @@
 package io.ottla.state.datagroup;
 
 import io.ottla.platform.concurrent.ParallelIo;
+import io.ottla.security.authorization.Owner;
 import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.PartitionConfig;
 import io.ottla.state.producer.KafkaProducerStates;
@@ -22,6 +23,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
+import java.util.stream.LongStream;
 
 /**
  * The local replica of one partition: its log, configuration and producer state. Modified only by
@@ -258,6 +260,15 @@ public final class PartitionReplica {
   /** Returns the last write of each tracked Kafka producer. */
   public List<KafkaProducerStates.LastWrite> lastWrites() {
     return kafkaProducers.lastWrites();
+  }
+
+  /**
+   * Returns the last append times of the Kafka producers without an open transaction here.
+   *
+   * @param owner if present, the producers of other owners are left out
+   */
+  public LongStream kafkaProducersLastUsedMs(Optional<Owner> owner) {
+    return kafkaProducers.lastUsedMs(owner, log.transactions()::isOpen);
   }
 
   /** Returns the sequence state of Kafka producers. */

@@ -447,7 +447,8 @@ public final class HttpGroupCoordinator {
    *
    * @param underPressure whether there are too many consumers; if so, an inactive consumer with an
    *     implicit group and no commits is removed after {@link
-   *     HttpGroupSweeper#UNUSED_RETENTION_MS}, however often it has polled
+   *     HttpGroupSweeper#UNUSED_RETENTION_MS}, however often it has polled, and so is an inactive
+   *     member of a group with an active one
    * @param ageMs returns the age of a persisted timestamp, excluding untrusted clock jumps
    */
   public Decision<RemovedMembers> tick(

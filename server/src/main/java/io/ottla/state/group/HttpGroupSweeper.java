@@ -99,10 +99,11 @@ final class HttpGroupSweeper {
       expiration.expireIfEmpty(draft, nowMs);
       GroupExpiration.expireLeftTopics(draft, nowMs, expiration.ageMs());
       List<Savepoint> savepoints = new ArrayList<>();
+      boolean hasActiveMember = group.hasActiveMembers();
       for (Member member : group.members().values()) {
         if (member.active() && sessions.isExpired(group, member.id(), nowMs)) {
           draft.putMember(member.withActive(false, nowMs));
-        } else if (expiration.isExpired(group, member)) {
+        } else if (expiration.isExpired(group, member, hasActiveMember)) {
           Memberships.removeMember(draft, member.id());
           removed.add(new MemberKey(group.name(), member.id()));
           savepoints.add(sessions.end(group.name(), member.id()));
@@ -128,10 +129,13 @@ final class HttpGroupSweeper {
    */
   private record ExpirationPolicy(
       Sessions sessions, boolean underPressure, LongUnaryOperator ageMs) {
-    boolean isExpired(Group group, Member member) {
-      return !member.active()
-          && ageMs.applyAsLong(member.sinceMs())
-              > sessions.retentionMs(group, member, underPressure);
+    /** If the group has an active member, an inactive one has no partitions left to lose. */
+    boolean isExpired(Group group, Member member, boolean hasActiveMember) {
+      long retentionMs =
+          underPressure && hasActiveMember
+              ? UNUSED_RETENTION_MS
+              : sessions.retentionMs(group, member, underPressure);
+      return !member.active() && ageMs.applyAsLong(member.sinceMs()) > retentionMs;
     }
 
     /**

@@ -27,6 +27,11 @@ public final class FairShare {
     return Math.max(0, (ALPHA * (limit - used) - held) / (ALPHA + 1));
   }
 
+  /** Returns whether a holder has reached its share, or is about to. One alone does at 7/8. */
+  static boolean isNearlyExhausted(long held, long used, long limit) {
+    return held > (ALPHA - 1) * (limit - used);
+  }
+
   /**
    * Like {@link #available}, for holders of which one client may control many. The last 1/18 of the
    * limit is reserved for the holders that use less than an equal share of that reserve, so no

@@ -32,6 +32,19 @@ public record StateUsage(
   }
 
   /**
+   * Returns the names of the largest holders that are at or near the end of their share.
+   *
+   * @param itemSize the amount by which a holder grows at a time
+   */
+  public List<String> holdersAtLimit(long itemSize) {
+    return largestHolders.stream()
+        .filter(
+            holder -> FairShare.isNearlyExhausted(holder.used() + itemSize, used + itemSize, limit))
+        .map(Holder::name)
+        .toList();
+  }
+
+  /**
    * Sums the heap that each replica of a data group needs. Replicas in one process share the
    * outbox.
    */

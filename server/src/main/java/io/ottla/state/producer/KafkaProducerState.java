@@ -37,8 +37,8 @@ final class KafkaProducerState {
    */
   static final int MAX_BATCHES = 5;
 
-  /** The heap usage with {@link #MAX_BATCHES} batches, including a map entry and its key. */
-  static final int HEAP_BYTES = 224;
+  /** The heap usage with {@link #MAX_BATCHES} batches: this object, its array and a list slot. */
+  static final int HEAP_BYTES = 144;
 
   /**
    * Each batch takes two longs: the packed first and last sequence numbers, then the base offset.
@@ -51,6 +51,7 @@ final class KafkaProducerState {
    */
   private static final int HALF_SEQUENCE_SPACE = 1 << 30;
 
+  private final long producerId;
   private final String ownerId;
   private final short epoch;
   private final long lastUsedMs;
@@ -62,7 +63,13 @@ final class KafkaProducerState {
   private final long[] batches;
 
   private KafkaProducerState(
-      String ownerId, short epoch, boolean startsAtZero, long lastUsedMs, long[] batches) {
+      long producerId,
+      String ownerId,
+      short epoch,
+      boolean startsAtZero,
+      long lastUsedMs,
+      long[] batches) {
+    this.producerId = producerId;
     this.ownerId = ownerId;
     this.startsAtZero = startsAtZero;
     this.epoch = epoch;
@@ -83,6 +90,7 @@ final class KafkaProducerState {
   static KafkaProducerState ofFirstBatch(
       String ownerId, BatchSequence batch, long baseOffset, long nowMs) {
     return new KafkaProducerState(
+        batch.producerId(),
         ownerId,
         batch.epoch(),
         batch.first() == 0,
@@ -133,13 +141,17 @@ final class KafkaProducerState {
     newBatches[keptLength] = packSequences(batch);
     newBatches[keptLength + 1] = baseOffset;
     return new KafkaProducerState(
-        ownerId, epoch, startsAtZero, Math.max(lastUsedMs, nowMs), newBatches);
+        producerId, ownerId, epoch, startsAtZero, Math.max(lastUsedMs, nowMs), newBatches);
   }
 
   private static void requireInOrder(boolean isInOrder, BatchSequence batch) {
     if (!isInOrder) {
       throw new IllegalStateException("batch was appended out of order: " + batch);
     }
+  }
+
+  long producerId() {
+    return producerId;
   }
 
   String ownerId() {
@@ -209,6 +221,6 @@ final class KafkaProducerState {
       }
     }
     String ownerId = in.readUTF().intern();
-    return new KafkaProducerState(ownerId, epoch, signedCount > 0, lastUsedMs, batches);
+    return new KafkaProducerState(producerId, ownerId, epoch, signedCount > 0, lastUsedMs, batches);
   }
 }

@@ -11,31 +11,31 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.SortedMap;
-import java.util.TreeMap;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongPredicate;
+import java.util.function.Predicate;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
  * Tracks the sequence numbers of one partition's Kafka producers, to detect duplicate and missing
  * batches. See {@link KafkaProducerState} for the invariant.
  *
- * <p>Modified only by the group's apply thread. Any thread may call {@link #contains} and {@link
- * #hasIdle}.
+ * <p>Modified only by the group's apply thread. Any thread may read it; the list is guarded by
+ * {@code this}.
  */
 public final class KafkaProducerStates {
   /** The usage that one producer is charged for each partition. */
   public static final int BYTES_PER_PRODUCER = KafkaProducerState.HEAP_BYTES;
 
-  private final Map<Long, KafkaProducerState> producers = new ConcurrentHashMap<>();
+  /** Sorted by producer id. The entries of a map would add half to the size of a state. */
+  private final ArrayList<KafkaProducerState> producers;
+
   private final UsageCounter usage;
 
-  /** An immutable snapshot of all producer states, by producer id. */
-  public record Snapshot(SortedMap<Long, KafkaProducerState> producers) {
-    public static final Snapshot EMPTY = new Snapshot(new TreeMap<>());
+  /** An immutable snapshot of all producer states, sorted by producer id. */
+  public record Snapshot(List<KafkaProducerState> producers) {
+    public static final Snapshot EMPTY = new Snapshot(List.of());
 
     public boolean isEmpty() {
       return producers.isEmpty();
@@ -47,29 +47,32 @@ public final class KafkaProducerStates {
      */
     public void writeTo(DataOutputStream out) throws IOException {
       out.writeInt(producers.size());
-      for (Map.Entry<Long, KafkaProducerState> entry : producers.entrySet()) {
-        out.writeLong(entry.getKey());
-        entry.getValue().writeTo(out);
+      for (KafkaProducerState producer : producers) {
+        out.writeLong(producer.producerId());
+        producer.writeTo(out);
       }
     }
 
     /** Deserializes the output of {@link #writeTo}. */
     public static Snapshot readFrom(DataInputStream in) throws IOException {
-      SortedMap<Long, KafkaProducerState> producers = new TreeMap<>();
+      List<KafkaProducerState> producers = new ArrayList<>();
       int count = HeapLimit.readCount(in, 2 * HeapLimit.MAP_ENTRY_BYTES);
       for (int i = 0; i < count; i++) {
         long producerId = in.readLong();
-        producers.put(producerId, KafkaProducerState.readFrom(producerId, in));
+        if (i > 0 && producerId <= producers.getLast().producerId()) {
+          throw new CorruptEntryException("producer ids are not ascending: id=" + producerId);
+        }
+        producers.add(KafkaProducerState.readFrom(producerId, in));
       }
-      return new Snapshot(producers);
+      return new Snapshot(List.copyOf(producers));
     }
   }
 
   /** Creates an instance from a snapshot. */
   public KafkaProducerStates(Snapshot snapshot, UsageCounter usage) {
     this.usage = usage;
-    producers.putAll(snapshot.producers());
-    producers.values().forEach(producer -> charge(producer, 1));
+    this.producers = new ArrayList<>(snapshot.producers());
+    producers.forEach(producer -> charge(producer, 1));
   }
 
   /**
@@ -79,11 +82,11 @@ public final class KafkaProducerStates {
    *     DedupToken.OfBatch}
    * @param expired the producers whose state has expired in any partition of the group
    */
-  public SequenceCheckResult checkSequence(
+  public synchronized SequenceCheckResult checkSequence(
       BatchSequence batch, boolean isOldest, ProducerIdSet expired) {
-    KafkaProducerState producer = producers.get(batch.producerId());
-    if (producer != null) {
-      return producer.checkSequence(batch);
+    int index = indexOf(batch.producerId());
+    if (index >= 0) {
+      return producers.get(index).checkSequence(batch);
     }
     SequenceCheckResult result = KafkaProducerState.checkFirstBatch(batch);
     if (result instanceof SequenceCheckResult.Gap
@@ -99,16 +102,34 @@ public final class KafkaProducerStates {
    *
    * @param nowMs the append time of the batch's entry
    */
-  public void recordAppend(BatchSequence batch, Owner owner, long baseOffset, long nowMs) {
-    KafkaProducerState before = producers.get(batch.producerId());
-    KafkaProducerState after =
-        before == null
-            ? KafkaProducerState.ofFirstBatch(owner.id().intern(), batch, baseOffset, nowMs)
-            : before.withBatch(batch, baseOffset, nowMs);
-    producers.put(batch.producerId(), after);
-    if (before == null) {
-      charge(after, 1);
+  public synchronized void recordAppend(
+      BatchSequence batch, Owner owner, long baseOffset, long nowMs) {
+    int index = indexOf(batch.producerId());
+    if (index >= 0) {
+      producers.set(index, producers.get(index).withBatch(batch, baseOffset, nowMs));
+    } else {
+      var added = KafkaProducerState.ofFirstBatch(owner.id().intern(), batch, baseOffset, nowMs);
+      producers.add(-index - 1, added);
+      charge(added, 1);
     }
+  }
+
+  /** Returns the index of a producer, or {@code -(insertion point) - 1} if it is not tracked. */
+  private int indexOf(long producerId) {
+    int low = 0;
+    int high = producers.size() - 1;
+    while (low <= high) {
+      int middle = (low + high) >>> 1;
+      long middleId = producers.get(middle).producerId();
+      if (middleId == producerId) {
+        return middle;
+      } else if (middleId < producerId) {
+        low = middle + 1;
+      } else {
+        high = middle - 1;
+      }
+    }
+    return -low - 1;
   }
 
   /** Checks that there is space for a producer. One that already has state is never rejected. */
@@ -119,10 +140,10 @@ public final class KafkaProducerStates {
   }
 
   /** Removes a producer, if it is tracked. */
-  public void remove(long producerId) {
-    KafkaProducerState removed = producers.remove(producerId);
-    if (removed != null) {
-      charge(removed, -1);
+  public synchronized void remove(long producerId) {
+    int index = indexOf(producerId);
+    if (index >= 0) {
+      charge(producers.remove(index), -1);
     }
   }
 
@@ -132,39 +153,40 @@ public final class KafkaProducerStates {
    * @param owner if present, the producers of other owners are kept
    * @param hasOpenTransaction matches the ids of producers that are kept even if they are idle
    */
-  public List<Long> expireIdle(
+  public synchronized List<Long> expireIdle(
       long idleBeforeMs, Optional<Owner> owner, LongPredicate hasOpenTransaction) {
-    List<Long> expired = new ArrayList<>();
-    producers.forEach(
-        (id, producer) -> {
-          if (isIdle(producer, idleBeforeMs, owner) && !hasOpenTransaction.test(id)) {
-            expired.add(id);
-            charge(producer, -1);
-          }
-        });
-    expired.forEach(producers::remove);
-    return expired;
+    Predicate<KafkaProducerState> isExpired =
+        producer ->
+            producer.lastUsedMs() < idleBeforeMs && canExpire(producer, owner, hasOpenTransaction);
+    List<KafkaProducerState> expired = producers.stream().filter(isExpired).toList();
+    if (producers.removeIf(isExpired)) {
+      producers.trimToSize();
+    }
+    expired.forEach(producer -> charge(producer, -1));
+    return expired.stream().map(KafkaProducerState::producerId).toList();
   }
 
-  /** Returns whether any producer is idle, as defined by {@link #expireIdle}. */
-  public boolean hasIdle(long idleBeforeMs, Optional<Owner> owner) {
-    return producers.values().stream().anyMatch(producer -> isIdle(producer, idleBeforeMs, owner));
+  /** Returns the last append time of each producer that {@link #expireIdle} could remove. */
+  public LongStream lastUsedMs(Optional<Owner> owner, LongPredicate hasOpenTransaction) {
+    return snapshot().producers().stream()
+        .filter(producer -> canExpire(producer, owner, hasOpenTransaction))
+        .mapToLong(KafkaProducerState::lastUsedMs);
   }
 
-  private static boolean isIdle(
-      KafkaProducerState producer, long idleBeforeMs, Optional<Owner> owner) {
-    return producer.lastUsedMs() < idleBeforeMs
-        && (owner.isEmpty() || owner.get().id().equals(producer.ownerId()));
+  private static boolean canExpire(
+      KafkaProducerState producer, Optional<Owner> owner, LongPredicate hasOpenTransaction) {
+    return (owner.isEmpty() || owner.get().id().equals(producer.ownerId()))
+        && !hasOpenTransaction.test(producer.producerId());
   }
 
   /** Returns whether the producer has appended to this partition and has not expired. */
-  public boolean contains(long producerId) {
-    return producers.containsKey(producerId);
+  public synchronized boolean contains(long producerId) {
+    return indexOf(producerId) >= 0;
   }
 
   /** Returns the ids of the tracked producers. Thread-safe. */
   public Stream<Long> ids() {
-    return producers.keySet().stream();
+    return snapshot().producers().stream().map(KafkaProducerState::producerId);
   }
 
   /** The sequence number and append time of a producer's last record in the partition. */
@@ -172,16 +194,17 @@ public final class KafkaProducerStates {
 
   /** Returns the last write of each tracked producer. Thread-safe. */
   public List<LastWrite> lastWrites() {
-    List<LastWrite> writes = new ArrayList<>();
-    producers.forEach(
-        (id, state) ->
-            writes.add(new LastWrite(id, state.epoch(), state.lastSequence(), state.lastUsedMs())));
-    return writes;
+    return snapshot().producers().stream()
+        .map(
+            state ->
+                new LastWrite(
+                    state.producerId(), state.epoch(), state.lastSequence(), state.lastUsedMs()))
+        .toList();
   }
 
   /** Releases the charged memory when the partition is dropped. */
-  public void release() {
-    producers.values().forEach(producer -> charge(producer, -1));
+  public synchronized void release() {
+    producers.forEach(producer -> charge(producer, -1));
   }
 
   /** Adds a state to its owner's usage if the sign is 1, or subtracts it if the sign is -1. */
@@ -190,7 +213,7 @@ public final class KafkaProducerStates {
   }
 
   /** Returns a snapshot of all producer states. */
-  public Snapshot snapshot() {
-    return producers.isEmpty() ? Snapshot.EMPTY : new Snapshot(new TreeMap<>(producers));
+  public synchronized Snapshot snapshot() {
+    return producers.isEmpty() ? Snapshot.EMPTY : new Snapshot(List.copyOf(producers));
   }
 }

@@ -19,6 +19,7 @@ import java.util.Queue;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -40,8 +41,7 @@ public final class LogTransactions {
   private final Path directory;
   private final OpenFileCache openFiles;
 
-  /** Accessed only by the writer. */
-  private final Map<Long, TransactionRange> openByProducerId = new TreeMap<>();
+  private final Map<Long, TransactionRange> openByProducerId = new ConcurrentSkipListMap<>();
 
   private volatile long firstOpenOffset = TransactionRange.OPEN;
 
@@ -112,7 +112,7 @@ public final class LogTransactions {
     return indexes.getLast();
   }
 
-  /** Returns whether the producer has an open transaction in this log. Only for the writer. */
+  /** Returns whether the producer has an open transaction in this log. */
   public boolean isOpen(long producerId) {
     return openByProducerId.containsKey(producerId);
   }

@@ -162,7 +162,7 @@ class StateLimitsEnforcementTest {
       value(publish(deployment, busyProducer, 0, "v"));
 
       TestDeployment.repeatUntil(
-          () -> new ProducerStateEviction(cluster, clock).sweep(),
+          () -> new ProducerStateEviction(cluster, cluster.clock()).sweep(),
           () -> usage(deployment).used() < bytesBefore);
 
       assertThat(value(publish(deployment, idleProducer, 59, "v59"))).isEqualTo(newest);
@@ -184,7 +184,7 @@ class StateLimitsEnforcementTest {
       AtomicInteger entries = new AtomicInteger();
       try (var group = new CountingDataGroup(cluster.dataGroups().getFirst(), entries)) {
         ProducerStateEviction eviction =
-            new ProducerStateEviction(withDataGroups(List.of(group), cluster), clock);
+            new ProducerStateEviction(withDataGroups(List.of(group), cluster), cluster.clock());
         for (int i = 0; i < 5; i++) {
           eviction.sweep();
         }

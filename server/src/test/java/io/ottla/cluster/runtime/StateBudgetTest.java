@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.platform.memory.MemoryBudget;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
+import io.ottla.state.producer.KafkaProducerStates;
 import io.ottla.state.producer.SequenceWindow;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -50,6 +51,15 @@ class StateBudgetTest {
         .isLessThanOrEqualTo(budget.stateBytesFor(groups));
     assertThat(clusters * limits.of(StateKind.PARTITIONS) * replicas / groups)
         .isLessThanOrEqualTo(budget.partitionReplicas());
+  }
+
+  @Test
+  void defaultHeapHoldsThreeDeploymentsOfFortyKafkaProducersOnTwoHundredPartitions() {
+    StateLimits limits = new StateBudget(MemoryBudget.ofHeap(512L << 20)).limitsOfNewCluster(3);
+    long bytesPerGroup = 3L * 40 * Math.ceilDiv(200, 3) * KafkaProducerStates.BYTES_PER_PRODUCER;
+
+    assertThat(limits.check(StateKind.KAFKA_PRODUCER_STATE, "owner", 0, 0, bytesPerGroup))
+        .isEmpty();
   }
 
   @Test

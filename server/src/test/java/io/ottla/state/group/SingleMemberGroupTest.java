@@ -239,6 +239,26 @@ class SingleMemberGroupTest {
   }
 
   @Test
+  void replacedConsumerExpiresAfterOneHourUnderPressure() {
+    context.poll(manualCommit(pollRequest("shared", "10", "liked")), 3);
+    var commit = new GroupRequest.CommitPosition("shared", "10");
+    context.applyNow(context.coordinator.commit(commit, context, context, context.nowMs));
+    context.nowMs += 60_000;
+    context.applyNow(context.tick());
+    context.nowMs += HttpGroupSweeper.UNUSED_RETENTION_MS - 30_000;
+    context.beginPoll(pollRequest("shared", "11", "liked"));
+    context.nowMs += 31_000;
+
+    var expired =
+        context.applyNow(
+            context.coordinator.tick(
+                context, context.nowMs, true, timestampMs -> context.nowMs - timestampMs));
+
+    assertThat(expired.members()).containsExactly(new GroupReply.MemberKey("shared", "10"));
+    assertThat(context.committedOffset("shared", p0)).isEqualTo(3);
+  }
+
+  @Test
   void removesConsumerAndImplicitGroupAfterOneIdleWeek() {
     context.poll(pollRequest(GROUP, MEMBER, "liked"), 3);
     context.nowMs += 60_000;

@@ -104,8 +104,8 @@ class KafkaProducerStatesTest {
   @Test
   void rejectsExpiredProducerUntilItBumpsEpoch() {
     append(0, 0, 10);
-    assertThat(producers.hasIdle(0, Optional.empty())).isFalse();
-    assertThat(producers.hasIdle(1, Optional.empty())).isTrue();
+    assertThat(producers.lastUsedMs(Optional.empty(), _ -> false)).containsExactly(0L);
+    assertThat(producers.lastUsedMs(Optional.empty(), _ -> true)).as("in a transaction").isEmpty();
 
     expired.addKafka(producers.expireIdle(1, Optional.empty(), _ -> false));
 

@@ -137,7 +137,7 @@ final class Attacker implements AutoCloseable {
               .freedBy(this::deleteProducers);
       case KAFKA_PRODUCER_STATE ->
           new Attack(kafka((producer, _) -> writeIdempotently(producer)), 16)
-              .rejectedWith("POLICY_VIOLATION")
+              .rejectedWith("REQUEST_TIMED_OUT")
               .freedBy(this::deleteProducers);
       case EVENT_IDS -> new Attack(this::publishWithIds, DATA_GROUPS);
       case CONSUMER_GROUPS ->

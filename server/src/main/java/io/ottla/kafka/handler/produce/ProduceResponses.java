@@ -18,6 +18,7 @@ import io.ottla.state.datagroup.CommandResult.Reason;
 import io.ottla.state.datagroup.CommandResult.SequenceExists;
 import io.ottla.state.datagroup.CommandResult.Unknown;
 import io.ottla.state.datagroup.LeaderReplica;
+import io.ottla.state.limit.StateKind;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.PartitionRead;
@@ -153,7 +154,12 @@ final class ProduceResponses {
             setError(response, errorOf(reason, batch.topic(), queued.get(i)), detail);
         case CommandResult.OverLimit(var exceeded) -> {
           ServiceError error = broker.cluster().reject(exceeded);
-          setError(response, ErrorCodes.of(error.code()), error.detail());
+          // Idle producers are evicted at this limit, so the client should retry.
+          boolean isTemporary = exceeded.kind() == StateKind.KAFKA_PRODUCER_STATE;
+          setError(
+              response,
+              isTemporary ? Errors.REQUEST_TIMED_OUT : ErrorCodes.of(error.code()),
+              error.detail());
         }
         case Unknown(String detail) ->
             setError(
