@@ -1462,7 +1462,7 @@ paths:
             The producer or its `sequence` was rejected:
 
             - `unknown_producer`: register it with `POST /producer`.
-            - `producer_expired`: the producer was inactive for 7 days. Register a new one.
+            - `producer_expired`: the producer was inactive for 7 days, or for six minutes while its owner was at a limit. Register a new one.
             - `sequence_reused`: this sequence was already used for different events.
             - `sequence_too_old`: the sequence is outside the deduplication window, so the outcome of the original request is unknown.
           content:
