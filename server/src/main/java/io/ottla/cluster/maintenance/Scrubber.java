@@ -7,7 +7,9 @@ import io.ottla.storage.log.LogRepair.ScrubResult;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,7 +37,7 @@ import org.slf4j.LoggerFactory;
 public final class Scrubber implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Scrubber.class);
   private static final Duration STEP_INTERVAL = Duration.ofMillis(250);
-  static final Duration SAVE_INTERVAL = Duration.ofMinutes(1);
+  private static final Duration SAVE_INTERVAL = Duration.ofMinutes(1);
 
   /** Bounds a broker's part of a step, so that repairs and other brokers do not wait long. */
   private static final long MAX_STEP_BYTES = 256 << 20;
@@ -159,12 +161,13 @@ public final class Scrubber implements AutoCloseable {
     skippedSteps = yields ? skippedSteps + 1 : 0;
     long nowMs = clock.millis();
     long waitMs = SAVE_INTERVAL.toMillis();
-    for (int brokerId : brokers.stateMachines().keySet()) {
-      BrokerScrub scrub =
-          scrubs.computeIfAbsent(
-              brokerId,
-              _ -> new BrokerScrub(new ScrubProgress(nowMs, nowMs, Optional.empty()), clock));
-      waitMs = Math.min(waitMs, step(brokerId, scrub, yields));
+    List<Integer> brokerIds = new ArrayList<>(brokers.stateMachines().keySet());
+    var firstSeen = new ScrubProgress(nowMs, nowMs, Optional.empty());
+    brokerIds.forEach(id -> scrubs.computeIfAbsent(id, _ -> new BrokerScrub(firstSeen, clock)));
+    // The throttler's bytes go to the pass that began first.
+    brokerIds.sort(Comparator.comparingLong(id -> scrubOf(id).progress().nextPassAtMs()));
+    for (int brokerId : brokerIds) {
+      waitMs = Math.min(waitMs, continuePass(brokerId, yields));
     }
     if (nowMs - lastSaveMs >= SAVE_INTERVAL.toMillis() && savePermit.tryAcquire()) {
       lastSaveMs = nowMs;
@@ -180,8 +183,13 @@ public final class Scrubber implements AutoCloseable {
         : wait;
   }
 
+  private BrokerScrub scrubOf(int brokerId) {
+    return Objects.requireNonNull(scrubs.get(brokerId));
+  }
+
   /** Continues a broker's pass, and returns the milliseconds until it has more to do. */
-  private long step(int brokerId, BrokerScrub scrub, boolean yields) {
+  private long continuePass(int brokerId, boolean yields) {
+    BrokerScrub scrub = scrubOf(brokerId);
     long allowedBytes = yields ? 0 : throttler.available();
     long stepBytes = 0;
     while (!task.isClosed()) {

@@ -138,6 +138,22 @@ class ProducerStateEvictionTest {
     assertThat(cluster.view().producer(producers.getFirst())).isEmpty();
   }
 
+  @Test
+  void newLeaderLetsRetriesArriveBeforeItEvictsKafkaProducers() throws IOException {
+    open(MEMORY);
+    long rejected = 0;
+    while (append(Owner.ANONYMOUS, rejected, 0) instanceof Appended) {
+      rejected++;
+    }
+    eviction = new ProducerStateEviction(cluster, cluster.clock());
+
+    sweepAfter(ProducerStateEviction.RETRY_WINDOW.plusSeconds(1));
+    assertThat(append(Owner.ANONYMOUS, 0, 0)).isInstanceOf(Duplicate.class);
+    sweepAfter(ProducerStateEviction.NEW_LEADER_DELAY);
+
+    assertThat(append(Owner.ANONYMOUS, rejected, 0)).isInstanceOf(Appended.class);
+  }
+
   private void sweepAfter(Duration duration) {
     nowMs.addAndGet(duration.toMillis());
     eviction.sweep();
