@@ -17,7 +17,10 @@ public enum CacheBudget {
   VERIFIED_PRODUCERS(2, false),
   TOPIC_PATTERNS(1, false),
   JOB_IDS(32, true),
-  PRIVATE_AUTHORITIES(8, true);
+  PRIVATE_AUTHORITIES(8, true),
+
+  /** Holds the indexes of the largest offloaded segment, even with the smallest heap. */
+  REMOTE_INDEXES(32, true);
 
   private static final int DEFAULT_HEAP_MIB = 512;
   private static final int MAX_BYTES = 1 << 30;

@@ -3,6 +3,7 @@ package io.ottla.storage.segment;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.ottla.platform.disk.DiskFile;
+import io.ottla.platform.memory.CacheBudget;
 import io.ottla.storage.record.CorruptBatchException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -20,14 +21,11 @@ final class RemoteSegmentReader {
   /** Limits the downloads that retries cause while an object is damaged. */
   private static final long MIN_EVICTION_INTERVAL_NANOS = Duration.ofSeconds(5).toNanos();
 
-  /** Holds the indexes of the largest segment, even with the smallest heap. */
-  private static final long INDEX_CACHE_BYTES = Runtime.getRuntime().maxMemory() / 16;
-
   /** The indexes of the recently read segments of all clusters. */
   private static final Cache<RemoteSegmentReader, SegmentIndexes> INDEXES =
       Caffeine.newBuilder()
           .executor(Runnable::run)
-          .maximumWeight(INDEX_CACHE_BYTES)
+          .maximumWeight(CacheBudget.REMOTE_INDEXES.bytes())
           .weigher(
               (RemoteSegmentReader _, SegmentIndexes indexes) ->
                   Segment.HEAP_BYTES + indexes.heapBytes())
