@@ -7,6 +7,7 @@ import io.ottla.content.schema.InvalidSchemaException;
 import io.ottla.content.schema.ParsedSchema;
 import io.ottla.content.schema.SchemaFormat;
 import io.ottla.content.schema.SchemaSource;
+import io.ottla.platform.memory.MemoryBudget;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -24,20 +25,22 @@ import java.util.concurrent.atomic.AtomicLong;
  * process. A cache miss blocks while the schema is parsed. Thread-safe.
  */
 public final class CompiledSchemas {
-  private static final long MAX_CACHED_BYTES = 16L << 20;
-
   /** Keyed by content, because an id can have another meaning after a permanent deletion. */
   private static final AsyncCache<CacheKey, ServiceResult<ParsedSchema>> CACHE =
       Caffeine.newBuilder()
           .executor(Runnable::run)
-          .maximumWeight(MAX_CACHED_BYTES)
+          .maximumWeight(MemoryBudget.ofThisProcess().parsedSchemaBytes())
           .weigher(CompiledSchemas::weightOf)
           .buildAsync();
 
   private static final AtomicLong MISS_COUNT = new AtomicLong();
 
-  /** Includes the text, because schemas with one fingerprint can differ in layout and comments. */
-  private record CacheKey(String fingerprint, String text) {}
+  /**
+   * All that the parser reads.
+   *
+   * @param fingerprint keeps clients from choosing texts whose hash codes collide
+   */
+  private record CacheKey(String fingerprint, SchemaSource source) {}
 
   private CompiledSchemas() {}
 
@@ -46,21 +49,22 @@ public final class CompiledSchemas {
    * this build rejects a schema that another one has accepted.
    */
   public static ServiceResult<ParsedSchema> get(SchemaRegistry registry, RegisteredSchema schema) {
-    var key = new CacheKey(schema.fingerprint(), schema.text());
+    return keyOf(registry, schema).then(CompiledSchemas::get);
+  }
+
+  private static ServiceResult<ParsedSchema> get(CacheKey key) {
     var pending = new CompletableFuture<ServiceResult<ParsedSchema>>();
     var cached = CACHE.asMap().putIfAbsent(key, pending);
     if (cached == null) {
       MISS_COUNT.incrementAndGet();
       // Parses on this thread and outside the cache's lock. Concurrent callers wait for the result.
-      return pending
-          .completeAsync(() -> parse(registry, schema.definition()), Runnable::run)
-          .join();
+      return pending.completeAsync(() -> parse(key.source()), Runnable::run).join();
     }
     return cached.join();
   }
 
-  static boolean isCached(RegisteredSchema schema) {
-    return CACHE.asMap().containsKey(new CacheKey(schema.fingerprint(), schema.text()));
+  static boolean isCached(SchemaRegistry registry, RegisteredSchema schema) {
+    return keyOf(registry, schema).toOptional().filter(CACHE.asMap()::containsKey).isPresent();
   }
 
   /** Returns how often {@link #get} has parsed a schema, for tests. */
@@ -69,28 +73,53 @@ public final class CompiledSchemas {
   }
 
   /** Removes a schema from the cache, for tests. */
-  static void evict(RegisteredSchema schema) {
-    CACHE.synchronous().invalidate(new CacheKey(schema.fingerprint(), schema.text()));
+  static void evict(SchemaRegistry registry, RegisteredSchema schema) {
+    keyOf(registry, schema).toOptional().ifPresent(CACHE.synchronous()::invalidate);
   }
 
+  private static ServiceResult<CacheKey> keyOf(SchemaRegistry registry, RegisteredSchema schema) {
+    return sourceOf(registry, schema.definition())
+        .map(source -> new CacheKey(schema.fingerprint(), source));
+  }
+
+  /** The weight of a parsed schema includes its source. */
   private static int weightOf(CacheKey key, ServiceResult<ParsedSchema> result) {
-    return key.text().length() + result.toOptional().map(ParsedSchema::weightBytes).orElse(0);
+    return result
+        .toOptional()
+        .map(ParsedSchema::weightBytes)
+        .orElseGet(() -> Math.toIntExact(key.source().totalBytes()));
   }
 
   /** Parses a schema without caching it. Fails with {@code INVALID_SCHEMA}. */
   public static ServiceResult<ParsedSchema> parse(
       SchemaRegistry registry, SchemaDefinition definition) {
+    return sourceOf(registry, definition).then(CompiledSchemas::parse);
+  }
+
+  private static ServiceResult<ParsedSchema> parse(SchemaSource source) {
     // One request can parse thousands of schemas.
     FilterThrottle.yieldIfVirtual();
     try {
+      return ServiceResult.ok(ParsedSchema.parse(source));
+    } catch (InvalidSchemaException e) {
+      return rejected(e);
+    }
+  }
+
+  private static ServiceResult<SchemaSource> sourceOf(
+      SchemaRegistry registry, SchemaDefinition definition) {
+    try {
       Map<String, String> texts = new LinkedHashMap<>();
       collectReferences(registry, definition, new HashMap<>(), texts);
-      SchemaFormat format = SchemaFormat.valueOf(definition.type());
       return ServiceResult.ok(
-          ParsedSchema.parse(new SchemaSource(format, definition.text(), texts)));
+          new SchemaSource(SchemaFormat.valueOf(definition.type()), definition.text(), texts));
     } catch (InvalidSchemaException e) {
-      return ServiceResult.rejected(ErrorCode.INVALID_SCHEMA, "Invalid schema: " + e.getMessage());
+      return rejected(e);
     }
+  }
+
+  private static <T> ServiceResult<T> rejected(InvalidSchemaException e) {
+    return ServiceResult.rejected(ErrorCode.INVALID_SCHEMA, "Invalid schema: " + e.getMessage());
   }
 
   /**

@@ -6,8 +6,7 @@ import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.schema.RegisteredSchema;
 import io.ottla.state.schema.SchemaRegistry;
 import java.lang.ref.WeakReference;
-import java.util.HashMap;
-import java.util.Map;
+import java.util.IdentityHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,8 +20,8 @@ public final class SchemaLookup {
   private static final int MAX_SCHEMAS = 4;
 
   private final FilterThrottle throttle;
-  private final Map<String, WeakReference<ServiceResult<ParsedSchema>>> byFingerprint =
-      new HashMap<>();
+  private final IdentityHashMap<RegisteredSchema, WeakReference<ServiceResult<ParsedSchema>>> used =
+      new IdentityHashMap<>(MAX_SCHEMAS);
   private long parsedBytes;
 
   /** Creates a lookup with the caller's only throttle. */
@@ -51,20 +50,20 @@ public final class SchemaLookup {
   }
 
   private @Nullable ServiceResult<ParsedSchema> find(RegisteredSchema schema) {
-    var reference = byFingerprint.get(schema.fingerprint());
+    var reference = used.get(schema);
     return reference == null ? null : reference.get();
   }
 
   private ServiceResult<ParsedSchema> load(SchemaRegistry registry, RegisteredSchema schema) {
-    if (byFingerprint.size() == MAX_SCHEMAS) {
-      byFingerprint.clear();
+    if (used.size() == MAX_SCHEMAS) {
+      used.clear();
     }
-    boolean wasCached = CompiledSchemas.isCached(schema);
+    boolean wasCached = CompiledSchemas.isCached(registry, schema);
     ServiceResult<ParsedSchema> parsed = CompiledSchemas.get(registry, schema);
     if (!wasCached) {
       parsedBytes += parsed.toOptional().map(ParsedSchema::weightBytes).orElse(0);
     }
-    byFingerprint.put(schema.fingerprint(), new WeakReference<>(parsed));
+    used.put(schema, new WeakReference<>(parsed));
     return parsed;
   }
 }

@@ -22,7 +22,7 @@ abstract sealed class AbstractSchema implements ParsedSchema
   private static final int WEIGHT_PER_TEXT_BYTE = 4;
   private static final int WEIGHT_PER_ELEMENT_BYTES = 160;
 
-  /** A schema that does not fit into the cache of 16 MiB would be parsed again for each use. */
+  /** A schema that does not fit into the smallest cache would be parsed again for each use. */
   private static final int MAX_WEIGHT_BYTES = 15 << 20;
 
   /** Virtual threads are not preempted, and one operation can need tens of megabytes. */

@@ -85,6 +85,11 @@ final class AvroDeclarations {
     return objectFormCount == countBefore ? text : JsonTrees.canonical(schema);
   }
 
+  /** Adds the declarations of a schema that Avro has printed. */
+  void add(JsonNode printed) {
+    visit(printed, "");
+  }
+
   void checkNamesAreDefined() throws InvalidSchemaException {
     for (var name : usedNames.entrySet()) {
       if (!defaults.containsKey(name.getKey()) && !defaults.containsKey(name.getValue())) {

@@ -12,6 +12,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
@@ -79,7 +80,10 @@ final class JsonTrees {
     return new Budget("the schema", MAX_SCHEMA_NODES, SchemaSource.MAX_DEPTH);
   }
 
-  /** Parses a schema. As in other registries, the last of several equal property names wins. */
+  /**
+   * Parses a schema. As in other registries, the last of several equal property names wins.
+   * Properties are sorted, so texts with the same {@link #canonical} form yield the same tree.
+   */
   static JsonNode parseSchema(JsonFactory factory, String text, Budget nodes)
       throws InvalidSchemaException {
     try (JsonParser parser = factory.createParser(ObjectReadContext.empty(), text)) {
@@ -278,7 +282,8 @@ final class JsonTrees {
 
   private JsonNode readObject() throws SchemaViolationException {
     nodes.enter();
-    ObjectNode object = NODES.objectNode();
+    ObjectNode object =
+        purpose == Purpose.SCHEMA ? new ObjectNode(NODES, new TreeMap<>()) : NODES.objectNode();
     while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
       String name = parser.currentName();
       if (name.length() > MAX_NAME_CHARS) {

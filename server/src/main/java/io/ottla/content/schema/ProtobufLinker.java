@@ -14,6 +14,7 @@ import com.google.protobuf.Descriptors.ServiceDescriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -49,6 +50,7 @@ final class ProtobufLinker {
   private final Set<String> started = new HashSet<>();
   private final Map<String, Descriptor> messages = new HashMap<>();
   private long descriptorChars;
+  private FileDescriptorProto rootAsDeclared = FileDescriptorProto.getDefaultInstance();
 
   ProtobufLinker(Map<String, String> references) {
     this.references = references;
@@ -105,10 +107,34 @@ final class ProtobufLinker {
             .setOutputType("." + method.getOutputType().getFullName());
       }
     }
-    FileDescriptor file = build(proto.build(), draft.getDependencies());
-    ProtobufRules.check(file);
+    rootAsDeclared = proto.build();
+    FileDescriptor file = checkAndSort(build(rootAsDeclared, draft.getDependencies()));
     index(file.getMessageTypes());
     return file;
+  }
+
+  /** Sorts fields by number. The normal form omits their order, so no value may depend on it. */
+  private static FileDescriptor checkAndSort(FileDescriptor file) throws InvalidSchemaException {
+    ProtobufRules.check(file);
+    FileDescriptorProto.Builder sorted = file.toProto().toBuilder();
+    sorted.getMessageTypeBuilderList().forEach(ProtobufLinker::sortFields);
+    FileDescriptorProto proto = sorted.build();
+    return proto.equals(file.toProto()) ? file : build(proto, file.getDependencies());
+  }
+
+  private static void sortFields(DescriptorProto.Builder message) {
+    List<FieldDescriptorProto> fields = new ArrayList<>(message.getFieldList());
+    fields.sort(Comparator.comparingInt(FieldDescriptorProto::getNumber));
+    message.clearField().addAllField(fields);
+    message.getNestedTypeBuilderList().forEach(ProtobufLinker::sortFields);
+  }
+
+  /**
+   * Returns the result of {@link #linkRoot} with its fields in their original order. Other
+   * libraries require the fields of a oneof to be consecutive.
+   */
+  FileDescriptorProto rootAsDeclared() {
+    return rootAsDeclared;
   }
 
   /** Returns the messages of all files by full name. */
@@ -183,8 +209,7 @@ final class ProtobufLinker {
         throw new InvalidSchemaException(
             "the import " + path + " is not among the schema's references");
       }
-      file = link(path, text);
-      ProtobufRules.check(file);
+      file = checkAndSort(link(path, text));
     } else {
       for (FileDescriptor dependency : file.getDependencies()) {
         load(dependency.getName());

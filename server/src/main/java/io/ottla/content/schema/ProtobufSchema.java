@@ -39,6 +39,7 @@ final class ProtobufSchema extends AbstractSchema {
   private static final int SMALLEST_TAG = 8;
 
   private final FileDescriptor file;
+  private final ByteString serialized;
   private final Map<String, Descriptor> messages;
   private final Optional<String> obstacle;
 
@@ -54,6 +55,7 @@ final class ProtobufSchema extends AbstractSchema {
       throws InvalidSchemaException {
     super(source, ProtobufPrinter.print(file), linker.elements());
     this.file = file;
+    this.serialized = linker.rootAsDeclared().toByteString();
     this.messages = linker.messages();
     this.isFromDescriptor = ProtobufLinker.isDescriptor(source.text());
     this.hasSeveralEventTypes = hasSeveralEventTypes(file);
@@ -91,7 +93,7 @@ final class ProtobufSchema extends AbstractSchema {
 
   @Override
   public String serialized() {
-    return Base64.getEncoder().encodeToString(file.toProto().toByteArray());
+    return Base64.getEncoder().encodeToString(serialized.toByteArray());
   }
 
   @Override

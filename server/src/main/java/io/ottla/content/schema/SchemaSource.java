@@ -31,7 +31,8 @@ public record SchemaSource(SchemaFormat format, String text, Map<String, String>
     references = Collections.unmodifiableMap(new LinkedHashMap<>(references));
   }
 
-  long totalBytes() {
+  /** Returns the size of all texts in UTF-8. */
+  public long totalBytes() {
     return sizeBytes(text) + references.values().stream().mapToLong(SchemaSource::sizeBytes).sum();
   }
 

@@ -175,4 +175,12 @@ public record MemoryBudget(
   public long schemaBytes() {
     return requestBytes / 6;
   }
+
+  /**
+   * Returns the memory for the cache of parsed schemas. It is part of the headroom, and twice
+   * {@link #schemaBytes}, but at least the 16 MiB that the largest schema needs.
+   */
+  public long parsedSchemaBytes() {
+    return Math.max(2 * schemaBytes(), 16L << 20);
+  }
 }

@@ -33,7 +33,7 @@ public final class TestSchemas {
   public static WeakReference<ParsedSchema> evict(SchemaRegistry registry, int id) {
     RegisteredSchema schema = registry.schema(id).orElseThrow();
     ParsedSchema parsed = CompiledSchemas.get(registry, schema).toOptional().orElseThrow();
-    CompiledSchemas.evict(schema);
+    CompiledSchemas.evict(registry, schema);
     return new WeakReference<>(parsed);
   }
 

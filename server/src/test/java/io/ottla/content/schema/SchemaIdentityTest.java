@@ -4,6 +4,7 @@ import static io.ottla.content.schema.TestSchemas.avro;
 import static io.ottla.content.schema.TestSchemas.protobuf;
 import static io.ottla.content.schema.TestSchemas.roundTrip;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -135,6 +136,17 @@ class SchemaIdentityTest {
     assertThat(
             TestSchemas.parse(SchemaFormat.AVRO, car.formatted(use), "Colour", colour).normalForm())
         .isEqualTo(avro(car.formatted(colour)).normalForm());
+  }
+
+  @Test
+  void avroNameThatTheNormalFormWouldConfuseIsRejected() {
+    String plain = "{'type':'enum','name':'E','symbols':['A']}";
+    String user = "{'type':'record','name':'n.R','fields':[{'name':'a','type':'E'}]}";
+    String text = "['E', {'type':'enum','name':'n.E','symbols':['B']}, 'n.R']";
+
+    assertThatThrownBy(() -> TestSchemas.parse(SchemaFormat.AVRO, text, "E", plain, "n.R", user))
+        .isInstanceOf(InvalidSchemaException.class)
+        .hasMessageContaining("n.E");
   }
 
   @Test

@@ -19,6 +19,7 @@ import io.ottla.state.metadata.MetadataStateMachine;
 import io.ottla.state.metadata.SchemaValidation;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.schema.Compatibility;
+import io.ottla.state.schema.RegisteredSchema;
 import io.ottla.state.schema.SchemaDefinition;
 import io.ottla.state.schema.SchemaDefinition.Reference;
 import io.ottla.state.schema.SchemaRegistry;
@@ -124,6 +125,30 @@ class SchemaPlannerTest {
     assertThat(succeeds(rival)).isFalse();
     assertThat(succeeds(unrelated)).isTrue();
     assertRejected(register("s", "B"), ErrorCode.INCOMPATIBLE_SCHEMA);
+  }
+
+  @Test
+  void anIdNeverReturnsTheTextOfAnotherOwner() throws IOException {
+    SchemaDefinition plain = enumOf("A");
+    commit(registerAs("produce:first", "first-value", withComment(plain)));
+
+    var second = registerAs("produce:second", "second-value", plain);
+    commit(second);
+    var third = registerAs("produce:third", "third-value", plain);
+
+    assertThat(SchemaQueries.schema(metadata.view().schemas(), idOf(second)).toOptional())
+        .map(RegisteredSchema::definition)
+        .contains(plain);
+    assertThat(idOf(third)).isEqualTo(idOf(second));
+  }
+
+  @Test
+  void differentTextsThatArePlannedWithOneIdConflict() throws IOException {
+    var first = commandOf(registerAs("produce:first", "first-value", withComment(enumOf("A"))));
+    var second = commandOf(registerAs("produce:second", "second-value", enumOf("A")));
+
+    assertThat(succeeds(first)).isTrue();
+    assertThat(succeeds(second)).isFalse();
   }
 
   @Test
@@ -339,6 +364,17 @@ class SchemaPlannerTest {
     return planner()
         .register(
             new Registration(subject, enumOf(symbols), OptionalInt.empty(), OptionalInt.empty()));
+  }
+
+  private ServiceResult<Plan<SchemaPlanner.Registered>> registerAs(
+      String permissions, String subject, SchemaDefinition definition) {
+    return planner(permissions)
+        .register(new Registration(subject, definition, OptionalInt.empty(), OptionalInt.empty()));
+  }
+
+  /** Avro's Java library accepts comments, but those of other languages do not. */
+  private static SchemaDefinition withComment(SchemaDefinition avro) {
+    return new SchemaDefinition("AVRO", "/* mine */" + avro.text(), List.of(), Optional.empty());
   }
 
   private ServiceResult<Plan<SchemaPlanner.Registered>> importAs(
