@@ -3,6 +3,7 @@ package io.ottla.fuzz;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.fuzz.FuzzTarget.Bound;
@@ -14,7 +15,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -25,6 +29,10 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 class FuzzerTest {
   private static final Bound BOUND = new Bound(64, 2);
+  private static final Pattern DIGITS = Pattern.compile("\\d+");
+
+  /** Leaves the rest of a large seed, such as a checkpoint, to Jazzer. */
+  private static final int MAX_NUMBERS_PER_SEED = 30;
 
   @ParameterizedTest
   @EnumSource(Fuzzer.class)
@@ -42,6 +50,37 @@ class FuzzerTest {
             file ->
                 Objects.requireNonNull(targets.get(Fuzzer.targetOf(file)))
                     .check(Files.readAllBytes(file)));
+  }
+
+  @ParameterizedTest
+  @EnumSource(Fuzzer.class)
+  @Tag("merge")
+  void seedsPassWithExtremeNumbers(Fuzzer fuzzer) throws Exception {
+    List<String> numbers =
+        Files.readAllLines(Path.of("src/test/resources/fuzz/numbers.dict")).stream()
+            .filter(line -> line.startsWith("\""))
+            .map(line -> line.replace("\"", ""))
+            .toList();
+    assertThat(numbers).isNotEmpty();
+
+    for (FuzzTarget target : fuzzer.targets()) {
+      for (byte[] seed : target.seeds().call()) {
+        String text = new String(seed, ISO_8859_1);
+        if (text.indexOf(0) >= 0) {
+          continue; // binary formats have no decimal numbers
+        }
+        for (MatchResult digits :
+            DIGITS.matcher(text).results().limit(MAX_NUMBERS_PER_SEED).toList()) {
+          for (String number : numbers) {
+            String input =
+                text.substring(0, digits.start()) + number + text.substring(digits.end());
+            assertThatCode(() -> target.check(input.getBytes(ISO_8859_1)))
+                .as("%s", input)
+                .doesNotThrowAnyException();
+          }
+        }
+      }
+    }
   }
 
   @Test

@@ -111,12 +111,14 @@ public final class WebhookClient {
     }
     String value = header.getValue();
     try {
-      Duration delay =
-          value.matches("\\d{1,12}")
-              ? Duration.ofSeconds(Long.parseLong(value))
-              : Duration.between(
-                  Instant.now(), DateTimeFormatter.RFC_1123_DATE_TIME.parse(value, Instant::from));
-      return Math.clamp(delay.toMillis(), 0, Duration.ofDays(1).toMillis());
+      // A double does not overflow, however distant the time is.
+      double delayMs =
+          value.matches("\\d+")
+              ? Double.parseDouble(value) * 1000
+              : DateTimeFormatter.RFC_1123_DATE_TIME.parse(value, Instant::from).getEpochSecond()
+                      * 1000.0
+                  - (double) Instant.now().toEpochMilli();
+      return Math.clamp((long) delayMs, 0, Duration.ofDays(1).toMillis());
     } catch (DateTimeParseException e) {
       return 0;
     }

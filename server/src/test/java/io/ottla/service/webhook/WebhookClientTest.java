@@ -119,6 +119,8 @@ class WebhookClientTest {
           HTTP/1.1 103 Hints||HTTP/1.1 204||                           ~ 204 ~ 0
           HTTP/1.0 429 Slow|retry-after: 7||                           ~ 429 ~ 7000
           HTTP/1.1 503 No|Retry-After: Fri, 1 Jan 2100 00:00:00 GMT||  ~ 503 ~ 86400000
+          HTTP/1.1 503 No|Retry-After: 1 Jan 999999999 00:00:00 GMT||  ~ 503 ~ 86400000
+          HTTP/1.1 503 No|Retry-After: 99999999999999999999||          ~ 503 ~ 86400000
           HTTP/1.1 503 No|Retry-After: soon||                          ~ 503 ~ 0
           HTTP/1.1 200 OK|Spaced : x||                                 ~ 200 ~ 0
           HTTP/1.1 000 None||                                          ~ 0   ~ 0

@@ -52,6 +52,8 @@ public final class WebhookFuzzTargets {
             "HTTP/1.1 100 Continue||HTTP/1.1 200 OK|Content-Length: 2|Content-Type: text/plain||ok",
             "HTTP/1.1 429 Slow|Retry-After: 120|Transfer-Encoding: chunked||4;a=b|slow|0|X: y||",
             "HTTP/1.0 503 Unavailable|Retry-After: Fri, 31 Dec 2100 23:59:59 GMT|X: a| b||later",
+            // With a day of the week, most changes to the date would make it invalid.
+            "HTTP/1.1 503 Unavailable|Retry-After: 1 Jan 2100 00:00:00 +0100||",
             "HTTP/1.1 408 Timeout|Content-Encoding: gzip|Content-Length: 0||",
             "HTTP/1.1 410 Gone|Content-Length: 1500||" + "x".repeat(1500))
         .map(response -> response.replace("|", "\r\n").getBytes(UTF_8))
