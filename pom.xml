@@ -59,7 +59,6 @@
     <kafka.version>4.4.0</kafka.version>
     <surefire.version>3.5.4</surefire.version>
     <junit.version>6.1.3</junit.version>
-    <preact.version>10.28.0</preact.version>
     <scalar.version>0.5.55</scalar.version>
     <uplot.version>1.6.30</uplot.version>
     <json-schema-validator.version>3.0.9</json-schema-validator.version>

@@ -14,8 +14,18 @@
   <description>Static resources of the web console and the API reference.</description>
 
   <build>
+    <resources>
+      <resource>
+        <directory>src/main/resources</directory>
+      </resource>
+      <!-- Unmodified files of the npm package, whose WebJar lags behind. The SBOM takes the version from the directory's name. -->
+      <resource>
+        <directory>src/main/vendor/preact-10.29.8</directory>
+        <targetPath>io/ottla/console</targetPath>
+      </resource>
+    </resources>
     <plugins>
-      <!-- Unpacks the JavaScript libraries and their licences, unmodified, next to the console's files. -->
+      <!-- Unpacks the other JavaScript libraries and their licences, unmodified, next to the console's files. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
@@ -27,19 +37,6 @@
             <configuration>
               <outputDirectory>${project.build.outputDirectory}/io/ottla/console</outputDirectory>
               <artifactItems>
-                <artifactItem>
-                  <groupId>org.webjars.npm</groupId>
-                  <artifactId>preact</artifactId>
-                  <version>${preact.version}</version>
-                  <includes>**/${preact.version}/dist/preact.umd.js,**/${preact.version}/hooks/dist/hooks.umd.js,**/${preact.version}/LICENSE</includes>
-                  <fileMappers>
-                    <org.codehaus.plexus.components.io.filemappers.RegExpFileMapper>
-                      <pattern>LICENSE$</pattern>
-                      <replacement>preact.LICENSE.txt</replacement>
-                    </org.codehaus.plexus.components.io.filemappers.RegExpFileMapper>
-                    <org.codehaus.plexus.components.io.filemappers.FlattenFileMapper/>
-                  </fileMappers>
-                </artifactItem>
                 <artifactItem>
                   <groupId>org.webjars.npm</groupId>
                   <artifactId>uplot</artifactId>
@@ -77,12 +74,6 @@
       <!-- Lists the unpacked libraries in the SBOM. -->
       <id>sbom</id>
       <dependencies>
-        <dependency>
-          <groupId>org.webjars.npm</groupId>
-          <artifactId>preact</artifactId>
-          <version>${preact.version}</version>
-          <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
-        </dependency>
         <dependency>
           <groupId>org.webjars.npm</groupId>
           <artifactId>uplot</artifactId>

@@ -5,7 +5,7 @@ on:
   schedule:
     - cron: "43 5 * * *"
   pull_request:
-    paths: ["**/pom.xml"]
+    paths: ["**/pom.xml", "console/src/main/vendor/**"]
   workflow_dispatch:
   workflow_call:
 
