@@ -91,6 +91,7 @@ export type QueueStatus =
   | 'losing_events'
   | 'filter_failing'
   | 'paused'
+  | 'suspended'
   | 'no_workers'
   | 'stalled'
   | 'unreadable'
@@ -135,7 +136,7 @@ export type WebhookChanges = WebhookSettings & { url?: string; topics?: string[]
 
 /** An outgoing webhook. `url`, `secret`, `headers` and `ca_certificate` are null unless the caller manages it. */
 export interface Webhook extends Queue {
-  state: 'sending' | 'throttled' | 'down' | 'paused';
+  state: 'sending' | 'throttled' | 'down' | 'suspended' | 'paused';
   url: string | null;
   secret: string | null;
   headers: Record<string, string> | null;

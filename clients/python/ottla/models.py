@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from typing import Literal, NotRequired, TypedDict
 
 JobState = Literal["ready", "scheduled", "in_flight", "retrying", "blocked", "unscanned", "dead"]
-WebhookState = Literal["sending", "throttled", "down", "paused"]
+WebhookState = Literal["sending", "throttled", "down", "suspended", "paused"]
 Verification = Literal["standard_webhooks", "github", "stripe", "shopify", "slack", "hmac", "gitlab", "password"]
 
 
@@ -118,6 +118,7 @@ class Queue(QueueChanges):
         "losing_events",
         "filter_failing",
         "paused",
+        "suspended",
         "no_workers",
         "stalled",
         "unreadable",

@@ -41,6 +41,14 @@ export const CONDITIONS = [
     explanation: 'The filter has failed on all recent events. Correct it, and then deliver the skipped events under Settings.',
   },
   {
+    name: 'suspended',
+    tone: 'error',
+    text: 'Suspended',
+    singular: 'is suspended',
+    plural: 'are suspended',
+    explanation: 'A server is in safe mode. Delivery continues when it is restarted without that setting.',
+  },
+  {
     name: 'down',
     tone: 'error',
     text: 'Down',

@@ -1,5 +1,6 @@
 package io.ottla.server;
 
+import io.ottla.cluster.api.SafeMode;
 import io.ottla.server.config.Configuration;
 import io.ottla.server.config.Settings;
 import java.io.Closeable;
@@ -60,11 +61,15 @@ final class RunningServer {
       System.err.println("ottla: cannot start: " + StartFailure.reason(e));
       return 1;
     }
+    if (configuration.get(Settings.SAFE_MODE)) {
+      LOG.warn("{}", SafeMode.MESSAGE);
+    }
     if (awaitReady(wiring)) {
       // Scripts wait for this line. Print it in one write so that log output cannot interleave.
       System.out.println(
-          "Ottla is ready at %s://%s:%d (data: %s%s)"
+          "Ottla is %s at %s://%s:%d (data: %s%s)"
               .formatted(
+                  configuration.get(Settings.SAFE_MODE) ? "in safe mode" : "ready",
                   configuration.find(Settings.TLS_CERT).isPresent() ? "https" : "http",
                   urlHost(configuration.get(Settings.HOST)),
                   wiring.port(),
@@ -76,7 +81,7 @@ final class RunningServer {
                       .collect(Collectors.joining())));
       printNextSteps(wiring.port());
     }
-    awaitStop();
+    awaitStop(wiring.crashes());
     int exitCode = stop(wiring::close);
     return hasFailed ? EXIT_FAILED : exitCode;
   }
@@ -149,9 +154,15 @@ final class RunningServer {
     }
   }
 
-  private void awaitStop() {
+  private void awaitStop(CrashCounter crashes) {
     try {
-      stopRequested.await();
+      if (!stopRequested.await(CrashCounter.STABLE_UPTIME.toMillis(), TimeUnit.MILLISECONDS)) {
+        crashes.onStable();
+        stopRequested.await();
+      }
+      if (!hasFailed) {
+        crashes.onRequestedStop();
+      }
     } catch (InterruptedException e) {
       LOG.warn("interrupted, shutting down");
     }

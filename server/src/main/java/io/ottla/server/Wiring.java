@@ -1,6 +1,7 @@
 package io.ottla.server;
 
 import com.sun.management.OperatingSystemMXBean;
+import io.ottla.cluster.api.SafeMode;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.listener.ExtraListener;
 import io.ottla.cluster.listener.KafkaAddress;
@@ -55,6 +56,7 @@ final class Wiring {
   private final KafkaServerSetup kafka;
   private final SecuritySetup securitySetup;
   private final Optional<BucketSettings> bucket;
+  private final CrashCounter crashes;
 
   private Wiring(
       Deployment deployment,
@@ -62,7 +64,9 @@ final class Wiring {
       HttpServer http,
       KafkaServerSetup kafka,
       SecuritySetup securitySetup,
-      Optional<BucketSettings> bucket) {
+      Optional<BucketSettings> bucket,
+      CrashCounter crashes) {
+    this.crashes = crashes;
     this.deployment = deployment;
     this.services = services;
     this.http = http;
@@ -263,6 +267,7 @@ final class Wiring {
       throws IOException {
     List<Path> dataDirectories = configuration.get(Settings.DATA_DIR);
     TemporaryDirectory tempDirectory = TemporaryDirectory.choose(dataDirectories);
+    var crashes = new CrashCounter(new SystemDisk(), dataDirectories.getFirst());
     Clock clock = Clock.systemUTC();
     KafkaAddress kafkaAddress =
         KafkaServerSetup.address(configuration, securitySetup.security().tls());
@@ -275,24 +280,23 @@ final class Wiring {
                 clock,
                 settings,
                 NodeJoin.diskReserve(configuration),
-                configuration.get(Settings.DEV)),
+                configuration.get(Settings.DEV),
+                configuration.get(Settings.SAFE_MODE)),
             () -> {
               new AuthenticationMarker(new SystemDisk(), configuration).enforce();
               new BucketMarker(new SystemDisk(), configuration).enforce();
-              return NodeJoin.join(
-                  configuration, http, securitySetup.security().tokens(), isStopping);
+              var nodes =
+                  NodeJoin.join(configuration, http, securitySetup.security().tokens(), isStopping);
+              crashes.beforeOpening().ifPresent(warning -> LOG.warn("{}", warning));
+              return nodes;
             });
+    crashes.afterOpening();
     tempDirectory.deleteStaleDirectories(); // safe now that the data directories are locked
-    var endpointPolicy =
-        new EndpointPolicy(
-            HostNames.isLoopback(configuration.get(Settings.HOST)),
-            configuration.find(Settings.WEBHOOK_HOSTS).orElse(List.of()),
-            configuration.find(Settings.RESTRICTED_WEBHOOK_HOSTS).orElse(List.of()));
     Services services =
         Services.of(
             deployment,
             clock,
-            new WebhookClient(endpointPolicy),
+            new WebhookClient(endpointPolicy(configuration)),
             SecuritySetup.namedFilters(configuration));
     services
         .nodes()
@@ -315,7 +319,14 @@ final class Wiring {
     // Only now, so that the server never reports that it is ready before its Kafka port is open.
     http.serve(services);
     deployment.nodes().ifPresent(nodes -> nodes.setServing(true));
-    return new Wiring(deployment, services, http, kafka, securitySetup, settings.bucket());
+    return new Wiring(deployment, services, http, kafka, securitySetup, settings.bucket(), crashes);
+  }
+
+  private static EndpointPolicy endpointPolicy(Configuration configuration) {
+    return new EndpointPolicy(
+        HostNames.isLoopback(configuration.get(Settings.HOST)),
+        configuration.find(Settings.WEBHOOK_HOSTS).orElse(List.of()),
+        configuration.find(Settings.RESTRICTED_WEBHOOK_HOSTS).orElse(List.of()));
   }
 
   /** Loads the native codecs in the background. Only requests that need a codec wait for it. */
@@ -324,6 +335,10 @@ final class Wiring {
         .daemon()
         .name("codecs")
         .start(() -> LOG.debug("available codecs: {}", Compression.available()));
+  }
+
+  CrashCounter crashes() {
+    return crashes;
   }
 
   int port() {
@@ -337,12 +352,14 @@ final class Wiring {
 
   /**
    * Returns the reasons why the server is not ready; empty once every group has a leader or, on a
-   * node, once its replicas are in sync.
+   * node, once its replicas are in sync. Safe mode is not among them.
    */
   List<String> reasonsNotReady() {
     return services.nodes().isPresent()
         ? services.readiness().reasonsNodeNotReady()
-        : services.readiness().reasonsNotReady();
+        : services.readiness().reasonsNotReady().stream()
+            .filter(reason -> !reason.equals(SafeMode.MESSAGE))
+            .toList();
   }
 
   /** Blocks until the preferred broker of each group is its leader, or the timeout expires. */

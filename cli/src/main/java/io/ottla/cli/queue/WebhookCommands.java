@@ -89,7 +89,7 @@ public final class WebhookCommands {
     @Option(
         names = "--state",
         paramLabel = "STATE",
-        description = "List only webhooks that are sending, throttled, down or paused.")
+        description = "List only webhooks that are sending, throttled, down, suspended or paused.")
     private @Nullable String state;
 
     @Option(

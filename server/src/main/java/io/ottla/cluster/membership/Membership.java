@@ -357,6 +357,15 @@ public final class Membership {
     return builds;
   }
 
+  /** Returns the sorted ids of the reachable nodes that are in safe mode. */
+  public List<Integer> nodesInSafeMode() {
+    return statuses().values().stream()
+        .filter(NodeStatus::safeMode)
+        .map(NodeStatus::id)
+        .sorted()
+        .toList();
+  }
+
   /** Returns whether the clients of any reachable node must authenticate. */
   public boolean anyRequiresAuthentication() {
     return statuses().values().stream().anyMatch(NodeStatus::requiresAuthentication);

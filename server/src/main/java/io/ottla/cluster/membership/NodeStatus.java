@@ -20,6 +20,7 @@ import java.util.UUID;
  * @param reachableNodes the ids of the members that currently respond to the node, sorted
  * @param url the URL advertised to clients
  * @param requiresAuthentication whether the node's clients must authenticate
+ * @param safeMode whether the node has suspended its tasks that read events
  * @param quorum the node's role in the controller quorum, and how current its view is
  * @param migration the node's progress in a migration from one server to three nodes
  * @param brokers the node's brokers, and the groups that they are leaders of
@@ -35,6 +36,7 @@ record NodeStatus(
     List<Integer> reachableNodes,
     String url,
     boolean requiresAuthentication,
+    boolean safeMode,
     Build build,
     QuorumStatus quorum,
     MigrationStatus migration,
@@ -75,6 +77,7 @@ record NodeStatus(
         reachableNodes,
         url,
         requiresAuthentication,
+        safeMode,
         build,
         quorum,
         migration,

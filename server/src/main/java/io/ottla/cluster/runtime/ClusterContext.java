@@ -1,6 +1,7 @@
 package io.ottla.cluster.runtime;
 
 import io.ottla.cluster.api.PeerQueries;
+import io.ottla.cluster.api.SafeMode;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.cluster.listener.ServerAddress;
@@ -30,4 +31,5 @@ record ClusterContext(
     IdleTracker controlPlaneTracker,
     boolean isMultiNode,
     PeerQueries peers,
+    SafeMode safeMode,
     BiFunction<ServingCluster, ClusterComponents, ClusterMode> modeFactory) {}

@@ -190,6 +190,7 @@ final class ClusterProvisioner {
             controlPlaneTracker,
             mode.nodes().isPresent(),
             mode.peers(),
+            config.safeMode(mode.nodes()),
             mode::newClusterMode),
         scrubThrottler,
         clusterStorage.brokerDirectories());

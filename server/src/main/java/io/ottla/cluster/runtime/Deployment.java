@@ -1,6 +1,7 @@
 package io.ottla.cluster.runtime;
 
 import io.ottla.cluster.api.PeerQueries;
+import io.ottla.cluster.api.SafeMode;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.cluster.backup.ClusterArchiver;
@@ -152,6 +153,7 @@ public final class Deployment implements TopicResolver, AutoCloseable {
       DeploymentConfig config, List<Path> directories, NodeJoiner joiner) throws IOException {
     Optional<Nodes> nodes = joiner.join();
     if (nodes.isPresent()) {
+      nodes.get().setSafeMode(config.isSafeMode());
       return new MultiNodeDeployment(config, nodes.get());
     }
     requireStandalone(config, directories);
@@ -183,6 +185,11 @@ public final class Deployment implements TopicResolver, AutoCloseable {
 
   private static List<Cluster> sorted(List<Cluster> clusters) {
     return clusters.stream().sorted(Comparator.comparingInt(c -> c.identity().number())).toList();
+  }
+
+  /** Returns which servers are in safe mode. */
+  public SafeMode safeMode() {
+    return config.safeMode(nodes());
   }
 
   /** Returns the settings of the brokers. */

@@ -1,12 +1,15 @@
 package io.ottla.cluster.runtime;
 
+import io.ottla.cluster.api.SafeMode;
 import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.cluster.listener.KafkaAddress;
 import io.ottla.cluster.listener.ServerAddress;
+import io.ottla.cluster.membership.Nodes;
 import io.ottla.platform.disk.Disk;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The configuration of a deployment.
@@ -15,6 +18,7 @@ import java.util.List;
  * @param address the address that brokers advertise to clients
  * @param reserve the space to keep free on each disk
  * @param isDev whether the default cluster has one broker, and one partition per topic
+ * @param isSafeMode see {@link SafeMode}
  */
 public record DeploymentConfig(
     List<Path> dataDirectories,
@@ -23,8 +27,9 @@ public record DeploymentConfig(
     InstantSource clock,
     BrokerSettings settings,
     DiskReserve reserve,
-    boolean isDev) {
-  /** Creates a configuration that is not for development. */
+    boolean isDev,
+    boolean isSafeMode) {
+  /** Creates a configuration that is neither for development nor in safe mode. */
   public DeploymentConfig(
       List<Path> dataDirectories,
       ServerAddress address,
@@ -32,7 +37,15 @@ public record DeploymentConfig(
       InstantSource clock,
       BrokerSettings settings,
       DiskReserve reserve) {
-    this(dataDirectories, address, disk, clock, settings, reserve, /* isDev= */ false);
+    this(
+        dataDirectories,
+        address,
+        disk,
+        clock,
+        settings,
+        reserve,
+        /* isDev= */ false,
+        /* isSafeMode= */ false);
   }
 
   /** Creates a configuration with the default disk reserve and no default Kafka port. */
@@ -50,5 +63,11 @@ public record DeploymentConfig(
         clock,
         settings,
         DiskReserve.automatic());
+  }
+
+  /** Returns which servers are in safe mode, given the other nodes if there are any. */
+  SafeMode safeMode(Optional<Nodes> nodes) {
+    return new SafeMode(
+        isSafeMode, () -> nodes.map(all -> all.members().nodesInSafeMode()).orElse(List.of()));
   }
 }

@@ -133,6 +133,11 @@ public record Route(
     return permission.orElse(null) instanceof Permission.None;
   }
 
+  /** Returns a copy with other handlers, which {@link #requires} does not charge again. */
+  public Route withHandlers(Map<MediaType, BodyHandler> newHandlers) {
+    return new Route(method, segments, newHandlers, isSafe, servedBy, permission, deduplication);
+  }
+
   /** Returns a copy that is not treated as read-only, although it is a GET. */
   public Route withSideEffects() {
     return new Route(method, segments, handlers, false, servedBy, permission, deduplication);

@@ -121,7 +121,7 @@ final class Routes {
         throw new IllegalStateException("route declares no permission: " + route);
       }
     }
-    return new RouteTable(routes);
+    return new RouteTable(SafeModeRoutes.restrict(routes, services.safeMode()));
   }
 
   private static HealthRoutes health(Readiness readiness, List<String> warnings) {

@@ -1,6 +1,7 @@
 package io.ottla.kafka.server;
 
 import io.ottla.cluster.api.KafkaEndpoints;
+import io.ottla.cluster.api.SafeMode;
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.ListenerBroker;
@@ -24,6 +25,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -51,6 +53,10 @@ final class KafkaConnection implements EvictableClient {
 
   /** Sentinel for the in-flight count: the connection has drained and accepts no more requests. */
   private static final int SHUT_DOWN = -1;
+
+  /** The APIs that publish or read events. */
+  private static final Set<ApiKeys> EVENT_APIS =
+      Set.of(ApiKeys.PRODUCE, ApiKeys.FETCH, ApiKeys.SHARE_FETCH);
 
   /** Maximum time that a throttled connection sleeps before checking whether it has been closed. */
   private static final Duration MAX_THROTTLE_SLEEP = Duration.ofSeconds(1);
@@ -317,6 +323,10 @@ final class KafkaConnection implements EvictableClient {
         .filter(node -> mustUseOtherNode(api.key(), node))
         .isPresent()) {
       return new Response.Close("this node is isolated or its view is stale");
+    }
+    if (broker.cluster().safeMode().isLocal() && EVENT_APIS.contains(api.key())) {
+      // Kafka has no such error, and clients retry with a backoff after a disconnect.
+      return new Response.Close(SafeMode.MESSAGE);
     }
     String clientId;
     T body = newRequest(api);

@@ -51,6 +51,15 @@ public final class Settings {
               + " has one broker and one partition per topic. Changes the defaults of"
               + " kafka_auto_create_topics and insecure to true.");
 
+  public static final Setting<Boolean> SAFE_MODE =
+      define(
+          "safe_mode",
+          ValueType.bool(),
+          "false",
+          "Serve only administration, to end a crash loop by removing its topic or webhook."
+              + " Suspends publishing, reading, deliveries, the backup, and all other tasks that"
+              + " read events.");
+
   public static final Setting<String> HOST =
       define(
           "host",

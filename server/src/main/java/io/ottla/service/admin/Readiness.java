@@ -1,5 +1,6 @@
 package io.ottla.service.admin;
 
+import io.ottla.cluster.api.SafeMode;
 import io.ottla.cluster.membership.ControllerQuorum;
 import io.ottla.cluster.membership.DeploymentView.ClusterEntry;
 import io.ottla.cluster.membership.Membership;
@@ -22,7 +23,8 @@ import java.util.UUID;
  * if its view is current and it can serve events. A failure that affects all nodes alike, such as
  * the loss of the controller quorum or of one cell among several, is only a warning: a load
  * balancer would otherwise remove every node. So is a new cluster, which all nodes open at the same
- * time. A leader that only some nodes cannot call is not such a failure.
+ * time. A leader that only some nodes cannot call is not such a failure. A server in {@link
+ * SafeMode} is not ready, but its replicas can be in sync.
  */
 public final class Readiness {
   private static final String STOPPING = "the server is stopping";
@@ -74,6 +76,9 @@ public final class Readiness {
     if (reasons.isEmpty()) {
       newClusters.onReady();
     }
+    if (deployment.safeMode().isLocal()) {
+      reasons.addFirst(SafeMode.MESSAGE);
+    }
     return reasons;
   }
 
@@ -84,6 +89,7 @@ public final class Readiness {
    */
   public List<String> warnings() {
     List<String> warnings = new ArrayList<>();
+    deployment.safeMode().describe().ifPresent(warnings::add);
     for (Cluster cluster : deployment.onlineClusters()) {
       cluster
           .diskFullReason()

@@ -17,6 +17,8 @@ public enum QueueHealth {
   /** The filter has failed on all recent events, or keeps failing and has never matched. */
   FILTER_FAILING,
   PAUSED,
+  /** A node is in safe mode, and neither scans nor delivers. */
+  SUSPENDED,
   /** Jobs are ready, none is in flight, and no worker has asked for any for a minute. */
   NO_WORKERS,
   /** The queue has no memory to scan further events. */
@@ -61,6 +63,9 @@ public enum QueueHealth {
     }
     if (queue.settings().paused()) {
       return PAUSED;
+    }
+    if (served.cluster().safeMode().isOnAnyNode()) {
+      return SUSPENDED;
     }
     boolean needsWorker = queue.webhook().isEmpty() && counts.ready() > 0 && counts.inFlight() == 0;
     if (needsWorker && nowMs - seen.workerMs() > WORKER_PERIOD_MS) {

@@ -110,6 +110,9 @@ public final class QueueReader {
 
   /** Returns the key of an event, or empty if it has none or cannot be read now. May block. */
   public Optional<byte[]> readKey(QueuePartition partition, long offset) {
+    if (partition.cluster().safeMode().isLocal()) {
+      return Optional.empty();
+    }
     return HeldParts.call(() -> ServiceResult.ok(copyKey(partition, offset)))
             instanceof ServiceResult.Ok<Optional<byte[]>>(Optional<byte[]> key)
         ? key

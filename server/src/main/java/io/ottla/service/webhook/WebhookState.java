@@ -14,6 +14,9 @@ public enum WebhookState {
   /** A node has repeatedly failed to reach the endpoint, and sends only probes. */
   DOWN,
 
+  /** A node is in safe mode, and sends nothing from the partitions that it leads. */
+  SUSPENDED,
+
   /** Nothing is sent until the webhook is resumed. */
   PAUSED;
 

@@ -100,6 +100,7 @@ class DeploymentBootstrapTest {
           List.of(),
           "http://" + address,
           /* requiresAuthentication= */ false,
+          /* safeMode= */ false,
           Build.CURRENT,
           QuorumStatus.NONE,
           MigrationStatus.NONE,

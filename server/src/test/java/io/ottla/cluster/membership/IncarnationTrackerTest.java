@@ -68,6 +68,7 @@ class IncarnationTrackerTest {
           List.of(),
           "",
           /* requiresAuthentication= */ false,
+          /* safeMode= */ false,
           Build.CURRENT,
           QuorumStatus.NONE,
           MigrationStatus.NONE,

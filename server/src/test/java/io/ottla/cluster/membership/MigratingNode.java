@@ -173,6 +173,7 @@ final class MigratingNode {
         List.of(),
         config.url(),
         /* requiresAuthentication= */ false,
+        /* safeMode= */ false,
         Build.CURRENT,
         QuorumStatus.NONE,
         migration.map(SingleNodeMigration::status).orElse(MigrationStatus.NONE),

@@ -48,6 +48,7 @@ class NodeStatusTest {
         List.of(),
         "http://10.0.0.2:8080",
         /* requiresAuthentication= */ false,
+        /* safeMode= */ false,
         Build.CURRENT,
         QuorumStatus.NONE,
         MigrationStatus.NONE,

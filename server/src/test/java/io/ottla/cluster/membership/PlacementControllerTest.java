@@ -237,6 +237,7 @@ class PlacementControllerTest {
         List.of(),
         "",
         /* requiresAuthentication= */ false,
+        /* safeMode= */ false,
         Build.CURRENT,
         new QuorumStatus(appliedIndex, OptionalLong.of(0), true, 0, Set.of(), FeatureLevel.LATEST),
         MigrationStatus.NONE,

@@ -144,6 +144,24 @@ final class EmbeddedDeployment implements AutoCloseable {
         config.security().authenticators().isOpen() ? Map.of() : namedFilters());
   }
 
+  /** Opens a deployment in safe mode. */
+  static EmbeddedDeployment openInSafeMode(Path dataDirectory, BrokerSettings settings)
+      throws IOException {
+    return new EmbeddedDeployment(
+        Deployment.open(
+            new DeploymentConfig(
+                List.of(dataDirectory),
+                new ServerAddress("127.0.0.1", 8080, KafkaAddress.withoutDefaultPort("127.0.0.1")),
+                new SystemDisk(),
+                InstantSource.system(),
+                settings,
+                DiskReserve.automatic(),
+                /* isDev= */ false,
+                /* isSafeMode= */ true)),
+        new HttpServer.Config("127.0.0.1", 0),
+        Map.of());
+  }
+
   /** Opens a deployment that backs up to the given store at short intervals. */
   static EmbeddedDeployment openWithBucket(Path dataDirectory, ObjectStore store)
       throws IOException {

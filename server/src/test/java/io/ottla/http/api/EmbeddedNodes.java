@@ -43,6 +43,7 @@ final class EmbeddedNodes implements AutoCloseable {
   private final Map<Integer, Node> running = new ConcurrentSkipListMap<>();
   private final List<String> joinAddresses;
   private volatile Build build = Build.CURRENT;
+  private volatile boolean isSafeMode;
   private volatile Disk disk = new SystemDisk();
   private final Map<Integer, Callable<Node>> launchers = new TreeMap<>();
 
@@ -58,8 +59,7 @@ final class EmbeddedNodes implements AutoCloseable {
         String address,
         InstantSource clock,
         BrokerSettings settings,
-        Build build,
-        Disk disk)
+        EmbeddedNodes nodes)
         throws IOException {
       HttpServer server = HttpServer.start(new HttpServer.Config("127.0.0.1", 0));
       Deployment deployment =
@@ -68,10 +68,12 @@ final class EmbeddedNodes implements AutoCloseable {
                   List.of(directory),
                   new ServerAddress(
                       "127.0.0.1", server.port(), KafkaAddress.withoutDefaultPort("127.0.0.1")),
-                  disk,
+                  nodes.disk,
                   clock,
                   settings,
-                  DiskReserve.automatic()),
+                  DiskReserve.automatic(),
+                  /* isDev= */ false,
+                  nodes.isSafeMode),
               () ->
                   join(
                       directory,
@@ -79,7 +81,7 @@ final class EmbeddedNodes implements AutoCloseable {
                       address,
                       clock,
                       server,
-                      build,
+                      nodes.build,
                       settings.replication()));
       Services services = EmbeddedDeployment.startServices(deployment, clock, Map.of());
       server.serve(services);
@@ -171,16 +173,7 @@ final class EmbeddedNodes implements AutoCloseable {
         String address = joinAddresses.get(i);
         InstantSource clock = clocks[i];
         nodes.launchers.put(
-            i + 1,
-            () ->
-                Node.open(
-                    nodeDirectory,
-                    joinAddresses,
-                    address,
-                    clock,
-                    settings,
-                    nodes.build,
-                    nodes.disk));
+            i + 1, () -> Node.open(nodeDirectory, joinAddresses, address, clock, settings, nodes));
         futures.add(executor.submit(nodes.launchers.get(i + 1)));
       }
       for (int i = 0; i < clocks.length; i++) {
@@ -303,6 +296,11 @@ final class EmbeddedNodes implements AutoCloseable {
     disk = newDisk;
   }
 
+  /** Sets whether nodes that are started from now on are in safe mode. */
+  void setSafeMode(boolean safeMode) {
+    isSafeMode = safeMode;
+  }
+
   /** Restarts a stopped node. */
   void start(int node) throws Exception {
     running.put(node, launchers.get(node).call());
@@ -329,8 +327,7 @@ final class EmbeddedNodes implements AutoCloseable {
                 address,
                 InstantSource.system(),
                 settings,
-                build,
-                disk));
+                this));
     start(node);
     return node;
   }

@@ -1,5 +1,6 @@
 package io.ottla.kafka.server;
 
+import io.ottla.cluster.api.SafeMode;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Handler;
@@ -89,18 +90,18 @@ final class KafkaServerFixture implements AutoCloseable {
     return server;
   }
 
-  /** Returns a broker whose cluster supports only the call that a connection itself makes. */
+  /** Returns a broker whose cluster supports only the calls that a connection itself makes. */
   private static ListenerBroker stubBroker() {
     Object cluster =
         Proxy.newProxyInstance(
             ServingCluster.class.getClassLoader(),
             new Class<?>[] {ServingCluster.class},
-            (_, method, _) -> {
-              if (!method.getName().equals("kafkaEndpoints")) {
-                throw new UnsupportedOperationException(method.getName());
-              }
-              return Optional.empty();
-            });
+            (_, method, _) ->
+                switch (method.getName()) {
+                  case "kafkaEndpoints" -> Optional.empty();
+                  case "safeMode" -> SafeMode.OFF;
+                  default -> throw new UnsupportedOperationException(method.getName());
+                });
     return new ListenerBroker((ServingCluster) cluster, 1);
   }
 

@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
  * The configuration and state of an outgoing webhook. Immutable.
  *
  * @param queue its name, topics, retry policy and event counts
- * @param state {@code sending}, {@code throttled}, {@code down} or {@code paused}
+ * @param state {@code sending}, {@code throttled}, {@code down}, {@code suspended} or {@code
+ *     paused}
  * @param url the endpoint; null unless the caller manages the webhook
  * @param secret the signing secret; null unless the caller manages the webhook
  * @param headers the custom request headers; empty unless the caller manages the webhook

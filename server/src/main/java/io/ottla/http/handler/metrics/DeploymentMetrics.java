@@ -25,8 +25,10 @@ import java.util.UUID;
 final class DeploymentMetrics {
   private final List<ClusterStats> clusters;
   private final Scrape scrape;
+  private final boolean isSafeMode;
 
-  DeploymentMetrics(List<ClusterStats> clusters, Scrape scrape) {
+  DeploymentMetrics(List<ClusterStats> clusters, Scrape scrape, boolean isSafeMode) {
+    this.isSafeMode = isSafeMode;
     this.clusters = clusters;
     this.scrape = scrape;
   }
@@ -83,8 +85,11 @@ final class DeploymentMetrics {
             .max(Duration::compareTo)
             .orElse(Duration.ZERO);
     addOverdue(cluster, "journal", journal);
-    addOverdue(cluster, "segment", cluster.maintenance().erasureOverdue());
-    addOverdue(cluster, "compaction", cluster.maintenance().compactionOverdue());
+    // The tasks that measure these do not run in safe mode.
+    if (!isSafeMode) {
+      addOverdue(cluster, "segment", cluster.maintenance().erasureOverdue());
+      addOverdue(cluster, "compaction", cluster.maintenance().compactionOverdue());
+    }
   }
 
   private void addOverdue(ClusterStats cluster, String step, Duration overdue) {

@@ -118,6 +118,7 @@ public final class GetMetrics implements RequestHandler {
     Scrape scrape = new Scrape();
     addVersions(scrape);
     scrape.add(Metric.READY, services.readiness().reasonsNotReady().isEmpty());
+    scrape.add(Metric.SAFE_MODE, services.safeMode().isLocal());
     addCertificates(scrape);
     addRequests(scrape);
     BackupMetrics.add(scrape, services.backups());
@@ -157,7 +158,8 @@ public final class GetMetrics implements RequestHandler {
         .fileFsyncTimes()
         .ifPresent(times -> scrape.set(Metric.FSYNC_TIME, times, "other"));
     List<ClusterStats> clusters = services.statsCollector().clusters();
-    DeploymentMetrics deployment = new DeploymentMetrics(clusters, scrape);
+    DeploymentMetrics deployment =
+        new DeploymentMetrics(clusters, scrape, services.safeMode().isLocal());
     services.statsCollector().segmentCache().ifPresent(deployment::addSegmentCache);
     deployment.collect();
     deployment.addTraffic(

@@ -18,6 +18,7 @@ enum Metric {
       "The highest feature level that all nodes are known to support."),
   BUILD(GAUGE, "ottla_build_info", "Always 1, with the server version as a label.", "version"),
   READY(GAUGE, "ottla_ready", "1 if GET /health/ready succeeds, else 0."),
+  SAFE_MODE(GAUGE, "ottla_safe_mode", "1 if this server runs in safe mode, else 0."),
   CERTIFICATE_EXPIRY(
       GAUGE,
       "ottla_certificate_expiry_timestamp_seconds",
@@ -42,8 +43,8 @@ enum Metric {
   WEBHOOK_STATE(
       GAUGE,
       "ottla_webhook_state",
-      "1 for the current state of a webhook on this node: sending, throttled, down or paused."
-          + " For (other), the number of webhooks in that state.",
+      "1 for the current state of a webhook on this node: sending, throttled, down, suspended or"
+          + " paused. For (other), the number of webhooks in that state.",
       "cluster",
       "queue",
       "state"),

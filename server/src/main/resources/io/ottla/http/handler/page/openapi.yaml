@@ -3217,13 +3217,13 @@ paths:
         - name: state
           in: query
           description: Only webhooks in this state
-          schema: {type: string, enum: [sending, throttled, down, paused]}
+          schema: {type: string, enum: [sending, throttled, down, suspended, paused]}
         - name: condition
           in: query
           description: Only webhooks in this condition, which is their `state`, or their `status` while they are sending or lose work. Implies `with_summary`.
           schema:
             type: string
-            enum: [down, throttled, no_topic, losing_events, filter_failing, paused, stalled, unreadable, failing, blocked, dead_letters, retrying, ok]
+            enum: [down, throttled, no_topic, losing_events, filter_failing, paused, suspended, stalled, unreadable, failing, blocked, dead_letters, retrying, ok]
         - name: with_summary
           in: query
           description: Whether to return `summary`, for which the server examines the partitions of every matching webhook
@@ -4792,7 +4792,8 @@ paths:
         '200':
           description: |
             On a single server, no cluster is damaged and every Raft group has a leader that accepts writes. On a node, its view of the
-            deployment is current and it can serve events, whether or not there is a controller.
+            deployment is current and it can serve events, whether or not there is a controller. A server in safe mode passes only
+            with `scope=node`.
           content:
             application/json:
               schema:
@@ -4805,7 +4806,7 @@ paths:
                     items: {type: string}
                     description: |
                       Clusters that reject writes because their disks are full, and the security exposure of a server started with
-                      `insecure`. On a node, also Raft groups without a leader, and a missing controller
+                      `insecure`. On a node, also Raft groups without a leader, a missing controller, and nodes in safe mode
               example: {status: ready}
         '503':
           description: '`not_ready`: `reasons` lists each problem'
@@ -5435,7 +5436,7 @@ components:
 
         - `no_leader`: a leader election is in progress, or too few brokers are running.
         - `node_call_failed`: a request to another node failed. `detail` names the node and the cause.
-        - `not_ready`: the server or cluster is starting or stopping, or this node cannot confirm its metadata. `detail` gives the cause.
+        - `not_ready`: the server or cluster is starting or stopping, a server is in safe mode, or this node cannot confirm its metadata. `detail` gives the cause.
         - `overloaded`: not enough memory is currently available for the request.
         - `coordinator_changed`: the group coordinator changed during the request.
         - `not_committed`: the commit timed out. The request may still take effect.
@@ -7497,7 +7498,7 @@ components:
     QueueStatus:
       description: The first of these conditions that applies
       type: string
-      enum: [no_topic, losing_events, filter_failing, paused, no_workers, stalled, unreadable, failing, blocked, dead_letters, retrying, ok]
+      enum: [no_topic, losing_events, filter_failing, paused, suspended, no_workers, stalled, unreadable, failing, blocked, dead_letters, retrying, ok]
 
     DeadLetters:
       type: object
@@ -7640,9 +7641,9 @@ components:
         url: {description: Null unless the caller may manage the webhook, type: [string, 'null']}
         secret: {description: Null unless the caller may manage the webhook, type: [string, 'null']}
         state:
-          description: 'While `throttled`, the webhook waits as the endpoint asked. While `down`, it sends only occasional probes.'
+          description: 'While `throttled`, the webhook waits as the endpoint asked. While `down`, it sends only occasional probes. While `suspended`, a node is in safe mode.'
           type: string
-          enum: [sending, throttled, down, paused]
+          enum: [sending, throttled, down, suspended, paused]
         headers: {description: Null unless the caller may manage the webhook, type: [object, 'null'], additionalProperties: {type: string}}
         ca_certificate: {description: Null unless it is set and the caller may manage the webhook, type: [string, 'null']}
         forward_headers: {type: array, items: {type: string}}
