@@ -6,6 +6,7 @@ import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.listener.ExtraListener;
 import io.ottla.cluster.listener.KafkaAddress;
 import io.ottla.cluster.listener.ServerAddress;
+import io.ottla.cluster.membership.Nodes;
 import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.DeploymentConfig;
@@ -282,14 +283,7 @@ final class Wiring {
                 NodeJoin.diskReserve(configuration),
                 configuration.get(Settings.DEV),
                 configuration.get(Settings.SAFE_MODE)),
-            () -> {
-              new AuthenticationMarker(new SystemDisk(), configuration).enforce();
-              new BucketMarker(new SystemDisk(), configuration).enforce();
-              var nodes =
-                  NodeJoin.join(configuration, http, securitySetup.security().tokens(), isStopping);
-              crashes.beforeOpening().ifPresent(warning -> LOG.warn("{}", warning));
-              return nodes;
-            });
+            () -> onDirectoriesLocked(configuration, http, securitySetup, crashes, isStopping));
     crashes.afterOpening();
     tempDirectory.deleteStaleDirectories(); // safe now that the data directories are locked
     Services services =
@@ -320,6 +314,22 @@ final class Wiring {
     http.serve(services);
     deployment.nodes().ifPresent(nodes -> nodes.setServing(true));
     return new Wiring(deployment, services, http, kafka, securitySetup, settings.bucket(), crashes);
+  }
+
+  /** Checks the markers in the data directories, and joins the other nodes if there are any. */
+  private static Optional<Nodes> onDirectoriesLocked(
+      Configuration configuration,
+      HttpServer http,
+      SecuritySetup securitySetup,
+      CrashCounter crashes,
+      BooleanSupplier isStopping)
+      throws IOException {
+    new AuthenticationMarker(new SystemDisk(), configuration).enforce();
+    new BucketMarker(new SystemDisk(), configuration).enforce();
+    Optional<Nodes> nodes =
+        NodeJoin.join(configuration, http, securitySetup.security().tokens(), isStopping);
+    crashes.beforeOpening().ifPresent(warning -> LOG.warn("{}", warning));
+    return nodes;
   }
 
   private static EndpointPolicy endpointPolicy(Configuration configuration) {
