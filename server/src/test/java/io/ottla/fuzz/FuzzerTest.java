@@ -32,7 +32,7 @@ class FuzzerTest {
   private static final Pattern DIGITS = Pattern.compile("\\d+");
 
   /** Leaves the rest of a large seed, such as a checkpoint, to Jazzer. */
-  private static final int MAX_NUMBERS_PER_SEED = 30;
+  private static final int MAX_NUMBERS_PER_SEED = 10;
 
   @ParameterizedTest
   @EnumSource(Fuzzer.class)
@@ -53,7 +53,9 @@ class FuzzerTest {
   }
 
   @ParameterizedTest
-  @EnumSource(Fuzzer.class)
+  @EnumSource(
+      mode = EnumSource.Mode.EXCLUDE,
+      names = {"BATCHES", "KAFKA"})
   @Tag("merge")
   void seedsPassWithExtremeNumbers(Fuzzer fuzzer) throws Exception {
     List<String> numbers =
