@@ -1,10 +1,12 @@
 package io.ottla.server;
 
 import com.sun.management.OperatingSystemMXBean;
+import io.ottla.cluster.api.SafeMode;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.listener.ExtraListener;
 import io.ottla.cluster.listener.KafkaAddress;
 import io.ottla.cluster.listener.ServerAddress;
+import io.ottla.cluster.membership.Nodes;
 import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.DeploymentConfig;
@@ -55,6 +57,7 @@ final class Wiring {
   private final KafkaServerSetup kafka;
   private final SecuritySetup securitySetup;
   private final Optional<BucketSettings> bucket;
+  private final CrashCounter crashes;
 
   private Wiring(
       Deployment deployment,
@@ -62,7 +65,9 @@ final class Wiring {
       HttpServer http,
       KafkaServerSetup kafka,
       SecuritySetup securitySetup,
-      Optional<BucketSettings> bucket) {
+      Optional<BucketSettings> bucket,
+      CrashCounter crashes) {
+    this.crashes = crashes;
     this.deployment = deployment;
     this.services = services;
     this.http = http;
@@ -263,6 +268,7 @@ final class Wiring {
       throws IOException {
     List<Path> dataDirectories = configuration.get(Settings.DATA_DIR);
     TemporaryDirectory tempDirectory = TemporaryDirectory.choose(dataDirectories);
+    var crashes = new CrashCounter(new SystemDisk(), dataDirectories.getFirst());
     Clock clock = Clock.systemUTC();
     KafkaAddress kafkaAddress =
         KafkaServerSetup.address(configuration, securitySetup.security().tls());
@@ -275,24 +281,16 @@ final class Wiring {
                 clock,
                 settings,
                 NodeJoin.diskReserve(configuration),
-                configuration.get(Settings.DEV)),
-            () -> {
-              new AuthenticationMarker(new SystemDisk(), configuration).enforce();
-              new BucketMarker(new SystemDisk(), configuration).enforce();
-              return NodeJoin.join(
-                  configuration, http, securitySetup.security().tokens(), isStopping);
-            });
+                configuration.get(Settings.DEV),
+                configuration.get(Settings.SAFE_MODE)),
+            () -> onDirectoriesLocked(configuration, http, securitySetup, crashes, isStopping));
+    crashes.afterOpening();
     tempDirectory.deleteStaleDirectories(); // safe now that the data directories are locked
-    var endpointPolicy =
-        new EndpointPolicy(
-            HostNames.isLoopback(configuration.get(Settings.HOST)),
-            configuration.find(Settings.WEBHOOK_HOSTS).orElse(List.of()),
-            configuration.find(Settings.RESTRICTED_WEBHOOK_HOSTS).orElse(List.of()));
     Services services =
         Services.of(
             deployment,
             clock,
-            new WebhookClient(endpointPolicy),
+            new WebhookClient(endpointPolicy(configuration)),
             SecuritySetup.namedFilters(configuration));
     services
         .nodes()
@@ -315,7 +313,30 @@ final class Wiring {
     // Only now, so that the server never reports that it is ready before its Kafka port is open.
     http.serve(services);
     deployment.nodes().ifPresent(nodes -> nodes.setServing(true));
-    return new Wiring(deployment, services, http, kafka, securitySetup, settings.bucket());
+    return new Wiring(deployment, services, http, kafka, securitySetup, settings.bucket(), crashes);
+  }
+
+  /** Checks the markers in the data directories, and joins the other nodes if there are any. */
+  private static Optional<Nodes> onDirectoriesLocked(
+      Configuration configuration,
+      HttpServer http,
+      SecuritySetup securitySetup,
+      CrashCounter crashes,
+      BooleanSupplier isStopping)
+      throws IOException {
+    new AuthenticationMarker(new SystemDisk(), configuration).enforce();
+    new BucketMarker(new SystemDisk(), configuration).enforce();
+    Optional<Nodes> nodes =
+        NodeJoin.join(configuration, http, securitySetup.security().tokens(), isStopping);
+    crashes.beforeOpening().ifPresent(warning -> LOG.warn("{}", warning));
+    return nodes;
+  }
+
+  private static EndpointPolicy endpointPolicy(Configuration configuration) {
+    return new EndpointPolicy(
+        HostNames.isLoopback(configuration.get(Settings.HOST)),
+        configuration.find(Settings.WEBHOOK_HOSTS).orElse(List.of()),
+        configuration.find(Settings.RESTRICTED_WEBHOOK_HOSTS).orElse(List.of()));
   }
 
   /** Loads the native codecs in the background. Only requests that need a codec wait for it. */
@@ -324,6 +345,10 @@ final class Wiring {
         .daemon()
         .name("codecs")
         .start(() -> LOG.debug("available codecs: {}", Compression.available()));
+  }
+
+  CrashCounter crashes() {
+    return crashes;
   }
 
   int port() {
@@ -337,12 +362,14 @@ final class Wiring {
 
   /**
    * Returns the reasons why the server is not ready; empty once every group has a leader or, on a
-   * node, once its replicas are in sync.
+   * node, once its replicas are in sync. Safe mode is not among them.
    */
   List<String> reasonsNotReady() {
     return services.nodes().isPresent()
         ? services.readiness().reasonsNodeNotReady()
-        : services.readiness().reasonsNotReady();
+        : services.readiness().reasonsNotReady().stream()
+            .filter(reason -> !reason.equals(SafeMode.MESSAGE))
+            .toList();
   }
 
   /** Blocks until the preferred broker of each group is its leader, or the timeout expires. */
