@@ -515,7 +515,7 @@ final class Dispatcher {
               new RequestMemory(exchange.memory.request(), exchange.memory.response()),
               exchange.principal == null ? Principal.ANONYMOUS : exchange.principal,
               client::onDisconnect,
-              () -> streams.acquire(client),
+              () -> streams.acquire(client, exchange.memory.claimant()),
               () -> Optional.of(AccessLog.remoteAddress(client)),
               client.quotaTracker());
 

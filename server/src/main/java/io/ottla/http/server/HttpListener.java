@@ -4,6 +4,7 @@ import io.ottla.http.proxy.ForwardedEndPoint;
 import io.ottla.http.wire.connection.ClientConnection;
 import io.ottla.http.wire.response.ForwardedResponse;
 import io.ottla.http.wire.response.SlowClientMonitor;
+import io.ottla.platform.memory.ConnectionSlots;
 import io.ottla.security.tls.TlsIdentity;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -104,8 +105,8 @@ final class HttpListener implements AutoCloseable {
     this.config = config;
     this.dispatcher = dispatcher;
     this.connections =
-        new OpenConnections(
-            ConnectionSlots.start(config.maxConnections(), dispatcher.slowClients().nanoTime()),
+        OpenConnections.start(
+            new ConnectionSlots(config.maxConnections(), dispatcher.slowClients().nanoTime()),
             config.limits().connectionsPerAddress());
     this.connector = new ClientConnector(connectionFactories());
   }

@@ -6,7 +6,12 @@ import io.ottla.http.security.AddressLimit;
 import io.ottla.http.security.AddressQuotas;
 import io.ottla.http.wire.connection.ClientConnection;
 import io.ottla.http.wire.connection.CloseConnectionException;
+import io.ottla.http.wire.connection.MonitoredClient;
+import io.ottla.platform.concurrent.RecurringTask;
 import io.ottla.platform.memory.Claimant;
+import io.ottla.platform.memory.ConnectionSlots;
+import io.ottla.platform.memory.EvictableClient;
+import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
@@ -24,6 +29,8 @@ final class OpenConnections implements AutoCloseable {
   /** The connections and requests over a limit that may be waiting to receive the error. */
   private static final int MAX_REJECTIONS = 64;
 
+  private static final Duration EVICTION_INTERVAL = Duration.ofMillis(250);
+
   private static final Problem OWNER_LIMIT =
       new Problem(
           429,
@@ -38,11 +45,23 @@ final class OpenConnections implements AutoCloseable {
   private final Map<ClientConnection, ConnectionSlots.Slot> slotsByConnection =
       new ConcurrentHashMap<>();
   private final Semaphore rejections = new Semaphore(MAX_REJECTIONS);
+  private final RecurringTask evictionTask;
 
-  /** Creates an empty registry, which closes {@code slots} when it is closed itself. */
-  OpenConnections(ConnectionSlots slots, AddressLimit addressLimit) {
+  private OpenConnections(ConnectionSlots slots, AddressLimit addressLimit) {
     this.slots = slots;
     this.addressQuotas = new AddressQuotas("too_many_connections", "connections", addressLimit);
+    this.evictionTask =
+        RecurringTask.onDemand(
+            "connection-eviction",
+            EVICTION_INTERVAL,
+            () -> RecurringTask.repeatIf(slots.evictExcess()));
+  }
+
+  /** Creates an empty registry, and starts the thread that evicts connections without an owner. */
+  static OpenConnections start(ConnectionSlots slots, AddressLimit addressLimit) {
+    OpenConnections connections = new OpenConnections(slots, addressLimit);
+    connections.evictionTask.start(Thread.ofVirtual());
+    return connections;
   }
 
   /**
@@ -57,12 +76,22 @@ final class OpenConnections implements AutoCloseable {
       return rejections.tryAcquire();
     }
     // Jetty does not know about the further requests, which may have used up the limit.
-    if (slots.isFull() && slots.count() > slotsByConnection.size()) {
+    if (slots.isFull()
+        && slots.count() > slotsByConnection.size()
+        && !slots.evictOldestUnassigned()) {
       addressQuotas.release(connection.address());
       return false;
     }
-    slotsByConnection.put(connection, slots.acquire(connection::close));
+    slotsByConnection.put(
+        connection, slots.acquire(EvictableClient.of(connection::idleTime, connection::close)));
+    evictIfScarce();
     return true;
+  }
+
+  private void evictIfScarce() {
+    if (slots.isScarce()) {
+      evictionTask.wakeUp();
+    }
   }
 
   /** Stops counting a closed connection. */
@@ -108,7 +137,8 @@ final class OpenConnections implements AutoCloseable {
    * @param sender identifies the owner of a further request on an HTTP/2 connection
    * @throws CloseConnectionException if it exceeds a limit, and so do too many others
    */
-  Permit beginRequest(ClientConnection connection, Supplier<Claimant> sender) {
+  Permit beginRequest(MonitoredClient client, Supplier<Claimant> sender) {
+    ClientConnection connection = client.connection();
     if (connection.isOverQuota()) {
       return new Permit(addressQuotas.quotaExceeded(), null, () -> {});
     }
@@ -120,28 +150,37 @@ final class OpenConnections implements AutoCloseable {
           () -> {
             if (own != null) {
               own.onRequestEnd();
+              evictIfScarce();
             }
             connection.hasRequest().set(false);
           });
     }
-    if (slots.isFull()) {
-      return reject(ProblemException.overloaded().problem());
+    return beginFurtherRequest(client, sender.get());
+  }
+
+  /** A client can open requests faster than they could be evicted, so they are limited at once. */
+  private Permit beginFurtherRequest(MonitoredClient client, Claimant sender) {
+    ClientConnection connection = client.connection();
+    // Behind a proxy, an owner's connection may also carry the requests of others.
+    Runnable evict =
+        sender.equals(Claimant.UNAUTHENTICATED) ? connection::close : client::disconnect;
+    ConnectionSlots.Slot slot =
+        slots.tryAcquire(sender, EvictableClient.of(() -> Duration.ZERO, evict));
+    if (slot == null) {
+      return reject(slots.isFull() ? ProblemException.overloaded().problem() : OWNER_LIMIT);
     }
     if (!addressQuotas.tryAcquire(connection.address())) {
+      slot.release();
       return reject(addressQuotas.quotaExceeded());
     }
-    ConnectionSlots.Slot slot = slots.acquire(connection::close);
-    Runnable release =
+    evictIfScarce();
+    return new Permit(
+        null,
+        slot,
         () -> {
           slot.release();
           addressQuotas.release(connection.address());
-        };
-    // A client can open requests faster than they could be evicted, so they are limited at once.
-    if (!slot.tryAssignTo(sender.get())) {
-      release.run();
-      return reject(OWNER_LIMIT);
-    }
-    return new Permit(null, slot, release);
+        });
   }
 
   private Permit reject(Problem problem) {
@@ -153,6 +192,6 @@ final class OpenConnections implements AutoCloseable {
 
   @Override
   public void close() {
-    slots.close();
+    evictionTask.close();
   }
 }

@@ -6,6 +6,9 @@ import io.ottla.http.security.AddressLimit;
 import io.ottla.http.security.AddressQuotas;
 import io.ottla.http.wire.connection.MonitoredClient;
 import io.ottla.http.wire.response.StreamBody;
+import io.ottla.platform.memory.Claimant;
+import io.ottla.platform.memory.FairShare;
+import io.ottla.platform.memory.MemoryPool;
 import java.net.SocketAddress;
 import java.util.Map;
 import java.util.Set;
@@ -13,18 +16,24 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 
 /**
- * Tracks a server's open streams and limits them, in total and per address, so that streams cannot
- * use up all connections. Thread-safe.
+ * Tracks a server's open streams and limits them, in total, per owner and per address, so that
+ * streams cannot use up all connections. Thread-safe.
  */
 final class OpenStreams {
   private static final String ERROR_CODE = "too_many_streams";
+
+  /** The smallest limit of which every owner's percentage is at least one stream. */
+  private static final int MIN_DIVISIBLE = 4;
 
   private final int maxStreams;
   private final Semaphore permits;
   private final AddressQuotas addressQuotas;
 
-  /** The address of each client that holds a permit. */
-  private final Map<MonitoredClient, SocketAddress> clients = new ConcurrentHashMap<>();
+  /** Counts the streams of each owner, as one byte each. */
+  private final MemoryPool owned;
+
+  /** The share of each client that holds a permit. */
+  private final Map<MonitoredClient, FairShare> clients = new ConcurrentHashMap<>();
 
   /** The streams that are being written. */
   private final Set<StreamBody> bodies = ConcurrentHashMap.newKeySet();
@@ -37,6 +46,7 @@ final class OpenStreams {
   OpenStreams(int maxStreams, AddressLimit addressLimit) {
     this.maxStreams = maxStreams;
     this.permits = new Semaphore(maxStreams);
+    this.owned = new MemoryPool(Math.max(MIN_DIVISIBLE, maxStreams));
     this.addressQuotas = new AddressQuotas(ERROR_CODE, "streams", addressLimit);
   }
 
@@ -46,30 +56,36 @@ final class OpenStreams {
    *
    * @throws ProblemException with status 429 if a limit has been reached
    */
-  void acquire(MonitoredClient client) throws ProblemException {
+  void acquire(MonitoredClient client, Claimant owner) throws ProblemException {
     SocketAddress address = client.connection().address();
     if (!addressQuotas.tryAcquire(address)) {
       throw new ProblemException(addressQuotas.quotaExceeded());
     }
     if (!permits.tryAcquire()) {
       addressQuotas.release(address);
-      throw new ProblemException(
-          new Problem(
-              429,
-              ERROR_CODE,
-              true,
-              "The server has reached its limit of " + maxStreams + " concurrent streams.",
-              Map.of()));
+      throw limitReached("The server has reached its limit of ");
     }
-    clients.put(client, address);
+    FairShare share = owned.shareOf(owner);
+    if (!share.tryReserve(1)) {
+      permits.release();
+      addressQuotas.release(address);
+      throw limitReached("This owner uses its whole share of the server's ");
+    }
+    clients.put(client, share);
+  }
+
+  private ProblemException limitReached(String prefix) {
+    String detail = prefix + maxStreams + " concurrent streams.";
+    return new ProblemException(new Problem(429, ERROR_CODE, true, detail, Map.of()));
   }
 
   /** Releases the client's permit, if it holds one. */
   void release(MonitoredClient client) {
-    SocketAddress address = clients.remove(client);
-    if (address != null) {
+    FairShare share = clients.remove(client);
+    if (share != null) {
+      share.release(1);
       permits.release();
-      addressQuotas.release(address);
+      addressQuotas.release(client.connection().address());
     }
   }
 

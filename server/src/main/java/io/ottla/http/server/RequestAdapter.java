@@ -101,7 +101,7 @@ final class RequestAdapter extends Handler.Abstract {
     try (client;
         memory;
         OpenConnections.Permit permit =
-            connections.beginRequest(client.connection(), () -> senderOf(request, client))) {
+            connections.beginRequest(client, () -> senderOf(request, client))) {
       if (rejection != null) {
         dispatcher.reject(rejection, client, writer);
       } else {

@@ -2,7 +2,7 @@ package io.ottla.kafka.server;
 
 import io.ottla.kafka.wire.ConnectionTimers;
 import io.ottla.platform.concurrent.RecurringTask;
-import io.ottla.platform.memory.MemoryPool;
+import io.ottla.platform.memory.ConnectionSlots;
 import io.ottla.security.authentication.ClientSubnet;
 import io.ottla.security.authentication.PerOwnerLimiter;
 import io.ottla.service.monitoring.KafkaRequestMetrics;
@@ -35,7 +35,7 @@ final class ConnectionQuotas implements AutoCloseable {
   private final ConnectionLimits limits;
   private final KafkaRequestMetrics metrics;
   private final Set<KafkaConnection> connections = ConcurrentHashMap.newKeySet();
-  private final MemoryPool places;
+  private final ConnectionSlots slots;
   private final PerOwnerLimiter<ClientSubnet> countsBySubnet = new PerOwnerLimiter<>();
 
   /** Time of the last warning per subnet, evicted in insertion order. Guarded by itself. */
@@ -71,7 +71,7 @@ final class ConnectionQuotas implements AutoCloseable {
   private ConnectionQuotas(ConnectionLimits limits, KafkaRequestMetrics metrics) {
     this.limits = limits;
     this.metrics = metrics;
-    this.places = new MemoryPool(limits.maxConnections());
+    this.slots = new ConnectionSlots(limits.maxConnections(), System::nanoTime);
   }
 
   static ConnectionQuotas start(ConnectionLimits limits, KafkaRequestMetrics metrics) {
@@ -80,9 +80,8 @@ final class ConnectionQuotas implements AutoCloseable {
     return quotas;
   }
 
-  /** Returns the pool in which each connection reserves one unit. */
-  MemoryPool places() {
-    return places;
+  ConnectionSlots slots() {
+    return slots;
   }
 
   /**

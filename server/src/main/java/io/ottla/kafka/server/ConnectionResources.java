@@ -3,19 +3,22 @@ package io.ottla.kafka.server;
 import io.ottla.kafka.wire.BudgetExceededException;
 import io.ottla.kafka.wire.RequestBudget;
 import io.ottla.platform.memory.Claimant;
+import io.ottla.platform.memory.ConnectionSlots;
 import io.ottla.platform.memory.EvictableClient;
 import io.ottla.platform.memory.FairShare;
 import io.ottla.platform.memory.MemoryPool;
 import io.ottla.platform.memory.MemoryReservation;
 import java.time.Duration;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one connection holds of the resources that owners share: its place among the connections,
- * and its share of the request pool. Both belong to the unauthenticated clients until it has a
- * principal. Thread-safe, but only one thread at a time may change the owner or call {@link
- * #reserveState}.
+ * What one connection holds of the resources that owners share: its slot among the connections, and
+ * its share of the request pool. Both belong to the unauthenticated clients until it has a
+ * principal with permissions. Thread-safe, but only one thread at a time may change the owner or
+ * call {@link #reserveState}.
  */
 final class ConnectionResources implements AutoCloseable {
   /** The memory for a connection's requests that is not reserved from the request pool. */
@@ -29,16 +32,16 @@ final class ConnectionResources implements AutoCloseable {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
-  /** Longer than the delay after a failed login, for which an evicted client keeps its place. */
+  /** Longer than the delay after a failed login, for which an evicted client keeps its slot. */
   private static final Duration ACCEPT_TIMEOUT = Duration.ofSeconds(10);
 
-  private static final Duration CLOSE_CHECK_INTERVAL = Duration.ofMillis(100);
+  private static final long RETRY_INTERVAL_NANOS = Duration.ofMillis(2).toNanos();
 
   private final MemoryPool allowance = new MemoryPool(ALLOWANCE_BYTES);
   private final KafkaServerContext context;
   private final EvictableClient client;
   private volatile Holdings holdings;
-  private volatile @Nullable FairShare place;
+  private volatile ConnectionSlots.@Nullable Slot slot;
 
   /** The request memory that the connection holds for one owner. */
   private record Holdings(Claimant claimant, FairShare requests, MemoryReservation state) {}
@@ -59,23 +62,23 @@ final class ConnectionResources implements AutoCloseable {
   }
 
   /**
-   * Takes a place for a new connection, and returns whether there was one. If it has yet to
+   * Takes a slot for a new connection, and returns whether there was one. If it has yet to
    * authenticate, blocks until another such connection has done so, or has been evicted.
    *
+   * @param idleTime returns how long the connection has had no request
    * @param isClosed ends the wait
    */
-  boolean tryOpen(BooleanSupplier isClosed) {
-    boolean isUnauthenticated = claimant().equals(Claimant.UNAUTHENTICATED);
-    MemoryPool places = context.connectionQuotas().places();
-    FairShare share =
-        isUnauthenticated ? places.shareOf(claimant(), client) : places.shareOf(claimant());
+  boolean tryOpen(Supplier<Duration> idleTime, BooleanSupplier isClosed) {
+    boolean mayWait = claimant().equals(Claimant.UNAUTHENTICATED);
+    ConnectionSlots slots = context.connectionQuotas().slots();
+    EvictableClient evictable = EvictableClient.of(idleTime, client::evict);
     long deadlineNanos = System.nanoTime() + ACCEPT_TIMEOUT.toNanos();
-    while (!share.reserve(1, isUnauthenticated ? CLOSE_CHECK_INTERVAL : Duration.ZERO)) {
-      if (!isUnauthenticated || isClosed.getAsBoolean() || System.nanoTime() - deadlineNanos > 0) {
+    while ((slot = slots.tryAcquire(claimant(), evictable)) == null) {
+      if (!mayWait || isClosed.getAsBoolean() || System.nanoTime() - deadlineNanos > 0) {
         return false;
       }
+      LockSupport.parkNanos(RETRY_INTERVAL_NANOS);
     }
-    place = share;
     return true;
   }
 
@@ -89,13 +92,9 @@ final class ConnectionResources implements AutoCloseable {
     if (claimant.equals(claimant())) {
       return;
     }
-    if (place != null) {
-      releasePlace();
-      FairShare share = context.connectionQuotas().places().shareOf(claimant);
-      if (!share.tryReserve(1)) {
-        throw new BudgetExceededException("too many connections of " + claimant.owner());
-      }
-      place = share;
+    ConnectionSlots.Slot current = slot;
+    if (current != null && !current.tryAssignTo(claimant)) {
+      throw new BudgetExceededException("too many connections of " + claimant.owner());
     }
     holdings.state().close();
     holdings = holdingsOf(claimant);
@@ -123,18 +122,18 @@ final class ConnectionResources implements AutoCloseable {
     }
   }
 
-  private synchronized void releasePlace() {
-    FairShare current = place;
+  private synchronized void releaseSlot() {
+    ConnectionSlots.Slot current = slot;
     if (current != null) {
-      place = null;
-      current.release(1);
+      slot = null;
+      current.release();
     }
   }
 
-  /** Releases the place and the state. Requests release their own memory. Idempotent. */
+  /** Releases the slot and the state. Requests release their own memory. Idempotent. */
   @Override
   public void close() {
     holdings.state().close();
-    releasePlace();
+    releaseSlot();
   }
 }

@@ -89,22 +89,24 @@ final class KafkaConnection implements EvictableClient {
    * See {@link ConnectionResources#tryOpen}. After it has succeeded, {@link #run} must be called.
    */
   boolean tryOpen() {
-    boolean isOpen = resources.tryOpen(() -> closed);
+    boolean isOpen = resources.tryOpen(this::idleTime, () -> closed);
     openedNanos = System.nanoTime(); // the client is not to blame for that wait
     return isOpen;
   }
 
-  /** A client counts as stalled for as long as it has not authenticated. */
+  /** A client counts as stalled for as long as it is charged to the unauthenticated ones. */
   @Override
   public Duration stalledTime() {
-    return authenticator.isAuthenticated() ? timers.stalledTime() : age();
+    return authenticator.claimant().equals(Claimant.UNAUTHENTICATED) ? age() : timers.stalledTime();
   }
 
   @Override
   public void evict() {
     context
         .connectionQuotas()
-        .warnClosed(transport.remoteAddress(), "it was too slow while other clients were waiting");
+        .warnClosed(
+            transport.remoteAddress(),
+            "other clients were waiting for its memory or its connection");
     close();
   }
 

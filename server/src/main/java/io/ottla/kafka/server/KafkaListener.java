@@ -113,7 +113,7 @@ public final class KafkaListener implements AutoCloseable {
     }
   }
 
-  /** May block for a place among the connections, so that further clients wait in the backlog. */
+  /** May block for a slot among the connections, so that further clients wait in the backlog. */
   private void open(SocketChannel socket) throws IOException {
     try {
       socket.setOption(StandardSocketOptions.TCP_NODELAY, true);
@@ -158,8 +158,7 @@ public final class KafkaListener implements AutoCloseable {
     }
     try {
       channel.close();
-      connections.forEach(
-          KafkaConnection::initiateShutdown); // frees a place for a waiting acceptor
+      connections.forEach(KafkaConnection::initiateShutdown); // frees a slot for a waiting acceptor
       acceptorExit.join(); // the port stays bound until a blocked accept has returned
     } catch (IOException e) {
       LOG.warn("failed to close listener: port={}", port, e);

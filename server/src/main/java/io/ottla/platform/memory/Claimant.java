@@ -16,7 +16,7 @@ public record Claimant(String owner, int percent, Optional<String> endUser) {
   /** The server's own tasks, and the only owner of a server without authentication. */
   public static final Claimant UNRESTRICTED = new Claimant("unrestricted", 100);
 
-  /** All clients that have not authenticated. */
+  /** All clients that have not authenticated, or have no permissions. */
   public static final Claimant UNAUTHENTICATED = new Claimant("unauthenticated", 25);
 
   private static final ScopedValue<Claimant> CURRENT = ScopedValue.newInstance();

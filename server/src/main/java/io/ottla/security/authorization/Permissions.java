@@ -142,16 +142,27 @@ public record Permissions(
   /**
    * Returns the owner's claim to transient resources, such as memory and connections. End users
    * share one account, because anyone who can sign up for an application can have many identities.
+   * For the same reason, principals without permissions count as unauthenticated.
    */
   public Claimant claimant() {
+    if (isEmpty()) {
+      return Claimant.UNAUTHENTICATED;
+    }
     if (owner.equals(Owner.ANONYMOUS)) {
-      return isEmpty() ? Claimant.UNAUTHENTICATED : Claimant.UNRESTRICTED;
+      return Claimant.UNRESTRICTED;
     }
     if (hasOnlyReadGrants()) {
       return new Claimant("end users", BULK_PERCENT, Optional.of(owner.id()));
     }
     boolean isBulk = allows(Action.PRODUCE) || allows(Action.CONSUME);
     return new Claimant(owner.id(), isBulk ? BULK_PERCENT : LIGHT_PERCENT);
+  }
+
+  /** Returns the claimant of the work that the server does for an owner, such as its webhooks. */
+  public static Claimant backgroundClaimant(Owner owner) {
+    return owner.equals(Owner.ANONYMOUS)
+        ? Claimant.UNRESTRICTED
+        : new Claimant(owner.id(), BULK_PERCENT);
   }
 
   /** Returns whether there is neither a role nor a grant. */

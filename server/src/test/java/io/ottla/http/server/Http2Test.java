@@ -316,16 +316,72 @@ class Http2Test {
       other.send(get(1, "/public"));
       other.read(DATA, 1);
 
-      byte[] headers =
-          RawHttp2.headerBlock(
-              ":method", "GET", ":scheme", "https", ":path", "/owned", "authorization", "Bearer a");
-      other.send(frame(RawHttp2.HEADERS, END_HEADERS | RawHttp2.END_STREAM, 3, headers));
+      other.send(getAsOwner(3));
       assertThat(other.read(DATA, 3).text()).hasSize(1);
 
       nanoTime.addAndGet(Duration.ofSeconds(2).toNanos());
       other.send(get(5, "/public"));
       assertThat(other.read(DATA, 5).text()).hasSize(1);
     }
+  }
+
+  @Test
+  void ownerConnectsWhileAnonymousRequestsAndConnectionsFillTheLimit() throws IOException {
+    var authenticators =
+        AuthenticatorChain.of(List.of(new OwnerSharingTest.AnyToken()), Optional.empty());
+    start(AddressLimit.NONE, 16, authenticators);
+    List<AttackSocket> silent = new ArrayList<>();
+    try (RawHttp2 hostile = connectAfter(silent, 11)) {
+      for (int stream = 1; stream < 11; stream += 2) {
+        hostile.send(get(stream, "/public"));
+        assertThat(hostile.read(DATA, stream).text()).hasSize(1);
+      }
+
+      try (RawHttp2 owner = new RawHttp2(context, server.port())) {
+        for (int stream = 1; stream < 7; stream += 2) {
+          owner.send(getAsOwner(stream));
+          assertThat(owner.read(DATA, stream).text()).hasSize(1);
+        }
+      }
+    } finally {
+      for (AttackSocket socket : silent) {
+        socket.close();
+      }
+    }
+  }
+
+  @Test
+  void unreadRejectionsAreLimited() throws IOException {
+    start(AddressLimit.of(1, List.of()));
+    ByteArrayOutputStream frames = new ByteArrayOutputStream();
+    byte[] emptyWindow = {0, 4, 0, 0, 0, 0};
+    frames.writeBytes(frame(RawHttp2.SETTINGS, 0, 0, emptyWindow));
+    for (int i = 0; i < 100; i++) {
+      frames.writeBytes(get(2 * i + 1, "/stream"));
+    }
+    try (RawHttp2 http = new RawHttp2(context, server.port())) {
+      http.send(frames.toByteArray());
+
+      // Only a stream that is aborted can end while its window is empty.
+      assertThat(http.read(frame -> frame.type() == RST_STREAM).errorCode())
+          .isNotEqualTo(RawHttp2.REFUSED_STREAM);
+    }
+  }
+
+  /** Opens connections that send nothing, and then one for HTTP/2. */
+  private RawHttp2 connectAfter(List<AttackSocket> silent, int count) throws IOException {
+    while (silent.size() < count) {
+      silent.add(new AttackSocket(server.port()));
+    }
+    await().until(() -> server.connections() == count);
+    return new RawHttp2(context, server.port());
+  }
+
+  private static byte[] getAsOwner(int stream) {
+    byte[] headers =
+        RawHttp2.headerBlock(
+            ":method", "GET", ":scheme", "https", ":path", "/owned", "authorization", "Bearer a");
+    return frame(RawHttp2.HEADERS, END_HEADERS | RawHttp2.END_STREAM, stream, headers);
   }
 
   @Test

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.ottla.http.json.JsonBuffer;
 import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.routing.Route;
+import io.ottla.http.security.AddressLimit;
 import io.ottla.http.server.AttackSocket.Response;
 import io.ottla.http.wire.head.AllowedOrigins;
 import io.ottla.http.wire.response.Reply;
@@ -37,6 +38,7 @@ class OwnerSharingTest {
   private static final Duration HOUR = Duration.ofHours(1);
   private static final MemoryBudget MEMORY = MemoryBudget.ofHeap(128 << 20);
   private static final int MAX_CONNECTIONS = 32;
+  private static final int MAX_STREAMS = 6;
   private static final int LARGE_BYTES = 900_000;
   private static final int RESPONSE_POOL_BYTES = 9 * LARGE_BYTES;
 
@@ -47,12 +49,16 @@ class OwnerSharingTest {
   private final List<AttackSocket> sockets = new ArrayList<>();
   private final HttpServer server = start();
 
-  /** Each token is the name of an end user, or of an owner that may publish. */
+  /**
+   * Each token names an end user, a principal without permissions, or an owner that may publish.
+   */
   static final class AnyToken implements Authenticator {
     @Override
     public Optional<Principal> authenticate(String token) {
       Permissions permissions =
-          Permissions.parse(token.startsWith("user") ? "read:*" : "produce:*");
+          token.startsWith("nobody")
+              ? Permissions.NONE
+              : Permissions.parse(token.startsWith("user") ? "read:*" : "produce:*");
       return Optional.of(
           new Principal(token, permissions, RateLimits.NONE, token, Authentication.TOKEN));
     }
@@ -81,6 +87,11 @@ class OwnerSharingTest {
           testEnded.await();
           return Reply.noContent();
         };
+    RequestHandler streams =
+        request -> {
+          request.streamLimit().beginStream();
+          return waits.handle(request);
+        };
     var security =
         new HttpServer.Security(
             AuthenticatorChain.of(List.of(new AnyToken()), Optional.empty()),
@@ -95,13 +106,16 @@ class OwnerSharingTest {
             MAX_CONNECTIONS,
             MEMORY,
             () -> {},
-            HttpServer.ClientLimits.DEFAULT,
+            new HttpServer.ClientLimits(
+                MAX_STREAMS, AddressLimit.NONE, AddressLimit.NONE, 16 << 20, HOUR, HOUR, HOUR),
             security),
         new RouteTable(
             List.of(
                 Route.of("POST", "/small", _ -> Reply.noContent()).requires(Action.PRODUCE),
                 Route.of("POST", "/read", _ -> Reply.noContent()).requires(Action.READ),
                 Route.of("POST", "/wait", waits).requires(Action.READ),
+                Route.of("POST", "/poll", waits).requires(Action.PRODUCE),
+                Route.of("POST", "/stream", streams).requires(Action.PRODUCE),
                 Route.of("POST", "/fields", parses).requires(Action.PRODUCE),
                 Route.of("POST", "/large", reservesNothing).requires(Action.PRODUCE),
                 Route.of("POST", "/public", reservesNothing).allowAnonymous())),
@@ -208,6 +222,65 @@ class OwnerSharingTest {
 
     assertThat(statuses.subList(0, 21)).containsOnly(204);
     assertThat(statuses.subList(21, 24)).containsOnly(429);
+    assertThat(connect().exchange(post("other", "/small", "")).status()).isEqualTo(204);
+  }
+
+  @Test
+  void idleConnectionsOfManyOwnersGiveWayToAnother() throws IOException {
+    for (int owner = 0; owner < 8; owner++) {
+      while (connect().exchange(post("hostile" + owner, "/small", "")).status() == 204) {
+        assertThat(sockets).hasSizeLessThan(10 * MAX_CONNECTIONS);
+      }
+      sockets.removeLast().close();
+    }
+
+    assertThat(connect().exchange(post("other", "/small", "")).status()).isEqualTo(204);
+  }
+
+  @Test
+  void waitingRequestsOfManyOwnersGiveWayToAnother() throws IOException {
+    startWaiting("hostile1", "/poll", 21);
+    startWaiting("hostile2", "/poll", 7);
+    startWaiting("hostile3", "/poll", 2);
+    startWaiting("hostile4", "/poll", 1);
+
+    assertThat(connect().exchange(post("other", "/small", "")).status()).isEqualTo(204);
+  }
+
+  @Test
+  void waitingRequestsOfAnEndUserGiveWayToAnother() throws IOException {
+    startWaiting("user", "/wait", 21);
+
+    assertThat(connect().exchange(post("user-late", "/read", "")).status()).isEqualTo(204);
+  }
+
+  @Test
+  void streamsOfOneOwnerLeaveRoomForAnother() throws IOException {
+    startWaiting("hostile", "/stream", 4);
+
+    assertThat(connect().exchange(post("hostile", "/stream", "")).bodyStart())
+        .contains("too_many_streams");
+    startWaiting("other", "/stream", 1);
+  }
+
+  private void startWaiting(String token, String path, int count) throws IOException {
+    byte[] request = post(token, path, "");
+    for (int i = 0; i < count; i++) {
+      int expected = waitingRequests.get() + 1;
+      connect().sendInBackground(request, request.length, 1);
+      await().until(() -> waitingRequests.get() == expected);
+    }
+  }
+
+  @Test
+  void principalsWithoutPermissionsShareThePartOfTheUnauthenticated() throws IOException {
+    for (int i = 0; i < MAX_CONNECTIONS; i++) {
+      assertThat(connect().exchange(post("nobody" + i / 2, "/small", "")).status()).isEqualTo(403);
+    }
+
+    nanoTime.addAndGet(Duration.ofSeconds(2).toNanos());
+
+    await().until(() -> server.connections() <= MAX_CONNECTIONS / 4);
     assertThat(connect().exchange(post("other", "/small", "")).status()).isEqualTo(204);
   }
 

@@ -13,6 +13,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -70,8 +71,7 @@ import org.junit.jupiter.api.io.TempDir;
  * are small, so that modest requests reach their limits.
  */
 class KafkaResourcesTest {
-  private static final Map<String, String> PERMISSIONS =
-      Map.of("operator", "operator", "hog", "produce:* consume:*", "other", "produce:* consume:*");
+  private static final Map<String, String> PERMISSIONS = permissionsByName();
 
   @TempDir private static Path directory;
   private static KafkaClusterFixture cluster;
@@ -79,6 +79,23 @@ class KafkaResourcesTest {
   private final List<AutoCloseable> resources = new ArrayList<>();
   private MemoryPool memory;
   private int port;
+
+  private static Map<String, String> permissionsByName() {
+    Map<String, String> permissions =
+        new HashMap<>(
+            Map.of(
+                "operator",
+                "operator",
+                "hog",
+                "produce:* consume:*",
+                "other",
+                "produce:* consume:*"));
+    for (int i = 0; i < 8; i++) {
+      permissions.put("hog" + i, "produce:* consume:*");
+      permissions.put("nobody" + i, "");
+    }
+    return permissions;
+  }
 
   @BeforeAll
   static void start() throws IOException {
@@ -399,6 +416,32 @@ class KafkaResourcesTest {
 
     assertThat(served).isEqualTo(20);
     assertThat(connect().logIn("other").tryCall(3, new ApiVersionsRequestData())).isPresent();
+  }
+
+  @Test
+  void idleConnectionsOfManyOwnersGiveWayToAnother() throws IOException {
+    listen(1 << 20, 32);
+    for (int owner = 0; owner < 8; owner++) {
+      while (connect().logIn("hog" + owner).tryCall(3, new ApiVersionsRequestData()).isPresent()) {
+        assertThat(resources).hasSizeLessThan(320);
+      }
+    }
+
+    assertThat(connect().logIn("other").tryCall(3, new ApiVersionsRequestData())).isPresent();
+  }
+
+  @Test
+  @Tag("merge")
+  void principalsWithoutPermissionsShareThePartOfTheUnauthenticated() throws IOException {
+    listen(1 << 20, 12);
+    List<KafkaSocket> idle = new ArrayList<>();
+    for (int i = 0; i < 3; i++) {
+      idle.add(connect().logIn("nobody" + i));
+    }
+
+    assertThat(connect().logIn("other").tryCall(3, new ApiVersionsRequestData())).isPresent();
+
+    assertThat(idle.getFirst().tryCall(3, new ApiVersionsRequestData())).isEmpty();
   }
 
   @Test

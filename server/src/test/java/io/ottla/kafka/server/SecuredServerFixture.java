@@ -54,7 +54,7 @@ final class SecuredServerFixture implements AutoCloseable {
     @Override
     public Optional<Principal> authenticate(String name) {
       return Optional.ofNullable(permissionsByName.get(name))
-          .map(Permissions::parse)
+          .map(text -> text.isEmpty() ? Permissions.NONE : Permissions.parse(text))
           .map(
               permissions ->
                   new Principal(name, permissions, RateLimits.NONE, name, Authentication.TOKEN));

@@ -3,10 +3,12 @@ package io.ottla.http.wire.connection;
 import io.ottla.platform.memory.Claimant;
 import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.io.IdleTimeout;
 
 /**
  * A client's connection, from its acceptance to its close. Thread-safe; compared by identity.
@@ -98,6 +100,13 @@ public final class ClientConnection {
   /** Returns whether a request uses the connection's own allowance. HTTP/2 can carry more. */
   public AtomicBoolean hasRequest() {
     return hasRequest;
+  }
+
+  /** Returns the time since the last traffic, or zero during a request. */
+  public Duration idleTime() {
+    return !hasRequest.get() && socket instanceof IdleTimeout timer
+        ? Duration.ofMillis(timer.getIdleFor())
+        : Duration.ZERO;
   }
 
   public boolean isOpen() {
