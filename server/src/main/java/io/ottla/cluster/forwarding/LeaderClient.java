@@ -1,6 +1,7 @@
 package io.ottla.cluster.forwarding;
 
 import io.ottla.cluster.api.LeaderCallException;
+import io.ottla.platform.memory.FairPermits;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
@@ -22,7 +23,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLException;
 import org.slf4j.Logger;
@@ -54,7 +54,7 @@ final class LeaderClient {
   private final ConnectionFactory connectionFactory;
   private final Deque<PeerConnection> idle = new ConcurrentLinkedDeque<>();
   private final Set<PeerConnection> connections = ConcurrentHashMap.newKeySet();
-  private final Semaphore readPermits = new Semaphore(MAX_CONCURRENT_READS, true);
+  private final FairPermits readPermits = new FairPermits(MAX_CONCURRENT_READS);
   private final Map<Thread, CompletableFuture<PeerConnection>> pendingConnects =
       new ConcurrentHashMap<>();
   private volatile boolean closed;
@@ -103,18 +103,15 @@ final class LeaderClient {
    * readers do not open one connection each.
    */
   <R> R read(RpcRequest<R> request) throws LeaderCallException {
-    try {
-      if (!readPermits.tryAcquire(READ_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)) {
-        throw failure(new SocketTimeoutException("it has not responded to earlier requests"));
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw failure(new InterruptedIOException("interrupted"));
+    FairPermits.Permit permit = readPermits.tryAcquire(READ_TIMEOUT).orElse(null);
+    if (permit == null) {
+      throw failure(
+          Thread.currentThread().isInterrupted()
+              ? new InterruptedIOException("interrupted")
+              : new SocketTimeoutException("it has not responded to earlier requests"));
     }
-    try {
+    try (permit) {
       return sendUnthrottled(request);
-    } finally {
-      readPermits.release();
     }
   }
 

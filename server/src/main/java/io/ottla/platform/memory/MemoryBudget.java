@@ -169,6 +169,14 @@ public record MemoryBudget(
   }
 
   /**
+   * Returns the maximum number of unfinished handshakes on the peer port, each of which occupies up
+   * to 64 KiB. They use the headroom, and at most a quarter as much memory as requests.
+   */
+  public int peerHandshakes() {
+    return Math.clamp(requestBytes / 4 / (64 * 1024), 1, 1024);
+  }
+
+  /**
    * Returns the memory for the contents of schema registries. It is part of the headroom, and a
    * sixth of the memory for requests, which is less than 2% of the heap.
    */

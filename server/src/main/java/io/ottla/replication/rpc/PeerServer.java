@@ -1,5 +1,6 @@
 package io.ottla.replication.rpc;
 
+import io.ottla.platform.memory.MemoryBudget;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.EOFException;
@@ -31,7 +32,8 @@ import org.slf4j.LoggerFactory;
  * PeerService#usesPlatformThreads} is true.
  *
  * <p>Invariant: a connection reaches a service only after the handshake and a valid hello, which
- * are bounded by {@link PeerConnection#HANDSHAKE_TIMEOUT} and {@link Hello#MAX_BODY_BYTES}.
+ * are bounded by {@link PeerConnection#HANDSHAKE_TIMEOUT} and {@link Hello#MAX_BODY_BYTES}. Until
+ * then, it is one of the few {@link PendingHandshakes}.
  */
 public final class PeerServer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PeerServer.class);
@@ -44,6 +46,7 @@ public final class PeerServer implements AutoCloseable {
 
   private static final int BACKLOG = 512;
   private static final long ACCEPT_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long HANDSHAKE_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
   private final ServerSocket serverSocket;
   private final Thread acceptorThread =
@@ -56,13 +59,15 @@ public final class PeerServer implements AutoCloseable {
   /** The service name of each connection that has sent its hello. */
   private final Map<Socket, String> serviceBySocket = new ConcurrentHashMap<>();
 
+  private final PendingHandshakes handshakes;
   private final RejectionLog rejectionLog = new RejectionLog();
   private final LongAdder receivedBytes = new LongAdder();
   private final LongAdder requestCount = new LongAdder();
   private final LongAdder sentBytes = new LongAdder();
 
-  private PeerServer(ServerSocket serverSocket, Optional<PeerTls> tls) {
+  private PeerServer(ServerSocket serverSocket, Optional<PeerTls> tls, int maxHandshakes) {
     this.serverSocket = serverSocket;
+    this.handshakes = new PendingHandshakes(maxHandshakes, System::nanoTime);
     this.tls = tls;
   }
 
@@ -74,6 +79,11 @@ public final class PeerServer implements AutoCloseable {
    */
   public static PeerServer start(InetSocketAddress address, Optional<PeerTls> tls)
       throws IOException {
+    return start(address, tls, MemoryBudget.ofThisProcess().peerHandshakes());
+  }
+
+  static PeerServer start(InetSocketAddress address, Optional<PeerTls> tls, int maxHandshakes)
+      throws IOException {
     ServerSocket serverSocket = new ServerSocket();
     try {
       serverSocket.setReuseAddress(true);
@@ -82,7 +92,7 @@ public final class PeerServer implements AutoCloseable {
       serverSocket.close();
       throw new IOException("cannot listen for peers on " + address + ": " + e.getMessage(), e);
     }
-    PeerServer server = new PeerServer(serverSocket, tls);
+    PeerServer server = new PeerServer(serverSocket, tls, maxHandshakes);
     server.acceptorThread.start();
     return server;
   }
@@ -161,6 +171,9 @@ public final class PeerServer implements AutoCloseable {
         Socket rawSocket = serverSocket.accept();
         if (openSockets.size() < MAX_CONNECTIONS) {
           openSockets.add(rawSocket);
+          while (!handshakes.tryBegin(rawSocket)) {
+            LockSupport.parkNanos(HANDSHAKE_RETRY_NANOS); // further clients wait in the backlog
+          }
           Thread.ofVirtual().name("peer").start(() -> handleConnection(rawSocket));
         } else {
           rejectionLog.maybeWarn(rawSocket, new IOException("too many connections"));
@@ -191,7 +204,7 @@ public final class PeerServer implements AutoCloseable {
     } finally {
       Sockets.closeQuietly(rawSocket);
       openSockets.remove(rawSocket);
-      serviceBySocket.remove(rawSocket);
+      handshakes.onClose(rawSocket, serviceBySocket.remove(rawSocket) != null);
     }
   }
 
@@ -208,6 +221,9 @@ public final class PeerServer implements AutoCloseable {
       Hello hello = Hello.parse(Frame.read(in, Hello.MAX_BODY_BYTES));
       try {
         int version = hello.negotiateVersion();
+        if (!handshakes.tryFinish(rawSocket)) {
+          return;
+        }
         // Before the lookup, so that a concurrent disconnect finds the socket.
         serviceBySocket.put(rawSocket, hello.service());
         socketService = socketServices.get(hello.service());

@@ -2,9 +2,11 @@ package io.ottla.cluster.forwarding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.api.LeaderCallException;
 import io.ottla.cluster.api.LeaderQuery;
+import io.ottla.platform.memory.Claimant;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
@@ -26,8 +28,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Tag;
@@ -138,6 +143,44 @@ class LeaderClientTest {
           .isInstanceOf(ProposalOutcome.NotAppended.class);
       client.close();
     }
+  }
+
+  @Test
+  void unansweredReadsOfOneOwnerLeavePermitsToAnother() throws Exception {
+    var leaderResponds = new CompletableFuture<Boolean>();
+    var hostileReads = new AtomicInteger();
+    var hostile = new Claimant("hostile", 67);
+    var client =
+        new LeaderClient(
+            2,
+            new Leadership(2, 1),
+            () -> {
+              if (!leaderResponds.isDone() && hostileReads.incrementAndGet() <= 5) {
+                leaderResponds.join();
+              }
+              throw new IOException("the read reached the leader");
+            });
+    List<Thread> readers = new ArrayList<>();
+    for (int i = 0; i < 20; i++) {
+      Callable<Boolean> read =
+          () -> hostile.call(() -> client.read(new LeaderQuery.HasPartitions()));
+      readers.add(Thread.startVirtualThread(new FutureTask<>(read)));
+    }
+    await()
+        .until(
+            () ->
+                hostileReads.get() >= 5
+                    && readers.stream()
+                        .allMatch(reader -> reader.getState() != Thread.State.RUNNABLE));
+
+    assertThat(hostileReads).hasValue(5);
+    assertThatThrownBy(
+            () ->
+                new Claimant("other", 67).call(() -> client.read(new LeaderQuery.HasPartitions())))
+        .hasMessageContaining("the read reached the leader");
+
+    leaderResponds.complete(true);
+    client.close();
   }
 
   private static void assertQueryFails(LeaderClient client, ErrorCode code, String cause) {

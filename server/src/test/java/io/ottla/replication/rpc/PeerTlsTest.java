@@ -11,6 +11,7 @@ import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -26,6 +27,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests mutual TLS between nodes, with {@code openssl} as a reference client. */
 class PeerTlsTest {
@@ -108,6 +111,34 @@ class PeerTlsTest {
 
     PeerTls untrustedTls = PeerTls.open(untrustedFiles);
     assertThatThrownBy(() -> call(untrustedTls)).isInstanceOf(IOException.class);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void peerConnectsWhileTheOldestUnfinishedHandshakesAreEvicted(boolean hasTls) throws Exception {
+    Optional<PeerTls> serverTls = Optional.of(PeerTls.open(serverFiles)).filter(_ -> hasTls);
+    Optional<PeerTls> clientTls = Optional.of(PeerTls.open(clientFiles)).filter(_ -> hasTls);
+    List<Socket> hostile = new ArrayList<>();
+    try (PeerServer attacked = PeerServer.start(ephemeralAddress(), serverTls, 4)) {
+      attacked.register("echo", new EchoService());
+      for (int i = 0; i < 20; i++) {
+        hostile.add(new Socket(attacked.address().getAddress(), attacked.address().getPort()));
+      }
+
+      try (PeerConnection peer =
+          PeerConnection.open(attacked.address(), clientTls, "echo", TIMEOUT)) {
+        assertThat(peer.call(Frame.of(7, "hello".getBytes(UTF_8)), TIMEOUT).text())
+            .isEqualTo("hello");
+      }
+
+      // The victims were closed before the peer was served, and so not by their timeout.
+      for (Socket evicted : hostile.subList(0, 17)) {
+        evicted.setSoTimeout(Math.toIntExact(PeerConnection.HANDSHAKE_TIMEOUT.toMillis() / 2));
+        assertThat(evicted.getInputStream().read()).isEqualTo(-1);
+      }
+    } finally {
+      hostile.forEach(Sockets::closeQuietly);
+    }
   }
 
   @Test
