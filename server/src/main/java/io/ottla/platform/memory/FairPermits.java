@@ -72,6 +72,24 @@ public final class FairPermits {
     return Optional.of(new Permit(own));
   }
 
+  /**
+   * Acquires a permit for work that could also wait. Does not block.
+   *
+   * @return empty if the claimant would exceed half of its percentage of what the others leave
+   */
+  public synchronized Optional<Permit> tryAcquireSpare() {
+    Claimant claimant = Claimant.current();
+    int held = limitOf(claimant) - ownSemaphore().availablePermits();
+    return 2L * (held + 1) <= claimant.partOf((long) shared.availablePermits() + held)
+        ? tryAcquire(Duration.ZERO)
+        : Optional.empty();
+  }
+
+  /** Returns the number of permits that all claimants hold. */
+  public int used() {
+    return count - shared.availablePermits();
+  }
+
   private static boolean tryAcquire(Semaphore semaphore, long deadlineNanos) {
     try {
       return semaphore.tryAcquire(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
@@ -82,11 +100,10 @@ public final class FairPermits {
   }
 
   private Semaphore ownSemaphore() {
-    return byClaimant.get(
-        Claimant.current(),
-        claimant ->
-            new Semaphore(
-                claimant.endUser().isPresent() ? 1 : Math.clamp(claimant.partOf(count), 1, count),
-                true));
+    return byClaimant.get(Claimant.current(), claimant -> new Semaphore(limitOf(claimant), true));
+  }
+
+  private int limitOf(Claimant claimant) {
+    return claimant.endUser().isPresent() ? 1 : Math.clamp(claimant.partOf(count), 1, count);
   }
 }

@@ -136,6 +136,11 @@ public final class FairShare extends MemoryPool {
     return accounts.leavesHalfFree(claimant, bytes);
   }
 
+  /** Returns whether the owner holds at most half of what it currently may. */
+  public boolean hasHalfOfLimitFree() {
+    return accounts.leavesHalfOfLimitFree(claimant, 0);
+  }
+
   String owner() {
     return claimant.owner();
   }

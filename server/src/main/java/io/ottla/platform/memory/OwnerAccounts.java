@@ -126,9 +126,12 @@ final class OwnerAccounts {
 
   /** Returns whether half of both the pool and the owner's limit would remain free. */
   synchronized boolean leavesHalfFree(Claimant claimant, long bytes) {
+    return pool.leavesHalfFree(bytes) && leavesHalfOfLimitFree(claimant, bytes);
+  }
+
+  synchronized boolean leavesHalfOfLimitFree(Claimant claimant, long bytes) {
     long ownBytes = heldBy(claimant);
-    return pool.leavesHalfFree(bytes)
-        && fits(claimant, 2 * (ownBytes + bytes), pool.reservedBytes() - ownBytes);
+    return fits(claimant, 2 * (ownBytes + bytes), pool.reservedBytes() - ownBytes);
   }
 
   synchronized int ownerCount() {

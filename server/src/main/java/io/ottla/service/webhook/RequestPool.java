@@ -1,58 +1,68 @@
 package io.ottla.service.webhook;
 
+import io.ottla.platform.memory.Claimant;
+import io.ottla.platform.memory.FairPermits;
+import io.ottla.platform.memory.FairPermits.Permit;
 import io.ottla.platform.memory.MemoryPool;
-import java.util.concurrent.Semaphore;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Bounds the concurrent requests of many webhooks, and the memory of their bodies. Thread-safe.
+ * Bounds the concurrent requests of many webhooks, and the memory of their bodies. Both are charged
+ * to the {@linkplain Claimant#current current claimant}. Thread-safe.
  *
- * <p>Invariant: half of the capacity is available only to webhooks without a running request. So
- * fewer hanging endpoints than that half never make another webhook wait, however many events they
- * have.
+ * <p>Invariant: half of an owner's part is available only to its webhooks without a running
+ * request. So fewer hanging endpoints than that half never make another webhook wait, however many
+ * events they have. Whatever one owner holds, another gets its part of the rest.
  */
 final class RequestPool {
   private static final long MEMORY_BYTES = 32 << 20;
 
-  final MemoryPool bodyMemory = new MemoryPool(MEMORY_BYTES);
-  private final int capacity;
-  private final Semaphore permits;
+  private final MemoryPool bodyMemory = new MemoryPool(MEMORY_BYTES);
+  private final FairPermits permits;
+  private final AtomicInteger waitingWebhooks = new AtomicInteger();
 
   RequestPool(int capacity) {
-    this.capacity = capacity;
-    this.permits = new Semaphore(capacity, true);
+    this.permits = new FairPermits(capacity);
+  }
+
+  /** Returns a share of the memory for bodies. */
+  MemoryPool bodyMemory() {
+    return bodyMemory.shareOf(Claimant.current());
   }
 
   /**
-   * Reserves capacity, and returns for how many requests.
+   * Returns a permit for each request that may start. The caller must close them.
    *
-   * @param wanted the maximum result, at least 1
+   * @param wanted the maximum number of permits, at least 1
    * @param hasRunningRequests if false, blocks in FIFO order until one request may start
    */
-  int acquire(int wanted, boolean hasRunningRequests) {
-    if (hasRunningRequests) {
-      return acquireSpare(wanted);
+  Deque<Permit> acquire(int wanted, boolean hasRunningRequests) {
+    Deque<Permit> acquired = new ArrayDeque<>();
+    if (!hasRunningRequests) {
+      waitingWebhooks.incrementAndGet();
+      acquired.add(permits.acquire());
+      waitingWebhooks.decrementAndGet();
     }
-    permits.acquireUninterruptibly();
-    return 1 + acquireSpare(wanted - 1);
-  }
-
-  private synchronized int acquireSpare(int wanted) {
-    if (bodyMemory.reservedBytes() > MEMORY_BYTES / 2) {
-      return 0;
+    if (bodyMemory.shareOf(Claimant.current()).hasHalfOfLimitFree()) {
+      while (acquired.size() < wanted) {
+        Optional<Permit> spare = permits.tryAcquireSpare();
+        if (spare.isEmpty()) {
+          break;
+        }
+        acquired.add(spare.get());
+      }
     }
-    int count = Math.clamp((long) permits.availablePermits() - capacity / 2, 0, wanted);
-    return permits.tryAcquire(count) ? count : 0;
-  }
-
-  void release(int count) {
-    permits.release(count);
+    return acquired;
   }
 
   int used() {
-    return capacity - permits.availablePermits();
+    return permits.used();
   }
 
   int waitingWebhooks() {
-    return permits.getQueueLength();
+    return waitingWebhooks.get();
   }
 }

@@ -84,7 +84,11 @@ public final class WebhookClient {
     this.optionalBodyTimeout = optionalBodyTimeout;
   }
 
-  /** Sends the message and blocks for the response. I/O failures are returned as status 0. */
+  /**
+   * Sends the message and blocks for the response. I/O failures are returned as status 0.
+   *
+   * @throws TooManyLookupsException if no attempt was made
+   */
   Exchange post(Webhook webhook, WebhookMessage message) {
     var call = new Call(message.toRequest(webhook, Instant.now()));
     try {

@@ -3,7 +3,10 @@ package io.ottla.service.webhook;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.QueueQuery;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.platform.memory.Claimant;
+import io.ottla.platform.memory.FairPermits.Permit;
 import io.ottla.platform.memory.MemoryReservation;
+import io.ottla.security.authorization.Permissions;
 import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.service.queue.Lease;
 import io.ottla.service.queue.QueueEvent;
@@ -22,6 +25,7 @@ import io.ottla.state.queue.QueueTable.QueueKey;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -137,7 +141,8 @@ final class WebhookSender {
     if (freeSlots == 0) {
       return OnDemandTask.IDLE; // The end of a request wakes the sender.
     }
-    return send(queue.queue().settings().ordered() ? 1 : freeSlots);
+    int maxEvents = queue.queue().settings().ordered() ? 1 : freeSlots;
+    return Permissions.backgroundClaimant(queue.queue().owner()).call(() -> send(maxEvents));
   }
 
   /** Returns the partitions that no other node leads, or empty if the webhook was deleted. */
@@ -174,29 +179,30 @@ final class WebhookSender {
   /** Waits for capacity, starts requests, and returns the milliseconds until the next run. */
   private long send(int maxEvents) {
     RequestPool pool = pool();
-    int permits = pool.acquire(maxEvents, hasRunningRequests());
-    var memory = new MemoryReservation(pool.bodyMemory);
+    Deque<Permit> permits = pool.acquire(maxEvents, hasRunningRequests());
+    var memory = new MemoryReservation(pool.bodyMemory());
     List<CompletableFuture<?>> requests = new ArrayList<>();
     boolean hasFailed = false;
     setTaking(true);
     try {
       // The webhook may have changed during the wait for capacity.
       ServedQueue queue = localQueue().orElse(null);
-      if (queue != null && permits > 0 && webhooks.isActive(this)) {
-        TakeResult result = webhooks.takeEvents.take(queue, nextTake(permits, memory));
+      if (queue != null && !permits.isEmpty() && webhooks.isActive(this)) {
+        TakeResult result = webhooks.takeEvents.take(queue, nextTake(permits.size(), memory));
         hasFailed = result.error().isPresent();
         for (QueueEvent event : result.events()) {
           LeasedEvent leased = LeasedEvent.of(event);
           admit(leased, WebhookMessage.of(event))
               .ifPresentOrElse(
-                  delivery -> requests.add(deliverAsync(delivery, pool)), leased::returnToQueue);
+                  delivery -> requests.add(deliverAsync(delivery, permits.pop())),
+                  leased::returnToQueue);
         }
       }
     } catch (InterruptedException e) {
       return OnDemandTask.IDLE; // The server is shutting down.
     } finally {
       setTaking(false);
-      pool.release(permits - requests.size());
+      permits.forEach(Permit::close);
       var _ =
           CompletableFuture.allOf(requests.toArray(CompletableFuture<?>[]::new))
               .whenComplete((_, _) -> memory.close());
@@ -260,15 +266,19 @@ final class WebhookSender {
     return Optional.of(delivery);
   }
 
-  private CompletableFuture<?> deliverAsync(Delivery delivery, RequestPool pool) {
+  private CompletableFuture<?> deliverAsync(Delivery delivery, Permit permit) {
+    Claimant claimant = Claimant.current();
     return CompletableFuture.runAsync(
         () -> {
           try {
-            deliver(delivery);
+            claimant.run(() -> deliver(delivery));
+          } catch (TooManyLookupsException e) {
+            backOff();
+            delivery.event().returnToQueue();
           } catch (RuntimeException | Error e) {
             LOG.error("webhook delivery failed unexpectedly: name={}", name, e);
           } finally {
-            pool.release(1);
+            permit.close();
             finish(delivery);
           }
         },

@@ -45,8 +45,12 @@ final class EmbeddedDeployment implements AutoCloseable {
 
   private EmbeddedDeployment(
       Deployment deployment, HttpServer.Config config, Map<String, Filter> namedFilters) {
+    this(deployment, config, startServices(deployment, InstantSource.system(), namedFilters));
+  }
+
+  EmbeddedDeployment(Deployment deployment, HttpServer.Config config, Services services) {
     this.deployment = deployment;
-    this.services = startServices(deployment, InstantSource.system(), namedFilters);
+    this.services = services;
     this.server = HttpServer.start(config);
     server.serve(services);
   }

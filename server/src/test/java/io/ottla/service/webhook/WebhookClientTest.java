@@ -276,6 +276,15 @@ class WebhookClientTest {
     released.complete(new InetAddress[0]);
   }
 
+  @Test
+  void addressNeedsNoLookup() throws IOException {
+    var resolver = new PlatformThreadResolver(_ -> new InetAddress[0], /* maxLookups= */ 0);
+
+    assertThat(resolver.resolve("192.0.2.1")).containsExactly(InetAddress.ofLiteral("192.0.2.1"));
+    assertThat(resolver.resolve("[::1]")).containsExactly(InetAddress.ofLiteral("::1"));
+    assertThatThrownBy(() -> resolver.resolve("name")).isInstanceOf(TooManyLookupsException.class);
+  }
+
   private static void serveResponse(ServerSocket server, String response) {
     Thread.startVirtualThread(
         () -> {

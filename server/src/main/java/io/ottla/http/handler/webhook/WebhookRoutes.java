@@ -417,7 +417,8 @@ public final class WebhookRoutes {
 
   private Reply test(Request request) throws InvalidJsonException, ProblemException {
     ServedQueue queue = find(request, request.fields(CLUSTER_FIELD), MANAGE_WEBHOOK);
-    return Reply.json(200, AttemptJson.ofTest(services.webhooks().sendTestMessage(queue)));
+    return Reply.json(
+        200, AttemptJson.ofTest(orProblem(services.webhooks().sendTestMessage(queue))));
   }
 
   private Queues managedQueues(Request request) {
