@@ -73,11 +73,13 @@ final class ConnectionResources implements AutoCloseable {
     ConnectionSlots slots = context.connectionQuotas().slots();
     EvictableClient evictable = EvictableClient.of(idleTime, client::evict);
     long deadlineNanos = System.nanoTime() + ACCEPT_TIMEOUT.toNanos();
-    while ((slot = slots.tryAcquire(claimant(), evictable)) == null) {
+    slot = slots.tryAcquire(claimant(), evictable);
+    while (slot == null) {
       if (!mayWait || isClosed.getAsBoolean() || System.nanoTime() - deadlineNanos > 0) {
         return false;
       }
       LockSupport.parkNanos(RETRY_INTERVAL_NANOS);
+      slot = slots.tryAcquire(claimant(), evictable);
     }
     return true;
   }

@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ConnectionSlots {
   /** The time that a new client has to authenticate. */
-  static final Duration GRACE_PERIOD = Duration.ofSeconds(1);
+  public static final Duration GRACE_PERIOD = Duration.ofSeconds(1);
 
   /** The smallest capacity of which every percentage is at least one slot. */
   private static final int MIN_CAPACITY = 4;
