@@ -50,7 +50,8 @@ public final class SchemaLookup {
     return parsedBytes;
   }
 
-  private @Nullable ServiceResult<ParsedSchema> find(RegisteredSchema schema) {
+  /** Returns a schema that was acquired recently, unless it has been collected. Never blocks. */
+  @Nullable ServiceResult<ParsedSchema> find(RegisteredSchema schema) {
     var reference = byFingerprint.get(schema.fingerprint());
     return reference == null ? null : reference.get();
   }

@@ -1,6 +1,7 @@
 package io.ottla.cluster.api;
 
 import io.ottla.content.filter.FilterThrottle;
+import io.ottla.content.schema.ConversionMemory;
 import io.ottla.content.schema.ParsedSchema;
 import io.ottla.content.schema.SchemaViolationException;
 import io.ottla.content.schema.WireFormat;
@@ -11,19 +12,33 @@ import io.ottla.state.schema.SchemaRegistry;
 import io.ottla.storage.record.DecodedValue;
 import io.ottla.storage.record.StoredRecord;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Decodes keys and values in Confluent's wire format to JSON, for one response or scan. Not
  * thread-safe.
  *
- * <p>Invariant: a value is decoded if its schema was registered before it was committed, however
- * stale this node's metadata is. An unknown id therefore waits for a read barrier. An instance
- * waits only once, so records that were committed after its first use need {@link #resetBarrier}.
+ * <h2>Invariants</h2>
+ *
+ * <ol>
+ *   <li>A value is decoded if its schema was registered before it was committed, however stale this
+ *       node's metadata is. An unknown id therefore waits for a read barrier. An instance waits
+ *       only once, so records that were committed after its first use need {@link #resetBarrier}.
+ *   <li>Nothing waits while it holds JSON that no reservation covers. Small results are produced
+ *       after the last wait. All others exist only under a {@link ConversionMemory}, which ends
+ *       when the reader's function returns. A reader that keeps one must have reserved memory of
+ *       its own by then.
+ * </ol>
  */
 public final class ValueDecoder {
   private static final long MAX_PARSED_BYTES = 32L << 20;
+
+  /** Larger keys and values are unlikely to have a small result, and need many objects. */
+  private static final int SMALL_PAYLOAD_BYTES = 16 * 1024;
 
   private final SchemaProvider provider;
   private final FilterThrottle throttle;
@@ -52,7 +67,7 @@ public final class ValueDecoder {
 
   /** Returns whether a key or value starts with what may be a schema id. */
   public static boolean isFramed(@Nullable ByteBuffer value) {
-    return value != null && WireFormat.schemaId(value).orElse(0) > 0;
+    return schemaIdOf(value) != 0;
   }
 
   /** Returns whether the key or the value {@link #isFramed}. */
@@ -79,63 +94,257 @@ public final class ValueDecoder {
   }
 
   /**
-   * Returns the record with its {@link StoredRecord#decodedKey} and {@link StoredRecord#decoded}
-   * value. Leaves each of them unchanged if it is not framed or already decoded, or if the registry
-   * has never been used. May block.
+   * Applies a function to the record with its {@link StoredRecord#decodedKey} and {@link
+   * StoredRecord#decoded} value. Leaves each of them unchanged if it is not framed or already
+   * decoded, or if the registry has never been used. May block.
    *
+   * @param reader may wait for the throttle, but for nothing else, and must not decode
    * @throws LeaderCallException if an id is unknown and the metadata cannot be confirmed
    */
-  public StoredRecord decode(StoredRecord record) throws LeaderCallException {
-    return decode(record, /* needsKey= */ true, /* needsValue= */ true);
+  public <T extends @Nullable Object> T decode(
+      StoredRecord record, Function<StoredRecord, T> reader) throws LeaderCallException {
+    return apply(prepare(record, /* needsKey= */ true, /* needsValue= */ true), 0, reader);
   }
 
-  /** Like {@link #decode(StoredRecord)}, but only for the parts that a filter needs. */
-  public StoredRecord decode(StoredRecord record, boolean needsKey, boolean needsValue)
+  /**
+   * Like {@link #decode}, but only for the parts that a filter needs. The reservation also covers
+   * the trees that are parsed from them, whether or not they have a schema.
+   */
+  public <T extends @Nullable Object> T decodeForFilter(
+      StoredRecord record, boolean needsKey, boolean needsValue, Function<StoredRecord, T> reader)
       throws LeaderCallException {
-    DecodedValue key =
-        needsKey && record.decodedKey() == null ? decodePart("key", record.key()) : null;
-    DecodedValue value =
-        needsValue && record.decoded() == null ? decodePart("value", record.value()) : null;
-    return key == null && value == null
-        ? record
-        : record.withDecoded(
-            key == null ? record.decodedKey() : key, value == null ? record.decoded() : value);
+    long parsingBytes =
+        parsingBytes(needsKey ? record.readableKey() : null)
+            + parsingBytes(needsValue ? record.readableValue() : null);
+    return apply(prepare(record, needsKey, needsValue), parsingBytes, reader);
   }
 
-  private @Nullable DecodedValue decodePart(String part, @Nullable ByteBuffer bytes)
+  private static long parsingBytes(@Nullable ByteBuffer text) {
+    return text == null || text.remaining() <= ConversionMemory.SMALL_RESULT_BYTES
+        ? 0
+        : ConversionMemory.neededFor(text.remaining());
+  }
+
+  /**
+   * Decodes all records or none, for a cache. Unlike {@link #decode}, it does not wait for memory.
+   *
+   * @param maxBytes the limit for the JSON and the errors of all records
+   * @param reader gets the decoded records, or empty if they exceed that limit or the parse limit.
+   *     It is not called if memory is lacking
+   * @return the reader's result, or empty if it was not called
+   */
+  public <T> Optional<T> tryDecodeAll(
+      List<StoredRecord> records, long maxBytes, Function<Optional<List<StoredRecord>>, T> reader)
       throws LeaderCallException {
-    if (bytes == null || !isFramed(bytes)) {
-      return null;
+    List<PendingRecord> pending = new ArrayList<>(records.size());
+    long workingBytes = 0;
+    for (StoredRecord record : records) {
+      pending.add(prepare(record, /* needsKey= */ true, /* needsValue= */ true));
+      if (!pending.getLast().mayBeSmall()) {
+        workingBytes = Math.max(workingBytes, pending.getLast().memoryBytes());
+      }
     }
-    int id = WireFormat.schemaId(bytes).orElseThrow();
-    if (!isRegistryCurrent && provider.schemas().schema(id).isEmpty()) {
+    try (var memory = ConversionMemory.tryReserve(maxBytes + workingBytes)) {
+      return memory == null
+          ? Optional.empty()
+          : Optional.of(reader.apply(convertAll(pending, maxBytes)));
+    }
+  }
+
+  private Optional<List<StoredRecord>> convertAll(List<PendingRecord> pending, long maxBytes) {
+    List<StoredRecord> decoded = new ArrayList<>(pending.size());
+    long decodedBytes = 0;
+    for (PendingRecord next : pending) {
+      StoredRecord record = next.mayBeSmall() ? tryConvertSmall(next) : convert(next);
+      if (record == null) {
+        return Optional.empty();
+      }
+      decoded.add(record);
+      decodedBytes += sizeBytes(record.decodedKey()) + sizeBytes(record.decoded());
+      if (decodedBytes > maxBytes || isParseLimitReached()) {
+        return Optional.empty();
+      }
+    }
+    return Optional.of(decoded);
+  }
+
+  /** Returns the size of the JSON or of the reason, which is zero for null. */
+  public static int sizeBytes(@Nullable DecodedValue decoded) {
+    return switch (decoded) {
+      case null -> 0;
+      case DecodedValue.AsJson asJson -> asJson.json().remaining();
+      case DecodedValue.Failed failed -> failed.reason().length();
+    };
+  }
+
+  /** A key or value whose schema is registered. */
+  private record Part(
+      String name, ByteBuffer payload, SchemaRegistry registry, RegisteredSchema schema) {
+    int maxJsonBytes() {
+      return ConversionMemory.maxResultBytes(payload.remaining());
+    }
+  }
+
+  /** A record, and those of its parts that remain to be converted. */
+  private record PendingRecord(StoredRecord record, @Nullable Part key, @Nullable Part value) {
+    boolean mayBeSmall() {
+      return (key == null || key.payload().remaining() <= SMALL_PAYLOAD_BYTES)
+          && (value == null || value.payload().remaining() <= SMALL_PAYLOAD_BYTES);
+    }
+
+    long memoryBytes() {
+      return (key == null ? 0 : ConversionMemory.neededFor(key.maxJsonBytes()))
+          + (value == null ? 0 : ConversionMemory.neededFor(value.maxJsonBytes()));
+    }
+  }
+
+  /** Finds the schemas of a record, which may need a read barrier. */
+  private PendingRecord prepare(StoredRecord record, boolean needsKey, boolean needsValue)
+      throws LeaderCallException {
+    int keyId = needsKey && record.decodedKey() == null ? schemaIdOf(record.key()) : 0;
+    int valueId = needsValue && record.decoded() == null ? schemaIdOf(record.value()) : 0;
+    if (!isRegistryCurrent && (isUnknown(keyId) || isUnknown(valueId))) {
       throttle.release();
       provider.awaitCurrentSchemas();
       isRegistryCurrent = true;
     }
     SchemaRegistry registry = provider.schemas();
-    if (registry.revision() == 0) {
-      return null;
+    if ((keyId == 0 && valueId == 0) || registry.revision() == 0) {
+      return new PendingRecord(record, null, null);
     }
-    Optional<RegisteredSchema> schema = registry.schema(id);
-    if (schema.isEmpty()) {
-      return new DecodedValue.Failed("schema " + id + " is not registered");
-    }
-    return switch (lookup.acquire(registry, schema.get(), bytes.remaining())) {
-      case ServiceResult.Ok<ParsedSchema>(ParsedSchema parsed) -> toJson(parsed, id, part, bytes);
-      case ServiceResult.Rejected<ParsedSchema>(ServiceError error) ->
-          new DecodedValue.Failed(ServiceError.abbreviate(error.detail()));
-    };
+    Part key = find("key", record.key(), registry, keyId);
+    Part value = find("value", record.value(), registry, valueId);
+    return new PendingRecord(
+        record.withDecoded(
+            keyId != 0 && key == null ? notRegistered(keyId) : record.decodedKey(),
+            valueId != 0 && value == null ? notRegistered(valueId) : record.decoded()),
+        key,
+        value);
   }
 
-  private static DecodedValue toJson(ParsedSchema schema, int id, String part, ByteBuffer bytes) {
-    try {
-      byte[] json = schema.toJson(WireFormat.payload(bytes));
-      return new DecodedValue.AsJson(id, ByteBuffer.wrap(json).asReadOnlyBuffer());
-    } catch (SchemaViolationException e) {
-      return new DecodedValue.Failed(
-          ServiceError.abbreviate(
-              "the " + part + " does not match schema " + id + ": " + e.getMessage()));
+  /** Returns zero unless the bytes are framed. */
+  private static int schemaIdOf(@Nullable ByteBuffer bytes) {
+    return bytes == null ? 0 : Math.max(0, WireFormat.schemaId(bytes).orElse(0));
+  }
+
+  private boolean isUnknown(int id) {
+    return id != 0 && provider.schemas().schema(id).isEmpty();
+  }
+
+  private static @Nullable Part find(
+      String name, @Nullable ByteBuffer bytes, SchemaRegistry registry, int id) {
+    RegisteredSchema schema = id == 0 ? null : registry.schema(id).orElse(null);
+    return bytes == null || schema == null
+        ? null
+        : new Part(name, WireFormat.payload(bytes), registry, schema);
+  }
+
+  private static DecodedValue notRegistered(int id) {
+    return new DecodedValue.Failed(
+        "schema " + id + " is not registered", /* isRegistered= */ false);
+  }
+
+  private <T extends @Nullable Object> T apply(
+      PendingRecord pending, long parsingBytes, Function<StoredRecord, T> reader) {
+    StoredRecord small =
+        parsingBytes == 0 && pending.mayBeSmall() ? tryConvertSmall(pending) : null;
+    if (small != null) {
+      return reader.apply(small);
     }
+    try (var _ = reserve(parsingBytes + pending.memoryBytes())) {
+      return reader.apply(convert(pending));
+    }
+  }
+
+  /** Returns with a permit of the throttle, since the caller is about to do a lot of work. */
+  private ConversionMemory reserve(long bytes) {
+    ConversionMemory memory = ConversionMemory.tryReserve(bytes);
+    if (memory == null) {
+      throttle.release();
+      memory = ConversionMemory.reserve(bytes);
+    }
+    throttle.beforeEvaluating(bytes);
+    return memory;
+  }
+
+  /**
+   * Waits for both schemas, and then converts without waiting.
+   *
+   * @return null if a result is not small, or if the key's schema has left the cache meanwhile
+   */
+  private @Nullable StoredRecord tryConvertSmall(PendingRecord pending) {
+    Part key = pending.key();
+    Part value = pending.value();
+    DecodedValue decodedKey = pending.record().decodedKey();
+    DecodedValue decoded = pending.record().decoded();
+    if (key != null) {
+      var _ = lookup.acquire(key.registry(), key.schema(), 0);
+    }
+    if (value != null) {
+      var schema = lookup.acquire(value.registry(), value.schema(), 0);
+      decoded = toJson(value, schema, ParsedSchema::toSmallJson);
+      if (decoded == null) {
+        return null;
+      }
+    }
+    if (key != null) {
+      ServiceResult<ParsedSchema> schema = lookup.find(key.schema());
+      decodedKey = schema == null ? null : toJson(key, schema, ParsedSchema::toSmallJson);
+      if (decodedKey == null) {
+        return null;
+      }
+    }
+    return key == null && value == null
+        ? pending.record()
+        : pending.record().withDecoded(decodedKey, decoded);
+  }
+
+  /** Requires a reservation of {@link PendingRecord#memoryBytes}. */
+  private StoredRecord convert(PendingRecord pending) {
+    StoredRecord record = pending.record();
+    return record.withDecoded(
+        pending.key() == null ? record.decodedKey() : convert(pending.key()),
+        pending.value() == null ? record.decoded() : convert(pending.value()));
+  }
+
+  private @Nullable DecodedValue convert(Part part) {
+    return toJson(
+        part,
+        lookup.acquire(part.registry(), part.schema(), part.maxJsonBytes()),
+        (schema, payload) -> Optional.of(schema.toJson(payload)));
+  }
+
+  private interface Conversion {
+    Optional<byte[]> apply(ParsedSchema schema, ByteBuffer payload) throws SchemaViolationException;
+  }
+
+  /** Returns null if the conversion has no result. */
+  private static @Nullable DecodedValue toJson(
+      Part part, ServiceResult<ParsedSchema> schema, Conversion conversion) {
+    int id = part.schema().id();
+    try {
+      return switch (schema) {
+        case ServiceResult.Ok<ParsedSchema>(ParsedSchema parsed) ->
+            conversion
+                .apply(parsed, part.payload())
+                .map(json -> new DecodedValue.AsJson(id, ByteBuffer.wrap(json).asReadOnlyBuffer()))
+                .orElse(null);
+        case ServiceResult.Rejected<ParsedSchema>(ServiceError error) ->
+            failure(part, error.detail());
+      };
+    } catch (SchemaViolationException e) {
+      return failure(part, e.getMessage());
+    }
+  }
+
+  private static DecodedValue failure(Part part, @Nullable String cause) {
+    String reason =
+        "the "
+            + part.name()
+            + " cannot be decoded with schema "
+            + part.schema().id()
+            + ": "
+            + cause;
+    return new DecodedValue.Failed(ServiceError.abbreviate(reason), /* isRegistered= */ true);
   }
 }

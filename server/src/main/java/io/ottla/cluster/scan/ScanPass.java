@@ -6,6 +6,7 @@ import io.ottla.cluster.scan.QueueFilters.CompiledRules;
 import io.ottla.content.filter.EventContent;
 import io.ottla.content.filter.Filter;
 import io.ottla.content.filter.FilterThrottle;
+import io.ottla.platform.result.Done;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionRead;
 import io.ottla.state.partition.PartitionReader;
@@ -188,8 +189,14 @@ final class ScanPass {
     for (StoredRecord record : part.records()) {
       if (record.offset() >= nextOffset && record.offset() < endOffset) {
         throttle.beforeEvaluating(new EventContent(topic, record));
-        examine(
-            record.offset(), valueDecoder.decode(record, filters.usesKey(), filters.usesValue()));
+        valueDecoder.decodeForFilter(
+            record,
+            filters.usesKey(),
+            filters.usesValue(),
+            decoded -> {
+              examine(decoded.offset(), decoded);
+              return Done.DONE;
+            });
         if (isDone()) {
           return;
         }

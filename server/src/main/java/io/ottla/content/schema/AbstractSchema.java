@@ -124,9 +124,19 @@ abstract sealed class AbstractSchema implements ParsedSchema
   @Override
   public final byte[] toJson(ByteBuffer payload) throws SchemaViolationException {
     try {
-      byte[] json = decode(copy(payload));
-      BoundedOutput.checkSize(json.length);
-      return json;
+      return decode(copy(payload), Budget.forValue(payload.remaining()));
+    } catch (LimitExceededException e) {
+      throw new SchemaViolationException(e.getMessage());
+    }
+  }
+
+  @Override
+  public final Optional<byte[]> toSmallJson(ByteBuffer payload) throws SchemaViolationException {
+    try {
+      var budget = Budget.forValue(payload.remaining(), ConversionMemory.SMALL_RESULT_BYTES);
+      return Optional.of(decode(copy(payload), budget));
+    } catch (BoundedOutput.FullException e) {
+      return Optional.empty();
     } catch (LimitExceededException e) {
       throw new SchemaViolationException(e.getMessage());
     }
@@ -137,14 +147,14 @@ abstract sealed class AbstractSchema implements ParsedSchema
     return checked(() -> encode(copy(json)));
   }
 
-  /** Runs an encoder, and validates its result. */
+  /** Runs an encoder, and checks that its result is valid and can be read as JSON. */
   final byte[] checked(ScopedValue.CallableOp<byte[], SchemaViolationException> encoder)
       throws SchemaViolationException {
     requireNoObstacle();
     try {
       byte[] payload = encoder.call();
       // The payload is usually smaller than the JSON, so its readers have a smaller budget.
-      check(payload);
+      checkEncoded(payload);
       return payload;
     } catch (LimitExceededException e) {
       throw new SchemaViolationException(e.getMessage());
@@ -175,9 +185,12 @@ abstract sealed class AbstractSchema implements ParsedSchema
   abstract void check(byte[] payload) throws SchemaViolationException;
 
   /** Implements {@link #toJson}. */
-  abstract byte[] decode(byte[] payload) throws SchemaViolationException;
+  abstract byte[] decode(byte[] payload, Budget budget) throws SchemaViolationException;
 
-  /** Implements {@link #fromJson}, except for the conditions that {@link #check} tests. */
+  /** Fails if {@link #check} or {@link #decode} would for a result of {@link #encode}. */
+  abstract void checkEncoded(byte[] payload) throws SchemaViolationException;
+
+  /** Implements {@link #fromJson}, except for the conditions that {@link #checkEncoded} tests. */
   abstract byte[] encode(byte[] json) throws SchemaViolationException;
 
   final void requireNoObstacle() throws SchemaViolationException {

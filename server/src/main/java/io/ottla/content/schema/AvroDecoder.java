@@ -7,6 +7,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.common.base.Suppliers;
 import com.google.common.base.Utf8;
 import com.google.common.primitives.Bytes;
+import java.io.OutputStream;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.nio.ByteBuffer;
@@ -46,35 +47,53 @@ final class AvroDecoder {
   private final JsonGenerator out;
   private final Budget budget;
   private final boolean isValidating;
+  private final boolean namesBranches;
   private final Supplier<Boolean> mayHaveTypeKey;
 
-  private AvroDecoder(byte[] bytes, JsonGenerator out, Budget budget, boolean isValidating) {
+  private AvroDecoder(
+      byte[] bytes, JsonGenerator out, Budget budget, boolean isValidating, boolean namesBranches) {
     this.bytes = bytes;
     this.in = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
     this.out = out;
     this.budget = budget;
     this.isValidating = isValidating;
+    this.namesBranches = namesBranches;
     this.mayHaveTypeKey = Suppliers.memoize(() -> Bytes.indexOf(bytes, TYPE_KEY) >= 0);
   }
 
   /**
    * Converts a payload.
    *
-   * @param isValidating whether to reject malformed UUIDs, and decimals with too many digits. The
-   *     result then does not name the branches of unions
+   * @param isValidating whether to reject malformed UUIDs, and decimals with too many digits
    */
-  static byte[] toJson(Schema schema, byte[] payload, boolean isValidating)
+  static byte[] toJson(Schema schema, byte[] payload, Budget budget, boolean isValidating)
       throws SchemaViolationException {
-    Budget budget = Budget.forValue(payload.length);
     var json = new BoundedOutput(budget);
-    try (JsonGenerator out = JsonTrees.FACTORY.createGenerator(ObjectWriteContext.empty(), json)) {
-      var decoder = new AvroDecoder(payload, out, budget, isValidating);
-      decoder.read(schema);
-      if (decoder.in.hasRemaining()) {
-        throw new SchemaViolationException("the payload continues after the end of the value");
-      }
+    try (JsonGenerator out = generatorFor(json)) {
+      new AvroDecoder(payload, out, budget, isValidating, /* namesBranches= */ true)
+          .readPayload(schema);
     }
     return json.toByteArray();
+  }
+
+  /** Validates a payload, whose JSON may be too large for {@link #toJson}. */
+  static void validate(Schema schema, byte[] payload) throws SchemaViolationException {
+    Budget budget = Budget.forValue(payload.length);
+    try (JsonGenerator out = generatorFor(BoundedOutput.discarding(budget))) {
+      new AvroDecoder(payload, out, budget, /* isValidating= */ true, /* namesBranches= */ false)
+          .readPayload(schema);
+    }
+  }
+
+  private static JsonGenerator generatorFor(OutputStream stream) {
+    return JsonTrees.FACTORY.createGenerator(ObjectWriteContext.empty(), stream);
+  }
+
+  private void readPayload(Schema schema) throws SchemaViolationException {
+    read(schema);
+    if (in.hasRemaining()) {
+      throw new SchemaViolationException("the payload continues after the end of the value");
+    }
   }
 
   private void read(Schema schema) throws SchemaViolationException {
@@ -110,7 +129,7 @@ final class AvroDecoder {
 
   private void readUnion(Schema union) throws SchemaViolationException {
     Schema branch = readChoice(union.getTypes(), "union branch");
-    if (isValidating || !AvroUnions.hasAlternatives(union) || !needsName(union, branch)) {
+    if (!namesBranches || !AvroUnions.hasAlternatives(union) || !needsName(union, branch)) {
       read(branch);
       return;
     }

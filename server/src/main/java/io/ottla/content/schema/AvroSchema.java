@@ -71,12 +71,17 @@ final class AvroSchema extends AbstractSchema {
 
   @Override
   void check(byte[] payload) throws SchemaViolationException {
-    AvroDecoder.toJson(schema, payload, /* isValidating= */ true);
+    AvroDecoder.validate(schema, payload);
   }
 
   @Override
-  byte[] decode(byte[] payload) throws SchemaViolationException {
-    return AvroDecoder.toJson(schema, payload, /* isValidating= */ false);
+  void checkEncoded(byte[] payload) throws SchemaViolationException {
+    AvroDecoder.toJson(schema, payload, Budget.forValue(payload.length), /* isValidating= */ true);
+  }
+
+  @Override
+  byte[] decode(byte[] payload, Budget budget) throws SchemaViolationException {
+    return AvroDecoder.toJson(schema, payload, budget, /* isValidating= */ false);
   }
 
   @Override

@@ -4,8 +4,8 @@ import java.io.OutputStream;
 import java.util.Arrays;
 
 /**
- * Collects a converted value. Throws {@link LimitExceededException} if it exceeds its budget or
- * {@link ParsedSchema#MAX_JSON_BYTES}. Not thread-safe.
+ * Collects a converted value. Throws {@link LimitExceededException} if it exceeds its budget. Not
+ * thread-safe.
  */
 final class BoundedOutput extends OutputStream {
   private static final int INITIAL_BYTES = 256;
@@ -14,15 +14,30 @@ final class BoundedOutput extends OutputStream {
   private byte[] bytes = new byte[INITIAL_BYTES];
   private int size;
 
+  /** The result exceeds {@link Budget#maxResultBytes}. */
+  static final class FullException extends LimitExceededException {
+    private static final long serialVersionUID = 1;
+
+    FullException(int maxBytes) {
+      super("the converted value exceeds " + maxBytes + " bytes");
+    }
+  }
+
   BoundedOutput(Budget budget) {
     this.budget = budget;
   }
 
-  static void checkSize(long sizeBytes) {
-    if (sizeBytes > ParsedSchema.MAX_JSON_BYTES) {
-      throw new LimitExceededException(
-          "the converted value exceeds " + ParsedSchema.MAX_JSON_BYTES + " bytes");
-    }
+  /** Returns a stream that charges the budget's steps, and discards its bytes. */
+  static OutputStream discarding(Budget budget) {
+    return new OutputStream() {
+      @Override
+      public void write(int value) {}
+
+      @Override
+      public void write(byte[] source, int offset, int length) {
+        budget.chargeBytes(length);
+      }
+    };
   }
 
   @Override
@@ -53,9 +68,11 @@ final class BoundedOutput extends OutputStream {
 
   private void reserve(int length) {
     long required = (long) size + length;
+    if (required > budget.maxResultBytes()) {
+      throw new FullException(budget.maxResultBytes());
+    }
     if (required > bytes.length) {
-      checkSize(required);
-      bytes = Arrays.copyOf(bytes, (int) Math.min(2 * required, ParsedSchema.MAX_JSON_BYTES));
+      bytes = Arrays.copyOf(bytes, (int) Math.min(2 * required, budget.maxResultBytes()));
     }
   }
 }

@@ -18,18 +18,32 @@ final class Budget {
   private final String subject;
   private final long maxSteps;
   private final int maxDepth;
+  private final int maxResultBytes;
   private long steps;
   private int depth;
 
   /** Creates a budget whose errors start with {@code subject}, such as "the value". */
   Budget(String subject, long maxSteps, int maxDepth) {
+    this(subject, maxSteps, maxDepth, ParsedSchema.MAX_JSON_BYTES);
+  }
+
+  private Budget(String subject, long maxSteps, int maxDepth, int maxResultBytes) {
     this.subject = subject;
     this.maxSteps = maxSteps;
     this.maxDepth = maxDepth;
+    this.maxResultBytes = maxResultBytes;
   }
 
   static Budget forValue(int sizeBytes) {
-    return new Budget("the value", stepsFor(sizeBytes), MAX_VALUE_DEPTH);
+    return forValue(sizeBytes, ConversionMemory.maxResultBytes(sizeBytes));
+  }
+
+  static Budget forValue(int sizeBytes, int maxResultBytes) {
+    return new Budget("the value", stepsFor(sizeBytes), MAX_VALUE_DEPTH, maxResultBytes);
+  }
+
+  int maxResultBytes() {
+    return maxResultBytes;
   }
 
   static long stepsFor(long sizeBytes) {

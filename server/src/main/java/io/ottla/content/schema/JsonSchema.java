@@ -46,7 +46,12 @@ final class JsonSchema extends AbstractSchema {
   }
 
   @Override
-  byte[] decode(byte[] payload) throws SchemaViolationException {
+  void checkEncoded(byte[] payload) throws SchemaViolationException {
+    check(payload);
+  }
+
+  @Override
+  byte[] decode(byte[] payload, Budget budget) throws SchemaViolationException {
     JsonTrees.checkSyntax(payload);
     String json = new String(payload, UTF_8).strip();
     // Searching is much faster than a replacement that finds nothing.

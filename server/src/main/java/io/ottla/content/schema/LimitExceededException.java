@@ -4,7 +4,7 @@ package io.ottla.content.schema;
  * Ends an operation that has reached a limit. It is unchecked so that it passes through libraries,
  * and is translated before it leaves this package.
  */
-final class LimitExceededException extends RuntimeException {
+sealed class LimitExceededException extends RuntimeException permits BoundedOutput.FullException {
   private static final long serialVersionUID = 1;
 
   LimitExceededException(String message) {

@@ -13,7 +13,7 @@ import java.util.Optional;
  * once.
  */
 public interface ParsedSchema {
-  /** The maximum size of a converted value. */
+  /** The maximum size of any converted value; see {@link ConversionMemory#maxResultBytes}. */
   int MAX_JSON_BYTES = 8 << 20;
 
   /**
@@ -90,8 +90,15 @@ public interface ParsedSchema {
   byte[] toJson(ByteBuffer payload) throws SchemaViolationException;
 
   /**
-   * Converts JSON in UTF-8 to a payload that {@link #validate} accepts. JSON Schema returns the
-   * same bytes. The result of {@link #toJson} yields a payload with the same value and type.
+   * Like {@link #toJson}, but returns empty as soon as the result exceeds {@link
+   * ConversionMemory#SMALL_RESULT_BYTES}, which the payload itself must not.
+   */
+  Optional<byte[]> toSmallJson(ByteBuffer payload) throws SchemaViolationException;
+
+  /**
+   * Converts JSON in UTF-8 to a payload that {@link #validate} and {@link #toJson} accept. JSON
+   * Schema returns the same bytes. The result of {@link #toJson} yields a payload with the same
+   * value and type.
    *
    * @throws SchemaViolationException if it does not match this schema, or exceeds a limit
    */

@@ -96,9 +96,9 @@ final class ProtobufDecoder {
       Descriptor type,
       byte[] payload,
       int start,
-      boolean namesType)
+      boolean namesType,
+      Budget budget)
       throws IOException {
-    Budget budget = Budget.forValue(payload.length);
     var json = new BoundedOutput(budget);
     try (JsonGenerator out = JsonTrees.FACTORY.createGenerator(ObjectWriteContext.empty(), json)) {
       out.writeStartObject();

@@ -129,14 +129,19 @@ final class ProtobufSchema extends AbstractSchema {
   }
 
   @Override
-  byte[] decode(byte[] payload) throws SchemaViolationException {
+  void checkEncoded(byte[] payload) throws SchemaViolationException {
+    decode(payload, Budget.forValue(payload.length));
+  }
+
+  @Override
+  byte[] decode(byte[] payload, Budget budget) throws SchemaViolationException {
     requireNoObstacle();
     Selection selection = checkAndSelect(payload, /* requiresIndexes= */ false);
     try {
       boolean namesType =
           hasSeveralEventTypes || !selection.type().equals(file.getMessageTypes().getFirst());
       return ProtobufDecoder.toJson(
-          messages, selection.type(), payload, selection.start(), namesType);
+          messages, selection.type(), payload, selection.start(), namesType, budget);
     } catch (IOException | IllegalArgumentException | IllegalStateException e) {
       // The library's message can quote the value.
       throw new SchemaViolationException(

@@ -31,12 +31,22 @@ import java.util.Set;
  * is written as {@code value_base64} or, on request, as {@code value_text}. That includes the
  * stored text {@code null}, because {@code "value":null} means that there is no value. Values are
  * copied into the response buffer and validated there, so that the source is read only once.
+ *
+ * <p>Text is replaced by base64 if escapes would add more than {@link #MAX_ESCAPE_BYTES} to a key,
+ * a value, or the values of all headers. Readers rely on that when they reserve memory.
  */
 public final class EventJson {
   private static final byte[] TIMESTAMP = ",\"timestamp\":".getBytes(StandardCharsets.US_ASCII);
 
   private static final String KEY = ",\"key\":";
+  private static final String NOT_EMBEDDABLE =
+      "the value decodes to null, or has an unpaired surrogate";
   private static final String VALUE = ",\"value\":";
+
+  private static final int MAX_ESCAPE_BYTES = 512 * 1024;
+
+  /** The size up to which text cannot have too many escapes. */
+  private static final int SHORT_TEXT_BYTES = MAX_ESCAPE_BYTES / 5;
 
   private EventJson() {}
 
@@ -83,7 +93,13 @@ public final class EventJson {
       out.raw(",\"due_at_ms\":").number(dueMs);
     }
     writeKey(out, event);
-    writeValue(out, event, oneLine, allowText);
+    Optional<String> error = event.decodeError();
+    if (!writeValue(out, event, oneLine, allowText)) {
+      error = Optional.of(error.map(ofKey -> ofKey + "; ").orElse("") + NOT_EMBEDDABLE);
+    }
+    if (error.isPresent()) {
+      out.raw(",\"decode_error\":").string(error.get());
+    }
     writeHeaders(out, event.headers());
     out.raw(",\"uid\":\"").raw(source.uids.of(event)).raw('"');
     out.raw('}');
@@ -143,9 +159,6 @@ public final class EventJson {
     out.raw(isNotAppended ? ",\"appended\":false}}" : ",\"appended\":\"unknown\"}}");
   }
 
-  /**
-   * A key that cannot be decoded has no error, because binary keys often start with a zero byte.
-   */
   private static void writeKey(JsonBuffer out, StoredRecord event) {
     if (event.decodedKey() instanceof DecodedValue.AsJson(int schemaId, ByteBuffer json)
         && writeIfJson(out, KEY, json, /* oneLine= */ true)) {
@@ -159,13 +172,14 @@ public final class EventJson {
     }
     int mark = out.lengthBytes();
     out.raw(KEY);
-    if (!writeIfUtf8(out, key)) {
+    if (!writeIfText(out, key)) {
       out.truncateTo(mark);
       out.raw(",\"key_base64\":").base64(key);
     }
   }
 
-  private static void writeValue(
+  /** Returns false if the value was decoded, but had to be written as it is stored. */
+  private static boolean writeValue(
       JsonBuffer out, StoredRecord event, boolean oneLine, boolean allowText) {
     ByteBuffer value = event.value();
     if (value == null) {
@@ -174,13 +188,15 @@ public final class EventJson {
       if (writeIfJson(out, VALUE, json, oneLine)) {
         out.raw(",\"schema_id\":").number(schemaId);
       } else {
-        writeUndecoded(out, value, "the value decodes to null, or has an unpaired surrogate");
+        writeNonJsonValue(out, value, /* allowText= */ false);
+        return false;
       }
-    } else if (event.decoded() instanceof DecodedValue.Failed(String reason)) {
-      writeUndecoded(out, value, reason);
+    } else if (event.decoded() instanceof DecodedValue.Failed) {
+      writeNonJsonValue(out, value, /* allowText= */ false);
     } else if (!writeIfJson(out, VALUE, value, oneLine)) {
       writeNonJsonValue(out, value, allowText);
     }
+    return true;
   }
 
   private static boolean writeIfJson(
@@ -205,33 +221,34 @@ public final class EventJson {
     return true;
   }
 
-  private static void writeUndecoded(JsonBuffer out, ByteBuffer value, String reason) {
-    out.raw(",\"value_base64\":").base64(value).raw(",\"decode_error\":").string(reason);
-  }
-
   private static void writeNonJsonValue(JsonBuffer out, ByteBuffer value, boolean allowText) {
     int mark = out.lengthBytes();
-    if (allowText && writeIfUtf8(out.raw(",\"value_text\":"), value)) {
+    if (allowText && writeIfText(out.raw(",\"value_text\":"), value)) {
       return;
     }
     out.truncateTo(mark);
     out.raw(",\"value_base64\":").base64(value);
   }
 
-  private static boolean writeIfUtf8(JsonBuffer out, ByteBuffer bytes) {
+  private static boolean writeIfText(JsonBuffer out, ByteBuffer bytes) {
     byte[] copy = new byte[bytes.remaining()];
     bytes.get(bytes.position(), copy);
-    boolean isUtf8 = Utf8.isValid(copy, 0, copy.length);
-    if (isUtf8) {
+    boolean isText =
+        Utf8.isValid(copy, 0, copy.length)
+            && (copy.length <= SHORT_TEXT_BYTES
+                || JsonBuffer.escapeBytes(copy) <= MAX_ESCAPE_BYTES);
+    if (isText) {
       out.string(copy, 0, copy.length);
     }
-    return isUtf8;
+    return isText;
   }
 
   /** Writes headers as a JSON object if that is lossless, and otherwise as a list. */
   private static void writeHeaders(JsonBuffer out, List<Header> headers) {
     if (headers.isEmpty()) {
       out.raw(",\"headers\":{}");
+    } else if (haveTooManyEscapes(headers)) {
+      writeHeaderList(out, headers, /* allowText= */ false);
     } else if (fitAnObject(headers)) {
       out.raw(",\"headers\":{");
       for (int i = 0; i < headers.size(); i++) {
@@ -243,8 +260,22 @@ public final class EventJson {
       }
       out.raw('}');
     } else {
-      writeHeaderList(out, headers);
+      writeHeaderList(out, headers, /* allowText= */ true);
     }
+  }
+
+  private static boolean haveTooManyEscapes(List<Header> headers) {
+    long valueBytes = 0;
+    for (Header header : headers) {
+      valueBytes += header.value() == null ? 0 : header.value().length;
+    }
+    return valueBytes > SHORT_TEXT_BYTES
+        && headers.stream()
+                .map(Header::value)
+                .filter(Objects::nonNull)
+                .mapToLong(JsonBuffer::escapeBytes)
+                .sum()
+            > MAX_ESCAPE_BYTES;
   }
 
   private static boolean fitAnObject(List<Header> headers) {
@@ -260,14 +291,14 @@ public final class EventJson {
     return true;
   }
 
-  private static void writeHeaderList(JsonBuffer out, List<Header> headers) {
+  private static void writeHeaderList(JsonBuffer out, List<Header> headers, boolean allowText) {
     out.raw(",\"header_list\":[");
     for (int i = 0; i < headers.size(); i++) {
       byte[] content = headers.get(i).value();
       out.raw(i > 0 ? ",{\"name\":" : "{\"name\":").string(headers.get(i).name());
       if (content == null) {
         out.raw(",\"value\":null}");
-      } else if (Utf8.isValid(content, 0, content.length)) {
+      } else if (allowText && Utf8.isValid(content, 0, content.length)) {
         out.raw(",\"value\":").string(content, 0, content.length).raw('}');
       } else {
         out.raw(",\"value_base64\":").base64(ByteBuffer.wrap(content)).raw('}');

@@ -43,23 +43,18 @@ public final class SearchRoutes {
   private Reply search(Request request) throws InvalidJsonException, ProblemException {
     Fields fields = request.fields(SearchQuery.FIELDS);
     SearchRequest searchRequest = SearchQuery.parse(request, fields);
-    boolean raw = fields.bool("raw").orElse(false);
     return Reply.json(
-        200,
-        toJson(orProblem(services.searchEvents(request.permissions()).search(searchRequest)), raw));
+        200, toJson(orProblem(services.searchEvents(request.permissions()).search(searchRequest))));
   }
 
-  private static JsonBuffer toJson(SearchResult result, boolean raw) {
+  private static JsonBuffer toJson(SearchResult result) {
     JsonBuffer out = new JsonBuffer(INITIAL_BUFFER_BYTES);
     out.raw("{\"topic\":").string(result.topic().name()).raw(",\"events\":[");
     boolean needsComma = false;
     for (FoundEvent match : result.events()) {
       out.raw(needsComma ? "," : "");
       EventJson.writeEvent(
-          out,
-          new EventJson.Source(result.topic(), match.partition()),
-          raw ? match.event().withDecoded(null, null) : match.event(),
-          false);
+          out, new EventJson.Source(result.topic(), match.partition()), match.event(), false);
       needsComma = true;
     }
     out.raw("],\"scanned_events\":").number(result.searchedOffsets());
@@ -129,7 +124,9 @@ public final class SearchRoutes {
           filterHash(fields, since, until),
           fields.integer("max_events", 1, MAX_EVENTS).orElse(DEFAULT_MAX_EVENTS),
           fields.text("cursor"),
-          request.quota());
+          request.quota(),
+          fields.bool("raw").orElse(false),
+          request.memory().response());
     }
 
     private static Optional<ByteBuffer> parseText(Fields fields) throws InvalidJsonException {

@@ -203,6 +203,17 @@ public final class JsonBuffer {
     return Arrays.copyOf(bytes, lengthBytes);
   }
 
+  /** Returns how many bytes the escapes of {@link #string} add to UTF-8 text. */
+  public static long escapeBytes(byte[] utf8) {
+    long added = 0;
+    for (byte b : utf8) {
+      if (!needsNoEscape(b)) {
+        added += b == '"' || b == '\\' || b == '\n' || b == '\r' || b == '\t' ? 1 : 5;
+      }
+    }
+    return added;
+  }
+
   private static boolean needsNoEscape(byte b) {
     return b != '"' && b != '\\' && (b >= 0x20 || b < 0) && b != 0x7f;
   }

@@ -12,6 +12,10 @@ import java.time.Duration;
 public final class MemoryReservation implements AutoCloseable {
   private final MemoryPool pool;
   private long reservedBytes;
+
+  /** The part of {@link #reservedBytes} that is not in the pool; see {@link #reserveCapped}. */
+  private long excessBytes;
+
   private long bodyBytes;
   private boolean closed;
 
@@ -40,6 +44,25 @@ public final class MemoryReservation implements AutoCloseable {
 
   /** Reserves more memory, blocking and failing like {@link MemoryPool#reserve}. */
   public boolean reserve(long bytes, Duration timeout) {
+    return reserve(bytes, 0, timeout);
+  }
+
+  /**
+   * Like {@link #reserve}, for one item that must not be refused because of its size. The pool is
+   * charged at most three quarters of its limit for this reservation, so that an owner never holds
+   * two such items. The caller must bound the excess, which uses the heap's headroom.
+   */
+  public boolean reserveCapped(long bytes, Duration timeout) {
+    long pooledBytes = cap(bytes);
+    return reserve(pooledBytes, bytes - pooledBytes, timeout);
+  }
+
+  private synchronized long cap(long bytes) {
+    long remainingBytes = pool.limitBytes() / 4 * 3 - (reservedBytes - excessBytes);
+    return Math.clamp(remainingBytes, 0, bytes);
+  }
+
+  private boolean reserve(long bytes, long addedExcessBytes, Duration timeout) {
     if (!pool.reserve(bytes, timeout)) {
       return false;
     }
@@ -47,7 +70,8 @@ public final class MemoryReservation implements AutoCloseable {
       if (closed) {
         pool.release(bytes);
       } else {
-        reservedBytes += bytes;
+        reservedBytes += bytes + addedExcessBytes;
+        excessBytes += addedExcessBytes;
       }
     }
     return true;
@@ -91,15 +115,18 @@ public final class MemoryReservation implements AutoCloseable {
   /** Releases part of the reservation. */
   public synchronized void release(long bytes) {
     if (!closed) {
+      long releasedExcessBytes = Math.min(bytes, excessBytes);
       reservedBytes -= bytes;
-      pool.release(bytes);
+      excessBytes -= releasedExcessBytes;
+      pool.release(bytes - releasedExcessBytes);
     }
   }
 
   /** Releases all reserved memory. The reservation remains usable. */
   public synchronized void releaseAll() {
-    pool.release(reservedBytes);
+    pool.release(reservedBytes - excessBytes);
     reservedBytes = 0;
+    excessBytes = 0;
   }
 
   /** Releases all reserved memory and closes the reservation. */

@@ -11,6 +11,7 @@ import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.DecodedSize;
 import io.ottla.storage.record.DueTime;
 import io.ottla.storage.record.TimestampRange;
+import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
 import java.util.Optional;
 
@@ -101,6 +102,18 @@ final class EventRules {
                   ErrorCode.RECORD_TOO_LARGE,
                   "the event has %d headers, but at most %d are allowed"
                       .formatted(headerCount, DecodedSize.MAX_HEADERS))
+              .notAppended());
+    }
+    if (sizeBytes > DecodedSize.MAX_HEADER_NAME_BYTES
+        && event.headers().stream()
+                .mapToLong(header -> header.name().getBytes(StandardCharsets.UTF_8).length)
+                .sum()
+            > DecodedSize.MAX_HEADER_NAME_BYTES) {
+      return Optional.of(
+          ServiceError.of(
+                  ErrorCode.RECORD_TOO_LARGE,
+                  "the names of the event's headers may have at most %d bytes in total"
+                      .formatted(DecodedSize.MAX_HEADER_NAME_BYTES))
               .notAppended());
     }
     return Optional.empty();

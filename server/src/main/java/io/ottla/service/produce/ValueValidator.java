@@ -4,6 +4,7 @@ import com.google.common.base.Suppliers;
 import io.ottla.cluster.api.TopicResolver.TopicRef;
 import io.ottla.cluster.api.ValueDecoder;
 import io.ottla.cluster.append.Event;
+import io.ottla.content.schema.ConversionMemory;
 import io.ottla.content.schema.ParsedSchema;
 import io.ottla.content.schema.QuickValidation;
 import io.ottla.content.schema.SchemaViolationException;
@@ -498,8 +499,20 @@ final class ValueValidator {
         .then(framed -> checkSize(event.withEncodedValue(ByteBuffer.wrap(framed))));
   }
 
-  /** A value with expensive patterns is throttled like a large one. */
+  /** A large value needs memory for its tree and for its result. */
   private <T> ServiceResult<T> convert(
+      Selected version, ByteBuffer value, Conversion<T> conversion) {
+    if (value.remaining() <= ConversionMemory.SMALL_RESULT_BYTES) {
+      return convertQuicklyIfPossible(version, value, conversion);
+    }
+    int resultBytes = ConversionMemory.maxResultBytes(value.remaining());
+    try (var _ = ConversionMemory.reserve(ConversionMemory.neededFor(resultBytes))) {
+      return convertQuicklyIfPossible(version, value, conversion);
+    }
+  }
+
+  /** A value with expensive patterns is throttled like a large one. */
+  private <T> ServiceResult<T> convertQuicklyIfPossible(
       Selected version, ByteBuffer value, Conversion<T> conversion) {
     try {
       return convertThrottled(

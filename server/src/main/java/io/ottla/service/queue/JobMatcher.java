@@ -35,8 +35,11 @@ final class JobMatcher {
   boolean matches(Filter filter, String topic, StoredRecord record) throws LeaderCallException {
     throttle.beforeEvaluating(RecordCollector.sizeBytes(record));
     try {
-      StoredRecord event = decoder.decode(record, filter.usesKey(), filter.usesValue());
-      return filter.evaluate(new EventContent(topic, event)) == Filter.Verdict.MATCH;
+      return decoder.decodeForFilter(
+          record,
+          filter.usesKey(),
+          filter.usesValue(),
+          event -> filter.evaluate(new EventContent(topic, event)) == Filter.Verdict.MATCH);
     } finally {
       throttle.release();
     }

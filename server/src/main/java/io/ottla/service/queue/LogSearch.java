@@ -183,9 +183,13 @@ public final class LogSearch {
     throttle.beforeEvaluating(RecordCollector.sizeBytes(record));
     return condition.selects(
         record,
-        filter -> {
-          StoredRecord event = decoder.decode(record, filter.usesKey(), filter.usesValue());
-          return filter.evaluate(new EventContent(topic.name(), event)) == Filter.Verdict.MATCH;
-        });
+        filter ->
+            decoder.decodeForFilter(
+                record,
+                filter.usesKey(),
+                filter.usesValue(),
+                event ->
+                    filter.evaluate(new EventContent(topic.name(), event))
+                        == Filter.Verdict.MATCH));
   }
 }

@@ -32,7 +32,7 @@ import java.util.function.BooleanSupplier;
  *
  * <p>Invariant: between two checks of the time budget, a search processes at most one {@link
  * BatchPart}, and decodes at most one value with a schema. Only a few searches run at a time, so
- * they may hold their chunks while they wait to decompress a batch.
+ * they may hold their chunks while they wait to decompress a batch. They buffer events as stored.
  */
 final class PartitionSearch {
   /**
@@ -379,8 +379,8 @@ final class PartitionSearch {
   }
 
   /**
-   * Decodes the candidates, newest first, and buffers those that match. At a limit, raises {@link
-   * #scannedFromOffset} past the remaining ones.
+   * Buffers the candidates that match, newest first. At a limit, raises {@link #scannedFromOffset}
+   * past the remaining ones.
    */
   private void bufferMatches(
       Deque<StoredRecord> candidates, int maxEvents, long maxBytes, BooleanSupplier isExpired)
@@ -395,17 +395,20 @@ final class PartitionSearch {
         scannedFromOffset = candidate.offset() + 1;
         return;
       }
-      StoredRecord event = decoder.decode(candidate);
-      boolean isFramed = ValueDecoder.isFramed(event.value());
-      if (ValueDecoder.hasFramedPart(event)) {
-        decodedValuesInChunk++;
-        decodedBytesInChunk += RecordCollector.heapBytes(event);
-      }
-      if (!isFramed || filter.matchesValue(Objects.requireNonNull(event.readableValue()))) {
-        buffered.addLast(event);
-        bufferedBytes += RecordCollector.heapBytes(event);
+      if (criteria.text().isEmpty()
+          || !ValueDecoder.isFramed(candidate.value())
+          || decoder.decodeForFilter(
+              candidate, /* needsKey= */ false, /* needsValue= */ true, this::containsText)) {
+        buffered.addLast(candidate);
+        bufferedBytes += RecordCollector.heapBytes(candidate);
       }
     }
+  }
+
+  private boolean containsText(StoredRecord decoded) {
+    decodedValuesInChunk++;
+    decodedBytesInChunk += RecordCollector.heapBytes(decoded);
+    return filter.matchesValue(Objects.requireNonNull(decoded.readableValue()));
   }
 
   /**
@@ -420,7 +423,7 @@ final class PartitionSearch {
         if (record.offset() < startOffset || record.offset() >= nextOffset) {
           continue;
         }
-        if (scan.select(record, decoder) != null) {
+        if (scan.selects(record, decoder)) {
           selected.add(record.offset());
         }
         if (scan.isLimitReached()) {

@@ -12,12 +12,14 @@ import io.ottla.service.fetch.ReadResolver;
 import io.ottla.service.fetch.ReadResolver.ReadableTopic;
 import io.ottla.service.fetch.reader.BatchReader;
 import io.ottla.service.fetch.reader.FilteredScan;
+import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.service.fetch.reader.RecordCollector;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.storage.record.DecompressionBusyException;
 import io.ottla.storage.segment.BucketUnavailableException;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -139,7 +141,7 @@ public final class SearchEvents {
               ? SearchPlan.resume(
                   partitions, request.filter(), scan, topicRef.cluster(), cursor.get().offsets())
               : SearchPlan.create(partitions, request.filter(), scan, topicRef.cluster());
-      return ServiceResult.ok(run(topic, request, plan, fromLeaders));
+      return run(topicRef, request, plan, fromLeaders);
     } catch (LeaderCallException e) {
       return ServiceResult.rejected(e.error());
     } catch (DecompressionBusyException e) {
@@ -151,10 +153,16 @@ public final class SearchEvents {
     }
   }
 
-  private SearchResult run(Topic topic, SearchRequest request, SearchPlan plan, boolean fromLeaders)
+  private ServiceResult<SearchResult> run(
+      ReadableTopic topicRef, SearchRequest request, SearchPlan plan, boolean fromLeaders)
       throws IOException {
     long budgetNanos = batchReader.scans().timeLimit().toNanos() / 100 * TIME_BUDGET_PERCENT;
-    TopicSearch search = new TopicSearch(plan.searches(), request.maxEvents(), budgetNanos);
+    var limits =
+        new ReadLimits(
+            request.maxEvents(), TopicSearch.MAX_RESULT_BYTES, Duration.ZERO, request.memory());
+    var collector = new RecordCollector(topicRef.cluster(), limits.withRaw(request.raw()));
+    TopicSearch search =
+        new TopicSearch(plan.searches(), request.maxEvents(), budgetNanos, collector);
     try {
       search.run();
     } catch (IOException e) {
@@ -162,22 +170,27 @@ public final class SearchEvents {
         throw e;
       }
     }
+    if (collector.error().isPresent()) {
+      return ServiceResult.rejected(collector.error().get());
+    }
+    Topic topic = topicRef.topic();
     if (!search.events().isEmpty()) {
-      batchReader.traffic().add(topic.id(), search.events().size(), search.eventBytes());
+      batchReader.traffic().add(topic.id(), search.events().size(), collector.collectedBytes());
     }
     long remaining = search.remainingOffsets();
-    return new SearchResult(
-        topic,
-        search.events(),
-        search.searchedOffsets(),
-        remaining,
-        remaining == 0
-            ? Optional.empty()
-            : Optional.of(
-                new SearchCursor(topic.id(), request.filterHash(), plan.offsets()).encode()),
-        search.corruptRanges(),
-        fromLeaders,
-        plan.scan().summary().errors());
+    return ServiceResult.ok(
+        new SearchResult(
+            topic,
+            search.events(),
+            search.searchedOffsets(),
+            remaining,
+            remaining == 0
+                ? Optional.empty()
+                : Optional.of(
+                    new SearchCursor(topic.id(), request.filterHash(), plan.offsets()).encode()),
+            search.corruptRanges(),
+            fromLeaders,
+            plan.scan().summary().errors()));
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.ottla.service.search;
 
 import io.ottla.content.filter.Filter;
+import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.security.authentication.QuotaTracker;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -14,6 +15,8 @@ import java.util.OptionalInt;
  * @param maxEvents the maximum number of events to return, at least 1
  * @param cursor the cursor from the previous response, or empty to start at the newest events
  * @param quota is charged for the events that a CEL filter skips
+ * @param raw whether keys and values are returned as stored
+ * @param memory the reservation for the result
  */
 public record SearchRequest(
     Optional<String> cluster,
@@ -24,4 +27,6 @@ public record SearchRequest(
     int filterHash,
     int maxEvents,
     Optional<String> cursor,
-    QuotaTracker quota) {}
+    QuotaTracker quota,
+    boolean raw,
+    MemoryReservation memory) {}

@@ -1,5 +1,6 @@
 package io.ottla.service.search;
 
+import io.ottla.cluster.api.LeaderCallException;
 import io.ottla.content.filter.FilterThrottle;
 import io.ottla.service.fetch.reader.RecordCollector;
 import io.ottla.storage.record.StoredRecord;
@@ -17,13 +18,10 @@ import java.util.function.BooleanSupplier;
  */
 final class TopicSearch {
   /** The maximum total size of the events in a result. A single event may exceed it. */
-  private static final long MAX_RESULT_BYTES = 1024 * 1024;
+  static final int MAX_RESULT_BYTES = 1024 * 1024;
 
-  /**
-   * The maximum total size of the events buffered across all partitions. A single buffer may exceed
-   * it.
-   */
-  private static final long MAX_BUFFERED_BYTES = 8 * MAX_RESULT_BYTES;
+  /** The maximum total size of the events buffered across all partitions. No event exceeds it. */
+  private static final long MAX_BUFFERED_BYTES = 8L * MAX_RESULT_BYTES;
 
   /** The number of corrupt ranges after which the search returns early. */
   private static final int MAX_CORRUPT_RANGES = 1_000;
@@ -36,22 +34,27 @@ final class TopicSearch {
   private final List<PartitionSearch> partitions;
   private final int maxEvents;
   private final long timeBudgetNanos;
+  private final RecordCollector collector;
 
   /** The partitions that still have buffered events or unsearched offsets. */
   private final PriorityQueue<PartitionSearch> unfinished = new PriorityQueue<>(NEWEST_FIRST);
 
   private final List<FoundEvent> events = new ArrayList<>();
   private final List<CorruptOffsetRange> corruptRanges = new ArrayList<>();
-  private long eventBytes;
-  private long resultBytes;
   private boolean isFull;
 
   /**
    * Creates a search over the given partition ranges.
    *
    * @param timeBudgetNanos the time after which the search ends, once it has advanced
+   * @param collector decodes and limits the result. It has an error if not even one event fitted
    */
-  TopicSearch(List<PartitionSearch> partitions, int maxEvents, long timeBudgetNanos) {
+  TopicSearch(
+      List<PartitionSearch> partitions,
+      int maxEvents,
+      long timeBudgetNanos,
+      RecordCollector collector) {
+    this.collector = collector;
     this.timeBudgetNanos = timeBudgetNanos;
     this.partitions = partitions;
     this.maxEvents = maxEvents;
@@ -67,11 +70,6 @@ final class TopicSearch {
   /** Returns the matching events, newest first. */
   List<FoundEvent> events() {
     return events;
-  }
-
-  /** Returns the total size of the matching events' keys, values and headers. */
-  long eventBytes() {
-    return eventBytes;
   }
 
   /** Returns the corrupt ranges that were skipped. */
@@ -119,20 +117,17 @@ final class TopicSearch {
    * Moves buffered events to the result until the next event could come from a chunk that has not
    * been scanned yet.
    */
-  private void collectNewest() {
+  private void collectNewest() throws LeaderCallException {
     while (!isFull && !unfinished.isEmpty() && unfinished.element().hasEvent()) {
-      PartitionSearch newest = unfinished.remove();
-      StoredRecord event = newest.peekEvent();
-      long heapBytes = RecordCollector.heapBytes(event);
-      if (events.isEmpty() || resultBytes + heapBytes <= MAX_RESULT_BYTES) {
-        newest.removeEvent();
-        events.add(new FoundEvent(newest.partition(), event));
-        resultBytes += heapBytes;
-        eventBytes += RecordCollector.sizeBytes(event);
-        isFull = events.size() >= maxEvents;
-      } else {
-        isFull = true;
+      StoredRecord event = collector.decodeAndAdd(unfinished.element().peekEvent());
+      if (event == null) {
+        isFull = !collector.awaitMemory();
+        continue;
       }
+      PartitionSearch newest = unfinished.remove();
+      newest.removeEvent();
+      events.add(new FoundEvent(newest.partition(), event));
+      isFull = events.size() >= maxEvents;
       enqueueIfUnfinished(newest);
     }
   }
@@ -142,7 +137,7 @@ final class TopicSearch {
    * guarantees progress when there are too many partitions to scan one chunk of each within the
    * time budget.
    */
-  private void collectBuffered() {
+  private void collectBuffered() throws LeaderCallException {
     collectNewest();
     while (!isFull && !unfinished.isEmpty()) {
       unfinished.remove();
@@ -174,9 +169,6 @@ final class TopicSearch {
     while (bufferedBytes > MAX_BUFFERED_BYTES) {
       PartitionSearch oldest =
           unfinished.stream().filter(PartitionSearch::hasEvent).max(NEWEST_FIRST).orElseThrow();
-      if (oldest.bufferedBytes() == bufferedBytes) {
-        return; // A decoded event of this size would be evicted every time.
-      }
       bufferedBytes -= oldest.bufferedBytes();
       unfinished.remove(oldest);
       oldest.evictBuffer();

@@ -11,7 +11,8 @@ import java.util.concurrent.Semaphore;
  * have.
  */
 final class RequestPool {
-  private static final long MEMORY_BYTES = 32 << 20;
+  private static final long MEMORY_BYTES =
+      Math.min(32 << 20, Runtime.getRuntime().maxMemory() / 15);
 
   final MemoryPool bodyMemory = new MemoryPool(MEMORY_BYTES);
   private final int capacity;

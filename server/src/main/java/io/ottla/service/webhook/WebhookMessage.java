@@ -55,6 +55,10 @@ record WebhookMessage(String id, Map<String, String> headers, byte[] body) {
       }
     }
     eventIdOf(record).ifPresent(eventId -> headers.put("ottla-id", percentEncode(eventId)));
+    record
+        .decodeError()
+        .ifPresent(
+            reason -> headers.put("ottla-decode-error", percentEncode(reason.getBytes(UTF_8))));
     ByteBuffer value = record.readableValue();
     byte[] body = value == null ? new byte[0] : toArray(value);
     if (record.decoded() instanceof DecodedValue.AsJson(int schemaId, _)) {

@@ -20,6 +20,12 @@ public final class DecodedSize {
    */
   public static final int MAX_HEADERS = 10_000;
 
+  /**
+   * The maximum size of the names of a new record's headers, inclusive. JSON has no other form for
+   * a name than text, whose escapes can be six times as large.
+   */
+  public static final int MAX_HEADER_NAME_BYTES = 256 * 1024;
+
   /** What each header adds to the decoded size. */
   public static final int HEADER_OVERHEAD_BYTES = 16;
 

@@ -10,6 +10,10 @@ public sealed interface DecodedValue {
   /** The value as UTF-8 JSON, in a read-only buffer whose position must not be changed. */
   record AsJson(int schemaId, ByteBuffer json) implements DecodedValue {}
 
-  /** The schema is not registered, or the value does not match it. */
-  record Failed(String reason) implements DecodedValue {}
+  /**
+   * The value cannot be converted.
+   *
+   * @param isRegistered whether the schema exists. If not, the bytes may never have had one
+   */
+  record Failed(String reason, boolean isRegistered) implements DecodedValue {}
 }

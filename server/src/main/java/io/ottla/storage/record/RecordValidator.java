@@ -123,6 +123,7 @@ final class RecordValidator extends RecordFieldReader {
   private long skipHeaders() throws CorruptBatchException {
     int count = checkHeaderCount();
     long headerBytes = 0;
+    long totalNameBytes = 0;
     dueMs = DueTime.NONE;
     for (int i = 0; i < count; i++) {
       int nameBytes = skipHeaderName();
@@ -132,6 +133,12 @@ final class RecordValidator extends RecordFieldReader {
         dueMs = DueTime.parse(bytes, position - valueBytes, position);
       }
       headerBytes += nameBytes + valueBytes;
+      totalNameBytes += nameBytes;
+    }
+    if (totalNameBytes > DecodedSize.MAX_HEADER_NAME_BYTES) {
+      throw new CorruptBatchException.TooLarge(
+          "the names of a record's headers have %d bytes, which exceeds the limit of %d"
+              .formatted(totalNameBytes, DecodedSize.MAX_HEADER_NAME_BYTES));
     }
     return headerBytes;
   }

@@ -2,6 +2,7 @@ package io.ottla.storage.record;
 
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,6 +49,17 @@ public record StoredRecord(
     return bytes == null
         ? null
         : ByteBuffer.allocate(bytes.remaining()).put(bytes.duplicate()).flip().asReadOnlyBuffer();
+  }
+
+  /**
+   * Returns why the key or the value is not decoded. That of a key counts only if its schema is
+   * registered, because binary keys often start with a zero byte.
+   */
+  public Optional<String> decodeError() {
+    String ofValue = decoded instanceof DecodedValue.Failed failed ? failed.reason() : null;
+    return decodedKey instanceof DecodedValue.Failed failed && failed.isRegistered()
+        ? Optional.of(ofValue == null ? failed.reason() : failed.reason() + "; " + ofValue)
+        : Optional.ofNullable(ofValue);
   }
 
   /** Returns the key as JSON if it has been decoded, and otherwise as it is stored. */

@@ -132,6 +132,7 @@ class TopicWatcherTest {
                     MemoryReservation.unbounded(),
                     new MemoryReservation(pool),
                     QuotaTracker.UNLIMITED,
+                    false,
                     false));
 
     try (var _ = opener.get().toOptional().orElseThrow()) {

@@ -14,6 +14,7 @@ import io.ottla.service.produce.ProduceEvents.ProduceResult;
 import io.ottla.service.produce.ProduceEvents.ProduceResult.EventResult;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.metadata.TopicConfig;
+import io.ottla.storage.record.DecodedValue;
 import io.ottla.storage.record.Header;
 import io.ottla.storage.record.StoredRecord;
 import io.ottla.testkit.Seeds;
@@ -276,6 +277,27 @@ class EventJsonTest {
       assertThat(new String(header.value(), UTF_8))
           .isEqualTo(tree.get("headers").get(header.name()).asString());
     }
+  }
+
+  @Test
+  void writesTextWithTooManyEscapesAsBase64() {
+    String control = "\1".repeat(110_000);
+    var half = new Header("h", "\1".repeat(55_000).getBytes(UTF_8));
+
+    assertThat(toJson(new StoredRecord(0, 0, utf8(control), null, List.of(half, half))))
+        .contains("\"key_base64\":", "\"value_base64\":")
+        .doesNotContain("\\u0001");
+    assertThat(headersJson(half)).contains("\"headers\":{\"h\":\"\\u0001");
+  }
+
+  @Test
+  void reportsAnUndecodedKeyOnlyIfItsSchemaIsRegistered() {
+    var event = new StoredRecord(0, 0, utf8("k"), utf8("1"), List.of());
+
+    assertThat(toJson(event.withDecoded(new DecodedValue.Failed("too large", true), null)))
+        .contains("\"key\":\"k\",\"value\":1,\"decode_error\":\"too large\"");
+    assertThat(toJson(event.withDecoded(new DecodedValue.Failed("unknown", false), null)))
+        .doesNotContain("decode_error");
   }
 
   private static Random seededRandom() {

@@ -52,6 +52,26 @@ class MemoryPoolTest {
   }
 
   @Test
+  void oneItemOfAnySizeFitsAtATime() {
+    MemoryPool pool = new MemoryPool(100);
+    MemoryReservation first = new MemoryReservation(pool);
+    MemoryReservation second = new MemoryReservation(pool);
+
+    assertThat(first.reserveCapped(500, Duration.ZERO)).isTrue();
+    assertThat(first.ensureReserved(500, Duration.ZERO)).isTrue();
+    assertThat(second.reserveCapped(500, Duration.ZERO)).isFalse();
+    assertThat(second.tryReserve(25)).isTrue();
+
+    first.release(400);
+    assertThat(pool.reservedBytes()).isEqualTo(100);
+    first.release(90);
+    assertThat(pool.reservedBytes()).isEqualTo(35);
+    assertThat(first.reserveCapped(500, Duration.ZERO)).isTrue();
+    first.close();
+    assertThat(pool.reservedBytes()).isEqualTo(25);
+  }
+
+  @Test
   void closedReservationDoesNotAffectPool() {
     MemoryPool pool = new MemoryPool(10);
     MemoryReservation reservation = new MemoryReservation(pool);

@@ -6,6 +6,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.append.Event;
+import io.ottla.platform.memory.Claimant;
+import io.ottla.platform.memory.EvictableClient;
 import io.ottla.platform.memory.MemoryPool;
 import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ErrorCode;
@@ -93,14 +95,22 @@ class ResponseMemoryTest {
     fixture.publish("t", 0, "v".repeat(1_000));
     long consumerId = value(fixture.tryCreateConsumer(Optional.empty(), "t")).consumerId();
     MemoryPool tinyPool = new MemoryPool(100);
+    // An evicted client does not wait for memory.
+    MemoryPool share =
+        tinyPool.shareOf(
+            Claimant.UNRESTRICTED, EvictableClient.of(() -> Duration.ofHours(1), () -> {}));
+    assertThat(share.tryReserve(50)).isTrue();
+    assertThat(tinyPool.shareOf(Claimant.UNRESTRICTED).evictFor(100)).isTrue();
 
-    var error = error(poll(Poll.forConsumer(consumerId), limits(MEBIBYTE, tinyPool)));
+    var error = error(poll(Poll.forConsumer(consumerId), limits(MEBIBYTE, share)));
 
     assertThat(error.code()).isEqualTo(ErrorCode.OVERLOADED);
     assertThat(error.attributes()).hasAtLeastOneElementOfType(ErrorDetail.RetryAfter.class);
-    assertThat(error(fetch(0, limits(MEBIBYTE, tinyPool))).code()).isEqualTo(ErrorCode.OVERLOADED);
+    assertThat(error(fetch(0, limits(MEBIBYTE, share))).code()).isEqualTo(ErrorCode.OVERLOADED);
+    share.release(50);
     assertThat(tinyPool.reservedBytes()).isZero();
-    assertThat(ConsumerFixture.texts(fixture.poll(Poll.forConsumer(consumerId)))).hasSize(1);
+    PollResult retry = value(poll(Poll.forConsumer(consumerId), limits(MEBIBYTE, tinyPool)));
+    assertThat(ConsumerFixture.texts(retry)).hasSize(1);
   }
 
   @Test

@@ -132,6 +132,10 @@ class ProduceEventsTest {
     assertRejected(request(negative), ErrorCode.PARTITION_OUT_OF_RANGE, 0);
     assertRejected(request(valid, valid, large), ErrorCode.RECORD_TOO_LARGE, 2);
     assertRejected(request(largeHeader), ErrorCode.RECORD_TOO_LARGE, 0);
+    cluster.createTopic("default-limits", 1, TopicConfig.defaults(-1));
+    Event longNames =
+        new Event(null, null, null, List.of(new Header("é".repeat(131_073), null)), 1);
+    assertRejected(request("default-limits", List.of(longNames)), ErrorCode.RECORD_TOO_LARGE, 0);
     List<Header> headers = Collections.nCopies(10_001, new Header("", null));
     assertRejected(request(new Event(null, null, null, headers, 1)), ErrorCode.RECORD_TOO_LARGE, 0);
     assertRejected(

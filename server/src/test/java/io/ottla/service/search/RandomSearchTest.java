@@ -153,7 +153,7 @@ class RandomSearchTest {
     List<Long> offsets = List.of();
     boolean hasMore = true;
     while (hasMore) {
-      TopicSearch search = new TopicSearch(plan.searches(), maxEvents, maxNanos);
+      TopicSearch search = TopicSearchTest.searchOf(plan, maxEvents, maxNanos);
       search.run();
       assertThat(search.events()).hasSizeLessThanOrEqualTo(maxEvents);
       assertThat(plan.offsets()).as("progress").isNotEqualTo(offsets);

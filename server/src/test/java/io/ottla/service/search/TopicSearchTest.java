@@ -9,6 +9,8 @@ import io.ottla.security.authentication.QuotaTracker;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.fetch.reader.FilteredScan;
 import io.ottla.service.fetch.reader.FilteredScans;
+import io.ottla.service.fetch.reader.ReadLimits;
+import io.ottla.service.fetch.reader.RecordCollector;
 import io.ottla.storage.log.LogConfig;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RawBatches;
@@ -18,6 +20,7 @@ import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -59,10 +62,9 @@ class TopicSearchTest {
       }
 
       TopicSearch search =
-          new TopicSearch(
+          searchOf(
               SearchPlan.create(
-                      logs.sources(), EventFilter.NONE, unfiltered(), new LaggingSchemas())
-                  .searches(),
+                  logs.sources(), EventFilter.NONE, unfiltered(), new LaggingSchemas()),
               100,
               Long.MAX_VALUE);
       search.run();
@@ -84,7 +86,7 @@ class TopicSearchTest {
       SearchPlan plan =
           SearchPlan.create(logs.sources(), EventFilter.NONE, unfiltered(), new LaggingSchemas());
       while (timestamps.size() < 40) {
-        TopicSearch search = new TopicSearch(plan.searches(), 100, Long.MAX_VALUE);
+        TopicSearch search = searchOf(plan, 100, Long.MAX_VALUE);
         search.run();
         timestamps.addAll(timestampsOf(search));
 
@@ -114,7 +116,7 @@ class TopicSearchTest {
       SearchPlan plan =
           SearchPlan.create(logs.sources(), EventFilter.NONE, unfiltered(), new LaggingSchemas());
       for (int i = 0; i < 50; i++) {
-        TopicSearch search = new TopicSearch(plan.searches(), 100, 0);
+        TopicSearch search = searchOf(plan, 100, 0);
         search.run();
         timestamps.addAll(timestampsOf(search));
         plan =
@@ -142,7 +144,7 @@ class TopicSearchTest {
         SearchPlan plan =
             SearchPlan.resume(
                 logs.sources(), NO_MATCH, unfiltered(), new LaggingSchemas(), offsets);
-        TopicSearch search = new TopicSearch(plan.searches(), 100, 0);
+        TopicSearch search = searchOf(plan, 100, 0);
         search.run();
         searchedOffsets += search.searchedOffsets();
         offsets = plan.offsets();
@@ -159,7 +161,7 @@ class TopicSearchTest {
       logs.log(0).append(RawBatches.oversized(), 1, 0);
       SearchPlan plan =
           SearchPlan.create(logs.sources(), NO_MATCH, unfiltered(), new LaggingSchemas());
-      TopicSearch search = new TopicSearch(plan.searches(), 100, Long.MAX_VALUE);
+      TopicSearch search = searchOf(plan, 100, Long.MAX_VALUE);
 
       search.run();
 
@@ -190,7 +192,7 @@ class TopicSearchTest {
       List<Long> found = new ArrayList<>();
       SearchPlan plan = SearchPlan.create(logs.sources(), filter, unfiltered(), schemas);
       while (!plan.searches().getFirst().isDone()) {
-        TopicSearch search = new TopicSearch(plan.searches(), 100, Long.MAX_VALUE);
+        TopicSearch search = searchOf(plan, 100, Long.MAX_VALUE);
         search.run();
         found.addAll(timestampsOf(search));
         plan = SearchPlan.resume(logs.sources(), filter, unfiltered(), schemas, plan.offsets());
@@ -207,6 +209,13 @@ class TopicSearchTest {
         Optional.empty(),
         OptionalLong.empty(),
         OptionalLong.empty());
+  }
+
+  /** Returns a search whose result is not decoded. */
+  static TopicSearch searchOf(SearchPlan plan, int maxEvents, long timeBudgetNanos) {
+    var limits = new ReadLimits(maxEvents, TopicSearch.MAX_RESULT_BYTES, Duration.ZERO);
+    var collector = new RecordCollector(new LaggingSchemas(), limits.withRaw(true));
+    return new TopicSearch(plan.searches(), maxEvents, timeBudgetNanos, collector);
   }
 
   static FilteredScan unfiltered() {

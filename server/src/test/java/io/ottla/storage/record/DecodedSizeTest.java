@@ -8,6 +8,7 @@ import com.sun.management.ThreadMXBean;
 import io.ottla.storage.record.BatchValidationResult.Reason;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -48,6 +49,20 @@ class DecodedSizeTest {
       count++;
     }
     assertThat(count).isEqualTo(records);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0,", "1, TOO_LARGE"})
+  void namesOfHeadersAreLimitedTogether(int excessBytes, Reason expected) {
+    String half = "n".repeat(DecodedSize.MAX_HEADER_NAME_BYTES / 2);
+    var batch = new RecordBatchBuilder(Compression.NONE);
+    batch.append(
+        0,
+        null,
+        null,
+        List.of(new Header(half, null), new Header(half + "n".repeat(excessBytes), null)));
+
+    assertThat(faultOf(batch.build())).isEqualTo(expected);
   }
 
   @Test

@@ -40,7 +40,10 @@ final class EventLines {
     return asText || run.batch().isLarge()
         ? encode(run.records(), run.from(), partition, asText)
         : run.batch()
-            .encoded(EventLines.class, batch -> encode(batch.records(), 0, partition, false));
+            .encoded(
+                EventLines.class,
+                batch -> encode(batch.records(), 0, partition, false),
+                lines -> lines.end(lines.ends.length - 1));
   }
 
   private static EventLines encode(

@@ -225,7 +225,8 @@ final class EventsQuery {
         request.memory().response(),
         request.memory().request(),
         request.quota(),
-        fields.bool("raw").orElse(false));
+        fields.bool("raw").orElse(false),
+        valuesAsText());
   }
 
   FetchRequest fetchRequest() throws InvalidJsonException {

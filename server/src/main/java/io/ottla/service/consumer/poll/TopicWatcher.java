@@ -1,13 +1,17 @@
 package io.ottla.service.consumer.poll;
 
+import io.ottla.cluster.api.LeaderCallException;
 import io.ottla.cluster.api.PartitionWaiters.Waiter;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.cluster.api.TopicsSnapshot;
+import io.ottla.cluster.api.ValueDecoder;
 import io.ottla.content.filter.EventContent;
 import io.ottla.content.filter.FilterIndex;
 import io.ottla.content.filter.FilterThrottle;
 import io.ottla.content.filter.ReadFilter;
+import io.ottla.platform.memory.MemoryPool;
+import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.service.fetch.reader.BatchReader;
 import io.ottla.service.fetch.reader.BatchReader.RecordRead;
 import io.ottla.service.fetch.reader.DecodedBatch;
@@ -48,6 +52,9 @@ final class TopicWatcher {
   private static final int MAX_READ_BYTES = 256 * 1024;
   private static final Duration RETRY_BACKOFF = Duration.ofMillis(250);
   private static final Duration MAX_WAIT = Duration.ofSeconds(10);
+
+  /** For the batches and records that all watchers hold while they wait for a processor. */
+  private static final MemoryPool MEMORY = new MemoryPool(Runtime.getRuntime().maxMemory() / 32);
 
   private final ServingCluster cluster;
   private final TopicResolver resolver;
@@ -209,10 +216,12 @@ final class TopicWatcher {
       return RETRY_BACKOFF;
     }
     long offset = nextOffsets[partition];
-    var collector =
-        new RecordCollector(
-            cluster, new ReadLimits(Integer.MAX_VALUE, MAX_READ_BYTES, Duration.ZERO));
-    try {
+    try (var memory = new MemoryReservation(MEMORY)) {
+      var collector =
+          new RecordCollector(
+              cluster,
+              new ReadLimits(Integer.MAX_VALUE, MAX_READ_BYTES, Duration.ZERO, memory)
+                  .withRaw(true));
       RecordRead read =
           batchReader.readUncounted(
               leader.get(), cluster.id(), topic.id(), partition, offset, collector);
@@ -220,7 +229,7 @@ final class TopicWatcher {
         if (records.nextOffset() == offset) {
           return collector.error().isPresent() ? RETRY_BACKOFF : MAX_WAIT;
         }
-        lookUp(partition, records).forEach(subscriber -> subscriber.reader.wake());
+        wakeCandidates(partition, records);
         return Duration.ZERO;
       }
       if (read instanceof RecordRead.OutOfRange) {
@@ -234,30 +243,40 @@ final class TopicWatcher {
     return RETRY_BACKOFF;
   }
 
-  /** Advances past the records, and returns the subscribers that have a candidate among them. */
-  private Set<Subscriber> lookUp(int partition, RecordRead.Records records) {
+  /** Advances past the records, and wakes the subscribers that have a candidate among them. */
+  private void wakeCandidates(int partition, RecordRead.Records records)
+      throws LeaderCallException {
     Set<Subscriber> toWake = new HashSet<>();
     var throttle = new FilterThrottle();
+    var decoder = new ValueDecoder(cluster, throttle);
     try {
       for (RecordRun run : records.runs()) {
         for (StoredRecord record : run.records()) {
-          var event = new EventContent(topic.name(), record);
-          throttle.beforeEvaluating(event);
-          synchronized (lock) {
-            Set<Subscriber> candidates = index.candidates(event);
-            candidates.forEach(subscriber -> subscriber.addCandidate(partition, run.batch()));
-            toWake.addAll(candidates);
-            nextOffsets[partition] = record.offset() + 1;
-          }
+          throttle.beforeEvaluating(RecordCollector.sizeBytes(record));
+          toWake.addAll(
+              decoder.decodeForFilter(
+                  record,
+                  /* needsKey= */ true,
+                  /* needsValue= */ true,
+                  decoded -> lookUp(partition, run.batch(), decoded)));
         }
+      }
+      synchronized (lock) {
+        nextOffsets[partition] = records.nextOffset();
       }
     } finally {
       throttle.release();
+      toWake.forEach(subscriber -> subscriber.reader.wake());
     }
+  }
+
+  private Set<Subscriber> lookUp(int partition, DecodedBatch batch, StoredRecord record) {
     synchronized (lock) {
-      nextOffsets[partition] = records.nextOffset();
+      Set<Subscriber> candidates = index.candidates(new EventContent(topic.name(), record));
+      candidates.forEach(subscriber -> subscriber.addCandidate(partition, batch));
+      nextOffsets[partition] = record.offset() + 1;
+      return candidates;
     }
-    return toWake;
   }
 
   private void stop() {

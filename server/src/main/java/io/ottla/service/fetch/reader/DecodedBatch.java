@@ -11,7 +11,9 @@ import io.ottla.storage.record.StoredRecord;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +29,9 @@ public final class DecodedBatch {
 
   /** The growth of a batch up to which its decoded values are cached. */
   private static final int MAX_CACHED_GROWTH = 4;
+
+  /** What an encoding may add to a record, mostly for the name of its topic. */
+  private static final int MAX_ENCODING_OVERHEAD_BYTES = 512;
 
   /** Bounds the work for a reader that needs only one record. */
   private static final int MAX_CACHED_VALUES = 4096;
@@ -161,8 +166,8 @@ public final class DecodedBatch {
    * Returns the same records with decoded values, and caches them for other readers until the
    * registry changes. Concurrent callers may each decode them.
    *
-   * @return this batch if the result would be too large to cache, or needs too many schemas. The
-   *     caller must then decode the records that it needs
+   * @return this batch if the result would be too large to cache, needs too many schemas, or lacks
+   *     memory now. The caller must then decode the records that it needs
    */
   DecodedBatch withDecodedValues(ValueDecoder decoder) throws LeaderCallException {
     if (!mayCacheValues()) {
@@ -170,26 +175,24 @@ public final class DecodedBatch {
     }
     long revision = decoder.revision();
     CachedValues cached = cachedValues;
-    if (cached == null || cached.registryRevision() != revision) {
-      cached = new CachedValues(revision, decodeValues(decoder));
-      cachedValues = cached;
+    if (cached != null && cached.registryRevision() == revision) {
+      return cached.batch();
     }
-    return cached.batch();
-  }
-
-  private DecodedBatch decodeValues(ValueDecoder decoder) throws LeaderCallException {
     long maxBytes =
         MAX_CACHED_GROWTH * contentBytes + (long) BatchPart.RECORD_HEAP_BYTES * records.size();
-    List<StoredRecord> decoded = new ArrayList<>(records.size());
-    long decodedBytes = 0;
-    for (StoredRecord record : records) {
-      decoded.add(decoder.decode(record));
-      decodedBytes += RecordCollector.heapBytes(decoded.getLast());
-      if (decodedBytes > maxBytes || decoder.isParseLimitReached()) {
-        return this;
-      }
+    return decoder
+        .tryDecodeAll(records, maxBytes, decoded -> cache(revision, decoded))
+        .orElse(this);
+  }
+
+  private DecodedBatch cache(long revision, Optional<List<StoredRecord>> decoded) {
+    DecodedBatch batch = this;
+    if (decoded.isPresent()) {
+      long decodedBytes = decoded.get().stream().mapToLong(RecordCollector::heapBytes).sum();
+      batch = new DecodedBatch(baseOffset, nextOffset, decoded.get(), decodedBytes);
     }
-    return new DecodedBatch(baseOffset, nextOffset, decoded, decodedBytes);
+    cachedValues = new CachedValues(revision, batch);
+    return batch;
   }
 
   /**
@@ -197,12 +200,20 @@ public final class DecodedBatch {
    * caching it for other readers. Only one value is cached, so all callers must request the same
    * encoding. Concurrent callers may each compute it. Must not be used if the batch {@link
    * #isLarge}.
+   *
+   * @param sizeBytes measures the encoding, which is not cached if escapes have made it much larger
+   *     than {@link #memoryBytes} assumes
    */
-  public <T> T encoded(Class<T> type, Function<DecodedBatch, T> encoder) {
+  public <T> T encoded(
+      Class<T> type, Function<DecodedBatch, T> encoder, ToLongFunction<T> sizeBytes) {
     Object encoding = cachedEncoding;
     if (encoding == null) {
-      encoding = encoder.apply(this);
-      cachedEncoding = encoding;
+      T computed = encoder.apply(this);
+      if (sizeBytes.applyAsLong(computed)
+          <= 2 * contentBytes + (long) MAX_ENCODING_OVERHEAD_BYTES * records.size()) {
+        cachedEncoding = computed;
+      }
+      return computed;
     }
     return type.cast(encoding);
   }

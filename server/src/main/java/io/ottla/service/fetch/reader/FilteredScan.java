@@ -11,7 +11,6 @@ import io.ottla.storage.record.StoredRecord;
 import java.util.UUID;
 import java.util.concurrent.Semaphore;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Applies a filter to the events that are read for one response, and limits that work. Not
@@ -64,7 +63,7 @@ public final class FilteredScan {
     return new FilteredScan(shared, filter, topicNames, endUserPermit, quota);
   }
 
-  /** Returns whether every event matches, so that {@link #select} need not be called. */
+  /** Returns whether every event matches, so that {@link #selects} need not be called. */
   public boolean selectsAll() {
     return filter.selectsAll();
   }
@@ -88,15 +87,19 @@ public final class FilteredScan {
     return throttle;
   }
 
-  /**
-   * Evaluates the filter. May block until a processor is available.
-   *
-   * @return the record, decoded if the filter needs that, or null if it does not match
-   */
-  public @Nullable StoredRecord select(StoredRecord stored, ValueDecoder decoder)
-      throws LeaderCallException {
+  /** Evaluates the filter, for which it decodes the record as needed. May block. */
+  public boolean selects(StoredRecord stored, ValueDecoder decoder) throws LeaderCallException {
+    beforeEvaluating(stored);
+    return decoder.decodeForFilter(stored, usesKey, usesValue, this::matches);
+  }
+
+  /** Blocks until a processor is available. */
+  void beforeEvaluating(StoredRecord stored) {
     throttle.beforeEvaluating(RecordCollector.sizeBytes(stored));
-    StoredRecord record = decoder.decode(stored, usesKey, usesValue);
+  }
+
+  /** Evaluates the filter on a decoded record. Never blocks. */
+  boolean matches(StoredRecord record) {
     var event = new EventContent(topic, record);
     Verdict verdict = evaluate(event);
     shared.record(verdict);
@@ -106,7 +109,7 @@ public final class FilteredScan {
     }
     limitReached |=
         skippedBytes >= MAX_SKIPPED_BYTES || System.nanoTime() - resumedNanos >= remainingNanos;
-    return verdict == Verdict.MATCH ? record : null;
+    return verdict == Verdict.MATCH;
   }
 
   /** The errors of a grant's filter concern foreign events, so only the metric counts them. */

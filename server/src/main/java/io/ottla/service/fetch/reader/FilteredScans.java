@@ -20,8 +20,12 @@ public final class FilteredScans {
   /** The default of {@link #timeLimit}. */
   public static final Duration DEFAULT_TIME_LIMIT = Duration.ofSeconds(1);
 
-  /** Bounds the memory of batches that have been read and are waiting for a processor. */
-  private static final int MAX_CONCURRENT_LOG_READS = 16;
+  /**
+   * Bounds the memory of batches that have been read and are waiting for a processor. It is 16 with
+   * the default heap.
+   */
+  private static final int MAX_CONCURRENT_LOG_READS =
+      Math.clamp(Runtime.getRuntime().maxMemory() / (30 << 20), 2, 16);
 
   /** Allows 4,000 passes without a match per second. */
   private static final long EMPTY_PASS_INTERVAL_NANOS = Duration.ofMillis(1).toNanos() / 4;

@@ -12,7 +12,10 @@ import java.util.function.Supplier;
  * evaluate a filter, and have no reservation for it. Thread-safe.
  */
 public final class HeldParts {
-  private static final FairPermits PERMITS = new FairPermits(8);
+  /** Eight with the default heap. */
+  private static final FairPermits PERMITS =
+      new FairPermits(Math.clamp(Runtime.getRuntime().maxMemory() / (60 << 20), 2, 8));
+
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   private HeldParts() {}

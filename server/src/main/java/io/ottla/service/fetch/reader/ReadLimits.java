@@ -19,6 +19,7 @@ import java.time.Duration;
  * @param readerMemory the reservation for what the reader retains while it waits
  * @param quota is charged for the events that a filter skips
  * @param raw whether values are returned and measured as stored, without decoding them to JSON
+ * @param asText whether values may be returned as escaped strings, which needs more memory
  */
 public record ReadLimits(
     int maxEvents,
@@ -27,7 +28,8 @@ public record ReadLimits(
     MemoryReservation memory,
     MemoryReservation readerMemory,
     QuotaTracker quota,
-    boolean raw) {
+    boolean raw,
+    boolean asText) {
   /** A reader of this size counts as part of its connection. */
   private static final long UNRESERVED_READER_BYTES = 6 * 1024;
 
@@ -40,6 +42,7 @@ public record ReadLimits(
         memory,
         MemoryReservation.unbounded(),
         QuotaTracker.UNLIMITED,
+        false,
         false);
   }
 
@@ -52,12 +55,12 @@ public record ReadLimits(
 
   /** Returns a copy with another maximum number of events. */
   public ReadLimits withMaxEvents(int count) {
-    return new ReadLimits(count, maxBytes, maxWait, memory, readerMemory, quota, raw);
+    return new ReadLimits(count, maxBytes, maxWait, memory, readerMemory, quota, raw, asText);
   }
 
   /** Returns a copy for a read that does or does not return the stored bytes. */
   public ReadLimits withRaw(boolean isRaw) {
-    return new ReadLimits(maxEvents, maxBytes, maxWait, memory, readerMemory, quota, isRaw);
+    return new ReadLimits(maxEvents, maxBytes, maxWait, memory, readerMemory, quota, isRaw, asText);
   }
 
   /**

@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decodes the values of records as they are added to a response, enforces its limits, and reserves
- * memory for their JSON encoding. The first record is exempt from the size limit, but still needs
- * memory. Not thread-safe.
+ * memory for their JSON encoding. The first record is exempt from the size limit. It still needs
+ * memory, but never more than the reservation can get. Not thread-safe.
  *
  * <p>Invariants: a response retains only records for which it has reserved memory. Adding a record
  * never waits for memory, because the caller holds the record's batch, which is not reserved. The
@@ -46,6 +46,9 @@ public final class RecordCollector {
   /** Size of an escaped control character in a JSON string. */
   private static final int MAX_ESCAPE_BYTES = 6;
 
+  /** What escapes or base64 add at most to a key, a value, or the values of all headers. */
+  private static final int MAX_ADDED_TEXT_BYTES = 1024 * 1024;
+
   private static final long MAX_RESERVATION_STEP_BYTES = 256 * 1024;
   private static final int MAX_UNRESERVED_BYTES = 32 * 1024;
   private static final Duration MEMORY_TIMEOUT = Duration.ofSeconds(5);
@@ -55,6 +58,7 @@ public final class RecordCollector {
 
   private final MemoryReservation memory;
   private final boolean raw;
+  private final boolean asText;
   private final FilterThrottle throttle;
   private final ValueDecoder decoder;
 
@@ -92,6 +96,7 @@ public final class RecordCollector {
     this.remainingBytes = limits.maxBytes();
     this.memory = limits.memory();
     this.raw = limits.raw();
+    this.asText = limits.asText();
     this.scan = scan == null || scan.selectsAll() ? null : scan;
     this.throttle = scan == null ? new FilterThrottle() : scan.throttle();
     this.decoder = new ValueDecoder(schemas, throttle);
@@ -157,7 +162,7 @@ public final class RecordCollector {
     // Waiting readers must not keep memory from each other.
     memory.release(unusedReservedBytes);
     unusedReservedBytes = 0;
-    if (!memory.reserve(firstRecordBytes, MEMORY_TIMEOUT)) {
+    if (!memory.reserveCapped(firstRecordBytes, MEMORY_TIMEOUT)) {
       return false;
     }
     unusedReservedBytes = firstRecordBytes;
@@ -178,7 +183,7 @@ public final class RecordCollector {
       return true;
     }
     long bytes = readBytes + batch.memoryBytesOutside(0, 0);
-    if (needsReservation(bytes) && !ensureUnusedMemory(bytes)) {
+    if (bytes > MAX_UNRESERVED_BYTES && !ensureUnusedMemory(bytes)) {
       stop(memoryExhaustedError());
       return false;
     }
@@ -240,16 +245,10 @@ public final class RecordCollector {
 
   /** Allocates a read buffer, and reserves a large one as {@link #tryHold} does. Does not block. */
   public ByteBuffer allocate(int bytes) throws ReadTarget.TargetFullException {
-    if (needsReservation(bytes) && !tryEnsureUnusedMemory(bytes)) {
+    if (bytes > MAX_UNRESERVED_BYTES && !tryEnsureUnusedMemory(bytes)) {
       throw new ReadTarget.TargetFullException(bytes);
     }
     return ByteBuffer.allocate(bytes);
-  }
-
-  /** Memory that could never be reserved must not keep a reader from its first record. */
-  private boolean needsReservation(long bytes) {
-    return bytes > MAX_UNRESERVED_BYTES
-        && !(empty && memory.wouldExceedCapacity(bytes - unusedReservedBytes));
   }
 
   /**
@@ -307,12 +306,8 @@ public final class RecordCollector {
           reachedEnd = true;
           break;
         }
-        StoredRecord match = select(records.get(to));
-        if (match != null) {
-          if (!tryAdd(match)) {
-            break;
-          }
-          matches.add(match);
+        if (!addIfSelected(records.get(to), matches)) {
+          break;
         }
       }
     } catch (LeaderCallException e) {
@@ -324,13 +319,36 @@ public final class RecordCollector {
     return to;
   }
 
-  /** A filter sees the decoded value even if the response has the stored one. */
-  private @Nullable StoredRecord select(StoredRecord stored) throws LeaderCallException {
-    StoredRecord match = scan == null ? stored : scan.select(stored, decoder);
-    if (match == null) {
-      return null;
+  /**
+   * A filter sees the decoded value even if the response has the stored one.
+   *
+   * @return false if the record is selected, but does not fit
+   */
+  private boolean addIfSelected(StoredRecord stored, List<StoredRecord> matches)
+      throws LeaderCallException {
+    FilteredScan filter = scan;
+    if (filter != null && filter.usesValue() && !raw) {
+      // Decodes the key too, so that a match need not be decoded again.
+      filter.beforeEvaluating(stored);
+      return decoder.decodeForFilter(
+          stored,
+          /* needsKey= */ true,
+          /* needsValue= */ true,
+          record -> !filter.matches(record) || (tryAdd(record) && matches.add(record)));
     }
-    return raw ? match.withDecoded(null, null) : decoder.decode(match);
+    if (filter != null && !filter.selects(stored, decoder)) {
+      return true;
+    }
+    StoredRecord added = add(stored);
+    return added != null && matches.add(added);
+  }
+
+  private @Nullable StoredRecord add(StoredRecord stored) throws LeaderCallException {
+    if (raw) {
+      StoredRecord record = stored.withDecoded(null, null);
+      return tryAdd(record) ? record : null;
+    }
+    return decoder.<@Nullable StoredRecord>decode(stored, record -> tryAdd(record) ? record : null);
   }
 
   /**
@@ -341,8 +359,8 @@ public final class RecordCollector {
    */
   public @Nullable StoredRecord decodeAndAdd(StoredRecord stored) throws LeaderCallException {
     try {
-      StoredRecord record = raw ? stored : decoder.decode(stored);
-      return tryAdd(record) ? record.detach() : null;
+      StoredRecord record = add(stored);
+      return record == null ? null : record.detach();
     } finally {
       throttle.release();
     }
@@ -371,7 +389,7 @@ public final class RecordCollector {
       remainingBytes = 0;
       return false;
     }
-    long jsonBytes = maxJsonBytes(record);
+    long jsonBytes = memoryBytes(record);
     if (!ensureUnusedMemory(jsonBytes)) {
       stop(memoryExhaustedError());
       return false;
@@ -409,7 +427,9 @@ public final class RecordCollector {
       reservationStepBytes = Math.min(2 * reservationStepBytes, MAX_RESERVATION_STEP_BYTES);
       if (reservationStepBytes > missingBytes && memory.tryReserve(reservationStepBytes)) {
         unusedReservedBytes += reservationStepBytes;
-      } else if (memory.tryReserve(missingBytes)) {
+      } else if (empty
+          ? memory.reserveCapped(missingBytes, Duration.ZERO)
+          : memory.tryReserve(missingBytes)) {
         unusedReservedBytes += missingBytes;
       } else {
         return false;
@@ -418,15 +438,35 @@ public final class RecordCollector {
     return true;
   }
 
-  /** Returns the maximum size of the record as JSON. A header takes less than its objects do. */
-  private static long maxJsonBytes(StoredRecord record) {
-    long stringBytes = keyBytes(record) + headersBytes(record);
-    long valueBytes = valueBytes(record);
+  /**
+   * Returns the most that a record needs, either in the heap or as JSON. A header takes less than
+   * its objects do.
+   */
+  private long memoryBytes(StoredRecord record) {
+    long nameBytes = 0;
+    for (Header header : record.headers()) {
+      nameBytes += header.name().length();
+    }
     return JSON_OVERHEAD_BYTES
         + headerObjectsBytes(record)
-        + MAX_ESCAPE_BYTES * stringBytes
-        + valueBytes
-        + valueBytes / 2;
+        + MAX_ESCAPE_BYTES * nameBytes
+        + maxTextBytes(headersBytes(record) - nameBytes)
+        + memoryBytes(record.key(), record.decodedKey(), /* mayBeText= */ true)
+        + memoryBytes(record.value(), record.decoded(), asText);
+  }
+
+  private static long memoryBytes(
+      @Nullable ByteBuffer stored, @Nullable DecodedValue decoded, boolean mayBeText) {
+    long storedBytes = sizeBytes(stored);
+    long asStoredBytes = mayBeText ? maxTextBytes(storedBytes) : storedBytes + storedBytes / 2;
+    // Even JSON is replaced by the stored bytes if a response cannot embed it.
+    return decoded instanceof DecodedValue.AsJson asJson
+        ? Math.max(asStoredBytes, storedBytes + asJson.json().remaining())
+        : asStoredBytes + (long) MAX_ESCAPE_BYTES * ValueDecoder.sizeBytes(decoded);
+  }
+
+  private static long maxTextBytes(long bytes) {
+    return Math.min(MAX_ESCAPE_BYTES * bytes, bytes + MAX_ADDED_TEXT_BYTES);
   }
 
   /**
@@ -457,7 +497,7 @@ public final class RecordCollector {
   private static long partBytes(@Nullable ByteBuffer stored, @Nullable DecodedValue decoded) {
     return switch (decoded) {
       case null -> sizeBytes(stored);
-      case DecodedValue.Failed(String reason) -> sizeBytes(stored) + reason.length();
+      case DecodedValue.Failed(String reason, _) -> sizeBytes(stored) + reason.length();
       case DecodedValue.AsJson(int _, ByteBuffer json) ->
           Math.max(sizeBytes(stored), json.remaining());
     };

@@ -2,12 +2,18 @@ package io.ottla.service.fetch.reader;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.api.LaggingSchemas;
 import io.ottla.cluster.api.TestSchemas;
+import io.ottla.cluster.api.ValueDecoder;
 import io.ottla.content.filter.EventContent;
 import io.ottla.content.filter.Filter;
+import io.ottla.content.filter.FilterThrottle;
 import io.ottla.content.filter.ReadFilter;
+import io.ottla.content.schema.ConversionMemory;
+import io.ottla.platform.memory.MemoryPool;
+import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.security.authentication.QuotaTracker;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
@@ -17,21 +23,29 @@ import io.ottla.storage.record.DecodedValue;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.StoredRecord;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
+import java.util.concurrent.FutureTask;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests how {@link RecordCollector} decodes values on a node whose metadata lags. */
+@Isolated("uses the memory for conversions, which the process shares")
 class DecodingTest {
-  /** Makes the JSON so much larger than the stored value that a batch does not cache it. */
-  private static final String LONG_NAME = "n".repeat(2000);
+  /** Fields that have no bytes, and 2 kB as JSON, which is too much for a batch to cache. */
+  private static final String NULL_FIELDS = forLongNames("{'name':'%s','type':'null'},");
+
+  private static final String NULL_MEMBERS = forLongNames("\"%s\":null,");
 
   private final LaggingSchemas schemas = new LaggingSchemas();
 
@@ -54,6 +68,84 @@ class DecodingTest {
     assertThat(readAll(batch).records())
         .map(DecodingTest::describe)
         .containsExactly("{\"n\":5}", "{\"m\":6}", "failed");
+  }
+
+  @Test
+  void onlyLargeResultsAndTreesHoldAReservationAndOnlyWhileTheyAreRead() throws Exception {
+    var throttle = new FilterThrottle();
+    var decoder = new ValueDecoder(schemas, throttle);
+    var plain = new StoredRecord(0, 0, null, ByteBuffer.allocate(100_000), List.of());
+
+    try {
+      assertThat(decoder.<Boolean>decode(expandingKey(10), _ -> isPoolUnused())).isTrue();
+      assertThat(decoder.<Boolean>decode(expandingKey(50), _ -> isPoolUnused())).isFalse();
+      assertThat(decoder.<Boolean>decode(plain, _ -> isPoolUnused())).isTrue();
+      assertThat(decoder.<Boolean>decodeForFilter(plain, false, true, _ -> isPoolUnused()))
+          .isFalse();
+    } finally {
+      throttle.release();
+    }
+    assertThat(isPoolUnused()).isTrue();
+  }
+
+  @Test
+  void smallValuesAreReadWhileALargeOneWaitsForMemory() throws Exception {
+    register(1, "n");
+    StoredRecord large = expandingKey(50);
+    schemas.awaitCurrentSchemas();
+    var read =
+        new FutureTask<>(() -> new RecordCollector(schemas, limits(1, 1)).decodeAndAdd(large));
+
+    try (var _ = ConversionMemory.reserve(Long.MAX_VALUE)) {
+      Thread reader = Thread.ofPlatform().start(read);
+      await().until(() -> reader.getState() == Thread.State.WAITING);
+
+      assertThat(readAll(batchOf(value(1, 5))).records())
+          .map(DecodingTest::describe)
+          .containsExactly("{\"n\":5}");
+      assertThat(read.isDone()).isFalse();
+    }
+
+    assertThat(read.get().decodedKey()).isInstanceOf(DecodedValue.AsJson.class);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"50, false", "63, true"})
+  void expandingKeyIsReadEvenIfItExceedsTheResponseMemory(int items, boolean isTooLarge)
+      throws Exception {
+    var memory = new MemoryReservation(new MemoryPool(50_000));
+    var collector = new RecordCollector(schemas, new ReadLimits(1, 1, Duration.ZERO, memory));
+
+    StoredRecord record = collector.decodeAndAdd(expandingKey(items));
+
+    assertThat(record).isNotNull();
+    assertThat(record.decodedKey())
+        .isInstanceOf(isTooLarge ? DecodedValue.Failed.class : DecodedValue.AsJson.class);
+    assertThat(record.decodeError().isPresent()).isEqualTo(isTooLarge);
+  }
+
+  private static boolean isPoolUnused() {
+    try (var all = ConversionMemory.tryReserve(Long.MAX_VALUE)) {
+      return all != null;
+    }
+  }
+
+  /**
+   * Returns a record whose key may have 115 kB as JSON, and has 2 kB for each of up to 63 items.
+   */
+  private StoredRecord expandingKey(int items) {
+    if (schemas.committed.schema(9).isEmpty()) {
+      String item = recordOf(NULL_FIELDS + "{'name':'n','type':'null'}");
+      String padding = "{'name':'padding','type':{'type':'fixed','name':'P','size':770}}";
+      String array = "{'name':'items','type':{'type':'array','items':" + item + "}}";
+      schemas.committed =
+          TestSchemas.with(
+              schemas.committed,
+              9,
+              "{'type':'record','name':'K','fields':[" + array + "," + padding + "]}");
+    }
+    ByteBuffer key = UTF_8.encode(value(9, items) + "\0".repeat(771));
+    return new StoredRecord(0, 0, key, null, List.of());
   }
 
   @Test
@@ -144,14 +236,15 @@ class DecodingTest {
   void everyValueIsReadOnceAndDecodedDespiteLimitsAndFailedBarriers() throws Exception {
     for (int seed = 1; seed <= 60; seed++) {
       Random random = new Random(seed);
-      String field = random.nextBoolean() ? "n" : LONG_NAME;
-      register(seed, field);
+      boolean isCached = seed % 2 == 0;
+      register(seed, isCached ? "" : NULL_FIELDS, "n");
+      String jsonPrefix = "{" + (isCached ? "" : NULL_MEMBERS) + "\"n\":";
       List<String> stored = new ArrayList<>();
       List<String> expected = new ArrayList<>();
       for (int i = 0; i < 20; i++) {
         int kind = random.nextInt(4);
         stored.add(kind == 0 ? "plain" : value(kind == 1 ? 127 : seed, i));
-        expected.add(kind == 0 ? "plain" : kind == 1 ? "failed" : "{\"" + field + "\":" + i + "}");
+        expected.add(kind == 0 ? "plain" : kind == 1 ? "failed" : jsonPrefix + i + "}");
       }
 
       assertThat(readInPages(batchOf(stored.toArray(String[]::new)), random))
@@ -182,9 +275,22 @@ class DecodingTest {
   }
 
   private void register(int id, String field) {
-    String avro =
-        "{'type':'record','name':'R','fields':[{'name':'%s','type':'int'}]}".formatted(field);
+    register(id, "", field);
+  }
+
+  private void register(int id, String precedingFields, String field) {
+    String avro = recordOf(precedingFields + "{'name':'" + field + "','type':'int'}");
     schemas.committed = TestSchemas.with(schemas.committed, id, avro);
+  }
+
+  private static String recordOf(String fields) {
+    return "{'type':'record','name':'R','fields':[" + fields + "]}";
+  }
+
+  private static String forLongNames(String format) {
+    return IntStream.range(0, 8)
+        .mapToObj(i -> format.replace("%s", "n".repeat(240) + i))
+        .collect(Collectors.joining());
   }
 
   private RecordRun readAll(DecodedBatch batch) {

@@ -1,0 +1,343 @@
+package io.ottla.system;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.sun.net.httpserver.HttpServer;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.security.authorization.Permissions;
+import io.ottla.security.token.TokenFile;
+import io.ottla.security.token.Tokens;
+import io.ottla.testkit.Api;
+import io.ottla.testkit.HangTimeout;
+import io.ottla.testkit.LineStream;
+import io.ottla.testkit.ServerProcess;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * Gives every kind of reader events whose JSON is far larger than their stored form. The server has
+ * the smallest heap, and exits when that is full.
+ */
+@Tag("soak")
+@Execution(ExecutionMode.SAME_THREAD)
+class HostileEventsIT {
+  /** An item has no bytes, and 265 as JSON. */
+  private static final String SCHEMA =
+      """
+      {"type":"record","name":"Key","fields":[{"name":"padding","type":"bytes"},
+       {"name":"items","type":{"type":"array","items":
+         {"type":"record","name":"Item","fields":[{"name":"%s","type":"null"}]}}}]}
+      """
+          .formatted("n".repeat(255));
+
+  /** Needs the key and the value, and matches every event, even one that cannot be decoded. */
+  private static final String FILTER = "key == value || topic != ''";
+
+  private static final int DECODABLE_ITEMS = 7_000;
+  private static final int MAX_EVENT_BYTES = 3 << 20;
+  private static final int CLIENTS_PER_READER = 12;
+
+  /** The length of the body or the reason, by the request's path and the event's offset. */
+  private final Map<String, String> deliveries = new ConcurrentHashMap<>();
+
+  @TempDir private Path directory;
+  private HttpServer endpoint;
+  private ServerProcess.Command command;
+  private ServerProcess server;
+  private String adminToken;
+  private String readToken;
+  private Api api;
+
+  /** Returns the only event of a topic, or empty if the server is overloaded. */
+  private interface Reader extends Callable<Optional<JsonNode>> {}
+
+  @BeforeEach
+  void start() throws Exception {
+    startEndpoint();
+    Path tokenFile = directory.resolve("tokens.json");
+    var tokens = new Tokens(new TokenFile(new SystemDisk(), tokenFile), InstantSource.system());
+    adminToken = tokens.create("admin", Permissions.ALL, Optional.empty()).secret().reveal();
+    Path config = directory.resolve("ottla.yaml");
+    Files.writeString(config, "filters:\n  all: " + FILTER + "\n");
+    var base =
+        new TestServer(directory)
+            .command("--port", "0", "--kafka-port", "0", "--data-dir", directory + "/data")
+            .withArguments("--tokens", tokenFile.toString(), "--config", config.toString());
+    List<String> options = new ArrayList<>(base.jvmOptions());
+    options.addAll(List.of("-Xms128m", "-Xmx128m", "-XX:+ExitOnOutOfMemoryError"));
+    command =
+        new ServerProcess.Command(
+            base.classPath(), options, base.arguments(), directory, base.log());
+    launch();
+    api.post("/cluster", Api.object().put("name", "main").put("num_brokers", 1)).expect(201);
+    ObjectNode grant = Api.object().put("name", "end-user");
+    grant.putArray("grants").add("read:*?all");
+    readToken = api.post("/token", grant).expect(201).get("token").asString();
+  }
+
+  private void startEndpoint() throws IOException {
+    endpoint = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 256);
+    endpoint.createContext(
+        "/",
+        exchange -> {
+          long bodyBytes = exchange.getRequestBody().transferTo(OutputStream.nullOutputStream());
+          var headers = exchange.getRequestHeaders();
+          deliveries.put(
+              exchange.getRequestURI().getPath() + "/" + headers.getFirst("ottla-offset"),
+              bodyBytes + " " + headers.getFirst("ottla-decode-error"));
+          exchange.sendResponseHeaders(204, -1);
+          exchange.close();
+        });
+    endpoint.start();
+  }
+
+  private void launch() throws Exception {
+    server = ServerProcess.start(command, HangTimeout.DURATION);
+    server.killAtExit();
+    api = new Api(urlWith(adminToken), HangTimeout.DURATION);
+    TestServer.awaitReady(server, api);
+  }
+
+  private URI urlWith(String token) {
+    return URI.create("http://user:" + token + "@" + server.url().getAuthority());
+  }
+
+  private void restart() throws Exception {
+    assertThat(server.kill()).as("exit code").isEqualTo(137);
+    api.close();
+    launch();
+  }
+
+  @AfterEach
+  void stop() {
+    endpoint.stop(0);
+    api.close();
+    server.close();
+  }
+
+  @Test
+  void concurrentReadersOfAnExpandingEventNeitherEndTheServerNorItsNextStart() throws Exception {
+    createTopic("t");
+    List<String> webhooks = new ArrayList<>();
+    for (int i = 0; i < 60; i++) {
+      webhooks.add(createWebhook("t", i % 2 == 0));
+    }
+    byte[] framed = framed(DECODABLE_ITEMS);
+    publish("t", event -> event.put("key_base64", framed).put("value_base64", framed));
+    restart();
+
+    Map<String, Reader> readers = readersOf("t");
+    List<Reader> clients = new ArrayList<>();
+    readers.values().forEach(r -> clients.addAll(Collections.nCopies(CLIENTS_PER_READER, r)));
+    try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (Future<Optional<JsonNode>> result : threads.invokeAll(clients)) {
+        result.get().ifPresent(HostileEventsIT::assertDecoded);
+      }
+    }
+
+    webhooks.forEach(name -> assertThat(awaitDelivery(name)).matches("18\\d{5} null"));
+    assertEachReaderGets("t", HostileEventsIT::assertDecoded);
+    restart();
+    assertEachReaderGets("t", HostileEventsIT::assertDecoded);
+  }
+
+  private static void assertDecoded(JsonNode event) {
+    assertThat(event.at("/key/items").size()).isEqualTo(DECODABLE_ITEMS);
+    assertThat(event.at("/value/items").size()).isEqualTo(DECODABLE_ITEMS);
+  }
+
+  @Test
+  void everyReaderGetsAnEventThatExpandsTooMuchAsItIsStored() throws Exception {
+    createTopic("t");
+    byte[] framed = framed(30_000);
+    publish("t", event -> event.put("key_base64", framed).put("value_base64", framed));
+
+    assertEachReaderGets(
+        "t",
+        event -> {
+          assertThat(event.path("key_base64").binaryValue()).isEqualTo(framed);
+          assertThat(event.path("value_base64").binaryValue()).isEqualTo(framed);
+          assertThat(event.path("decode_error").asString()).contains("the key", "the value");
+        });
+    assertThat(awaitDelivery(createWebhook("t", true))).startsWith(framed.length + " the%20key");
+  }
+
+  @Test
+  void everyReaderGetsTheLargestEventsWithTheMostEscapes() throws Exception {
+    String control = "\1".repeat(MAX_EVENT_BYTES);
+    ObjectNode headers = Api.object();
+    for (int i = 0; i < 10_000; i++) {
+      headers.put("%s%05d".formatted("\1".repeat(21), i), "\1".repeat(288));
+    }
+    byte[] bytes = control.getBytes(UTF_8);
+
+    assertDelivered(
+        "key",
+        event -> event.put("key_base64", bytes).putNull("value"),
+        event -> assertThat(event.path("key_base64").binaryValue()).isEqualTo(bytes));
+    assertDelivered(
+        "value",
+        event -> event.put("value_base64", bytes),
+        event -> assertThat(event.path("value_base64").binaryValue()).isEqualTo(bytes));
+    assertDelivered(
+        "headers",
+        event -> {
+          var list = event.putNull("value").putArray("header_list");
+          headers.forEachEntry(
+              (name, value) ->
+                  list.addObject()
+                      .put("name", name)
+                      .put("value_base64", value.asString().getBytes(UTF_8)));
+        },
+        event -> assertThat(event.path("header_list").size()).isEqualTo(10_000));
+  }
+
+  private void assertDelivered(String topic, Consumer<ObjectNode> fill, Consumer<JsonNode> check)
+      throws Exception {
+    createTopic(topic);
+    publish(topic, fill);
+
+    assertEachReaderGets(topic, check);
+  }
+
+  /** Also sends the event to a new webhook, and resends it. */
+  private void assertEachReaderGets(String topic, Consumer<JsonNode> check) throws Exception {
+    for (var reader : readersOf(topic).entrySet()) {
+      assertThat(reader.getValue().call()).as(reader.getKey()).hasValueSatisfying(check);
+    }
+    String webhook = createWebhook(topic, true);
+    String first = awaitDelivery(webhook);
+    deliveries.remove("/" + webhook + "/0");
+    JsonNode range = Api.object().put("since", "earliest");
+    await()
+        .until(
+            () -> api.post("/webhook/" + webhook + "/resend", range).expect(200),
+            result -> result.get("pending").asInt() == 0);
+    assertThat(awaitDelivery(webhook)).isEqualTo(first);
+  }
+
+  private Map<String, Reader> readersOf(String topic) throws Exception {
+    String filter = "&filter=" + Api.urlEncode(FILTER);
+    String fetch = "/events?partition=0&offset=0&topic=" + topic;
+    String all = "/events?partition=all&from=earliest&topic=" + topic;
+    String poll = "/events?from=earliest&wait_ms=30000&topic=" + topic + "&group=";
+    String ready = "/queue/" + createQueue(topic);
+    String dead = "/queue/" + createQueue(topic);
+    JsonNode lease = take(dead + "/take?raw=true").expect(200).at("/events/0/lease");
+    api.post(dead + "/ack", Api.object().set("reject", lease)).expect(200);
+
+    Map<String, Reader> readers = new LinkedHashMap<>();
+    readers.put("fetch", () -> first(api.get(fetch)));
+    readers.put("fetch as text", () -> first(api.get(fetch + "&text=true")));
+    readers.put("filtered fetch", () -> first(api.get(all + filter)));
+    readers.put("poll", () -> first(api.get(poll + UUID.randomUUID())));
+    readers.put("NDJSON", () -> stream(adminToken, fetch, "application/x-ndjson"));
+    readers.put("stream", () -> stream(adminToken, all + filter, "text/event-stream"));
+    readers.put("read grant", () -> stream(readToken, all, "text/event-stream"));
+    readers.put("search", () -> first(api.get("/search?topic=" + topic + filter)));
+    readers.put("take", () -> first(take("/queue/" + createQueue(topic) + "/take")));
+    readers.put("job", () -> first(api.get(ready + "/job?partition=0&offset=0&topic=" + topic)));
+    readers.put("jobs", () -> first(api.get(dead + "/jobs?state=dead")));
+    readers.put("dead letters", () -> first(api.get(dead + "/dead")));
+    return readers;
+  }
+
+  private static Optional<JsonNode> first(Api.Reply reply) throws IOException {
+    return reply.status() == 503
+        ? Optional.empty()
+        : Optional.of(reply.expect(200).at("/events/0"));
+  }
+
+  private Api.Reply take(String path) throws Exception {
+    return api.post(path, Api.object().put("wait_ms", 30_000));
+  }
+
+  private Optional<JsonNode> stream(String token, String path, String type) throws IOException {
+    try (var lines = LineStream.open(urlWith(token), path, Map.of("Accept", type))) {
+      while (true) {
+        String line = lines.readLine(HangTimeout.DURATION).orElseThrow();
+        if (line.contains("{")) {
+          JsonNode json = Api.parse(line.substring(line.indexOf('{')));
+          return Optional.of(json).filter(_ -> !json.path("code").asString().equals("overloaded"));
+        }
+      }
+    }
+  }
+
+  private void createTopic(String name) throws Exception {
+    ObjectNode topic = Api.object().put("name", name).put("partitions", 1);
+    api.post("/topic", topic.put("max_record_bytes", MAX_EVENT_BYTES)).expect(201);
+  }
+
+  private String createQueue(String topic) throws Exception {
+    ObjectNode queue = subscription(topic).put("filter", FILTER);
+    api.post("/queue", queue).expect(201);
+    return queue.get("name").asString();
+  }
+
+  private String createWebhook(String topic, boolean isFiltered) throws Exception {
+    ObjectNode webhook = subscription(topic);
+    String name = webhook.get("name").asString();
+    webhook.put("url", "http://127.0.0.1:" + endpoint.getAddress().getPort() + "/" + name);
+    api.post("/webhook", isFiltered ? webhook.put("filter", FILTER) : webhook).expect(201);
+    return name;
+  }
+
+  private static ObjectNode subscription(String topic) {
+    ObjectNode fields = Api.object().put("name", "q" + UUID.randomUUID()).put("from", "earliest");
+    fields.putArray("topics").add(topic);
+    return fields;
+  }
+
+  private String awaitDelivery(String webhook) {
+    return await().until(() -> deliveries.get("/" + webhook + "/0"), result -> result != null);
+  }
+
+  private void publish(String topic, Consumer<ObjectNode> fill) throws Exception {
+    ObjectNode event = Api.object().put("topic", topic);
+    fill.accept(event);
+    api.post("/events", event).expect(201);
+  }
+
+  /** Returns a key or value of 40 kB with the given number of items, up to a million. */
+  private byte[] framed(int items) throws Exception {
+    JsonNode schema = Api.object().put("schema", SCHEMA);
+    int id = api.post("/registry/main/subjects/s/versions", schema).expect(200).get("id").asInt();
+    ByteBuffer bytes = ByteBuffer.allocate(40_012).put((byte) 0).putInt(id);
+    bytes.put(HexFormat.of().parseHex("80f104")).put(new byte[40_000]);
+    int zigZag = 2 * items;
+    bytes.put((byte) (zigZag | 0x80)).put((byte) (zigZag >> 7 | 0x80)).put((byte) (zigZag >> 14));
+    return bytes.array();
+  }
+}
