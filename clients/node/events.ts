@@ -34,7 +34,7 @@ export interface StoredEvent<T = unknown> extends NewEvent {
   offset: number;
   timestamp: number;
   value: T;
-  /** Why a value that starts with a schema id is in `value_base64`. */
+  /** Why a key or value that starts with a schema id was not decoded. */
   decode_error?: string;
   /** The JSON text of `value` as stored or decoded, without rounded numbers. Undefined for tombstones and non-JSON values. Not enumerable. */
   readonly rawValue: string | undefined;

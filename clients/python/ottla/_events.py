@@ -33,7 +33,7 @@ class Event:
     schema_id: int | None = field(default=None, kw_only=True, repr=False)
     #: The schema with which the server decoded `key`, if it did.
     key_schema_id: int | None = field(default=None, kw_only=True, repr=False)
-    #: Why a value that starts with a schema id is bytes.
+    #: Why a key or value that starts with a schema id was not decoded.
     decode_error: str | None = field(default=None, kw_only=True, repr=False)
 
     @property

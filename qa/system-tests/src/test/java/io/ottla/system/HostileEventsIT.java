@@ -166,7 +166,7 @@ class HostileEventsIT {
       }
     }
 
-    webhooks.forEach(name -> assertThat(awaitDelivery(name)).matches("18\\d{5} null"));
+    webhooks.forEach(name -> assertThat(awaitDelivery(name)).matches("19\\d{5} null"));
     assertEachReaderGets("t", HostileEventsIT::assertDecoded);
     restart();
     assertEachReaderGets("t", HostileEventsIT::assertDecoded);

@@ -101,8 +101,8 @@ public final class ValueDecoder {
    * @param reader may wait for the throttle, but for nothing else, and must not decode
    * @throws LeaderCallException if an id is unknown and the metadata cannot be confirmed
    */
-  public <T extends @Nullable Object> T decode(
-      StoredRecord record, Function<StoredRecord, T> reader) throws LeaderCallException {
+  public <T> T decode(StoredRecord record, Function<StoredRecord, T> reader)
+      throws LeaderCallException {
     return apply(prepare(record, /* needsKey= */ true, /* needsValue= */ true), 0, reader);
   }
 
@@ -110,7 +110,7 @@ public final class ValueDecoder {
    * Like {@link #decode}, but only for the parts that a filter needs. The reservation also covers
    * the trees that are parsed from them, whether or not they have a schema.
    */
-  public <T extends @Nullable Object> T decodeForFilter(
+  public <T> T decodeForFilter(
       StoredRecord record, boolean needsKey, boolean needsValue, Function<StoredRecord, T> reader)
       throws LeaderCallException {
     long parsingBytes =
@@ -203,13 +203,16 @@ public final class ValueDecoder {
       throws LeaderCallException {
     int keyId = needsKey && record.decodedKey() == null ? schemaIdOf(record.key()) : 0;
     int valueId = needsValue && record.decoded() == null ? schemaIdOf(record.value()) : 0;
+    if (keyId == 0 && valueId == 0) {
+      return new PendingRecord(record, null, null);
+    }
     if (!isRegistryCurrent && (isUnknown(keyId) || isUnknown(valueId))) {
       throttle.release();
       provider.awaitCurrentSchemas();
       isRegistryCurrent = true;
     }
     SchemaRegistry registry = provider.schemas();
-    if ((keyId == 0 && valueId == 0) || registry.revision() == 0) {
+    if (registry.revision() == 0) {
       return new PendingRecord(record, null, null);
     }
     Part key = find("key", record.key(), registry, keyId);
@@ -244,8 +247,7 @@ public final class ValueDecoder {
         "schema " + id + " is not registered", /* isRegistered= */ false);
   }
 
-  private <T extends @Nullable Object> T apply(
-      PendingRecord pending, long parsingBytes, Function<StoredRecord, T> reader) {
+  private <T> T apply(PendingRecord pending, long parsingBytes, Function<StoredRecord, T> reader) {
     StoredRecord small =
         parsingBytes == 0 && pending.mayBeSmall() ? tryConvertSmall(pending) : null;
     if (small != null) {

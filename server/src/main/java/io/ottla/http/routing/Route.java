@@ -7,6 +7,7 @@ import io.ottla.http.wire.response.Reply;
 import io.ottla.http.wire.response.SlowClientMonitor;
 import io.ottla.platform.memory.Claimant;
 import io.ottla.platform.memory.FairPermits;
+import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
 import java.time.Duration;
@@ -209,15 +210,13 @@ public record Route(
         throws InvalidJsonException, ProblemException, InterruptedException {
       try (var _ = permits.tryAcquire(PERMIT_TIMEOUT).orElseThrow(ProblemException::overloaded)) {
         Reply reply = handler.handle(request);
-        boolean isReserved =
-            !(reply instanceof Reply.Buffered buffered)
-                || request
-                    .memory()
-                    .response()
-                    .reserve(
-                        buffered.body().heapBytes(), SlowClientMonitor.RESPONSE_MEMORY_TIMEOUT);
-        if (!isReserved) {
-          throw ProblemException.overloaded();
+        if (reply instanceof Reply.Buffered buffered) {
+          MemoryReservation memory = request.memory().response();
+          buffered.body().trim();
+          if (!memory.ensureReserved(
+              buffered.body().heapBytes(), SlowClientMonitor.RESPONSE_MEMORY_TIMEOUT)) {
+            throw ProblemException.overloaded();
+          }
         }
         return reply;
       }

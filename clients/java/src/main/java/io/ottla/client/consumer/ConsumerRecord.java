@@ -25,7 +25,7 @@ import tools.jackson.core.JsonToken;
  * @param uid an opaque identifier of at most 64 ASCII characters, assigned by the server. It is the
  *     same on every read and after a restore, so it can serve as an event id or idempotency key
  * @param schemaId the schema with which the server decoded the value; null if it did not
- * @param decodeError why a value that starts with a schema id was not decoded; otherwise null
+ * @param decodeError why a key or value that starts with a schema id was not decoded, or null
  * @param keySchemaId the schema with which the server decoded the key; null if it did not
  */
 @SuppressWarnings("ArrayRecordComponent")

@@ -21,6 +21,10 @@ public final class StreamOutput implements StreamReader {
   private static final int CHUNK_END_BYTES = 2;
 
   private static final int INITIAL_BUFFER_BYTES = 1024;
+
+  /** Bounds the unused capacity, which is not reserved. */
+  private static final int MAX_GROWTH_BYTES = 1 << 20;
+
   private static final byte[] EMPTY = new byte[0];
 
   private final Sink sink;
@@ -53,7 +57,8 @@ public final class StreamOutput implements StreamReader {
   public void write(byte[] bytes, int from, int to) {
     int lengthBytes = to - from;
     if (buffer.length - bufferedBytes < lengthBytes) {
-      int capacity = Math.max(2 * buffer.length, bufferedBytes + lengthBytes);
+      int grownBytes = buffer.length + Math.min(buffer.length, MAX_GROWTH_BYTES);
+      int capacity = Math.max(grownBytes, bufferedBytes + lengthBytes);
       buffer = Arrays.copyOf(buffer, Math.max(capacity, INITIAL_BUFFER_BYTES));
     }
     System.arraycopy(bytes, from, buffer, bufferedBytes, lengthBytes);

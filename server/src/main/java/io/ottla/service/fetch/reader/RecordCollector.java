@@ -348,7 +348,7 @@ public final class RecordCollector {
       StoredRecord record = stored.withDecoded(null, null);
       return tryAdd(record) ? record : null;
     }
-    return decoder.<@Nullable StoredRecord>decode(stored, record -> tryAdd(record) ? record : null);
+    return decoder.decode(stored, record -> Optional.of(record).filter(this::tryAdd)).orElse(null);
   }
 
   /**

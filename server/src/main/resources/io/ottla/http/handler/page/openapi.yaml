@@ -6475,12 +6475,12 @@ components:
         expires_at: {description: 'For a dead letter: the earliest time at which time-based retention can delete it', type: [string, 'null']}
         key: {description: 'A string, or any JSON with `key_schema_id`; `null` if the event has no key'}
         key_schema_id: {description: The schema with which `key` was decoded, type: integer}
-        key_base64: {description: Replaces `key` if the key is not valid UTF-8, type: string, contentEncoding: base64}
+        key_base64: {description: 'Replaces `key` if the key is not valid UTF-8, or needs over 512 KiB of escapes', type: string, contentEncoding: base64}
         value: {description: 'Any JSON; `null` for a tombstone'}
-        value_text: {description: 'With `text=true`: replaces `value` if the value is non-JSON text', type: string}
+        value_text: {description: 'With `text=true`: replaces `value` if the value is non-JSON text that needs at most 512 KiB of escapes', type: string}
         value_base64: {description: Replaces `value` if the value is not JSON, type: string, contentEncoding: base64}
         schema_id: {description: The schema with which `value` was decoded, type: integer}
-        decode_error: {description: Why a value that starts with a schema id is returned as `value_base64`, type: string}
+        decode_error: {description: Why a key or value that starts with a schema id is returned as it is stored, type: string}
         headers: {type: object, additionalProperties: {type: string}}
         header_list:
           description: Alternative to `headers` that supports duplicate names and binary values
