@@ -3169,7 +3169,7 @@ paths:
       description: |
         The server posts the value of each event to the endpoint, signed according to Standard Webhooks 1.0.0. Requests carry the headers
         `ottla-topic`, `ottla-partition`, `ottla-offset`, `ottla-delivery`, the percent-encoded `ottla-id` and `ottla-key` (up to 1 KiB),
-        and the event's trace context and CloudEvents attributes. The content type is that of the
+        `ottla-decode-error` if the key or value could not be decoded, and the event's trace context and CloudEvents attributes. The content type is that of the
         event's `content-type` header, or else `application/json`, `text/plain` or `application/octet-stream`, whichever fits the value.
 
         A `2xx` response accepts the event, and `410` pauses the webhook. Anything else is a failure, including a redirect or no response
