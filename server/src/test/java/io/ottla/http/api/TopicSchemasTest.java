@@ -175,8 +175,8 @@ class TopicSchemasTest {
             "AVRO",
             "{'type':'array','items':%s}"
                 .formatted(AVRO.formatted("").replace("cents", "n".repeat(247))));
-    // 32,768 elements, each with 255 bytes of JSON. The key takes the event above 8 MiB.
-    byte[] payload = HexFormat.of().parseHex("808004" + "8001".repeat(32_768) + "00");
+    // 32,768 elements, each with 4 bytes and 255 as JSON. The key takes the event above 8 MiB.
+    byte[] payload = HexFormat.of().parseHex("808004" + "80818000".repeat(32_768) + "00");
     post(
             "/events?topic=$",
             "{'key':'%s','value_base64':'%s'}".formatted("k".repeat(40_000), framed(id, payload)))
