@@ -49,7 +49,8 @@ public final class SchemaLookup {
     return parsedBytes;
   }
 
-  private @Nullable ServiceResult<ParsedSchema> find(RegisteredSchema schema) {
+  /** Returns a schema that was acquired recently, unless it has been collected. Never blocks. */
+  @Nullable ServiceResult<ParsedSchema> find(RegisteredSchema schema) {
     var reference = used.get(schema);
     return reference == null ? null : reference.get();
   }

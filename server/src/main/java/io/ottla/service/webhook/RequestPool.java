@@ -18,7 +18,8 @@ import java.util.concurrent.atomic.AtomicInteger;
  * events they have. Whatever one owner holds, another gets its part of the rest.
  */
 final class RequestPool {
-  private static final long MEMORY_BYTES = 32 << 20;
+  private static final long MEMORY_BYTES =
+      Math.min(32 << 20, Runtime.getRuntime().maxMemory() / 15);
 
   private final MemoryPool bodyMemory = new MemoryPool(MEMORY_BYTES);
   private final FairPermits permits;
