@@ -209,9 +209,10 @@ class HostileSchemasTest {
     String messages = "message M { repeated M m = 1; int32 " + name + " = 2; }";
 
     assertViolation(
-        () -> avro(records).toJson(hex("808008" + "00".repeat(65_537))), "exceeds 8388608 bytes");
+        () -> avro(records).toJson(hex("808008" + "8000".repeat(65_536) + "00")),
+        "exceeds 8388608 bytes");
     assertViolation(
-        () -> protobuf(messages).toJson(hex("00" + "0a00".repeat(45_000))),
+        () -> protobuf(messages).toJson(hex("00" + "0a00".repeat(70_000))),
         "exceeds 8388608 bytes");
   }
 
