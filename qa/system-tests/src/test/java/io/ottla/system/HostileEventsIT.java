@@ -79,7 +79,10 @@ class HostileEventsIT {
   private String readToken;
   private Api api;
 
-  /** Returns the only event of a topic, or empty if the server is overloaded. */
+  /**
+   * Returns the only event of a topic, or empty if the server is overloaded, or has ended the read
+   * at a time limit.
+   */
   private interface Reader extends Callable<Optional<JsonNode>> {}
 
   @BeforeEach
@@ -173,6 +176,7 @@ class HostileEventsIT {
   }
 
   private static void assertDecoded(JsonNode event) {
+    assertThat(event.has("schema_id")).as("%.300s", event).isTrue();
     assertThat(event.at("/key/items").size()).isEqualTo(DECODABLE_ITEMS);
     assertThat(event.at("/value/items").size()).isEqualTo(DECODABLE_ITEMS);
   }
@@ -276,7 +280,7 @@ class HostileEventsIT {
   private static Optional<JsonNode> first(Api.Reply reply) throws IOException {
     return reply.status() == 503
         ? Optional.empty()
-        : Optional.of(reply.expect(200).at("/events/0"));
+        : reply.expect(200).required("events").valueStream().findFirst();
   }
 
   private Api.Reply take(String path) throws Exception {
