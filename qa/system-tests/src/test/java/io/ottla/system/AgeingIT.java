@@ -80,14 +80,19 @@ class AgeingIT {
 
     publishUpTo(lateBytes);
 
-    long growthBytes = liveHeapBytes() - earlyHeapBytes;
     long countedBytes = countedSegmentBytes() - earlySegmentBytes;
-    System.out.printf(
-        "live heap: earlyBytes=%d growthBytes=%d countedBytes=%d%n",
-        earlyHeapBytes, growthBytes, countedBytes);
-    assertThat(growthBytes)
-        .isLessThan(earlyHeapBytes / 5)
-        .isLessThan(countedBytes + UNCOUNTED_GROWTH_BYTES);
+    // A compaction pass in progress holds memory until it ends.
+    await()
+        .untilAsserted(
+            () -> {
+              long growthBytes = liveHeapBytes() - earlyHeapBytes;
+              System.out.printf(
+                  "live heap: earlyBytes=%d growthBytes=%d countedBytes=%d%n",
+                  earlyHeapBytes, growthBytes, countedBytes);
+              assertThat(growthBytes)
+                  .isLessThan(earlyHeapBytes / 5)
+                  .isLessThan(countedBytes + UNCOUNTED_GROWTH_BYTES);
+            });
     assertThat(countedBytes).as("the heap for new segments").isPositive();
     killAndCheckThatNothingIsLost();
   }
@@ -164,7 +169,7 @@ class AgeingIT {
 
   /**
    * Measures the heap with a known amount in the journal's cache. Each of these entries fills more
-   * than half of a journal segment, so the two cached segments end up with one entry each.
+   * than half of a journal segment, so the one or two cached segments have one entry each.
    */
   private long liveHeapBytes() throws Exception {
     ObjectNode batch = Api.object().put("topic", "padding");

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.platform.memory.CacheBudget;
 import io.ottla.security.tls.TestCertificates;
 import io.ottla.service.webhook.WebhookClient.DeliveryAttempt;
 import io.ottla.service.webhook.WebhookClient.Exchange;
@@ -152,7 +153,8 @@ class WebhookClientTest {
     TestCertificates.copyTo(directory);
     String authority = Files.readString(directory.resolve("ca.pem"));
     Map<String, SSLSocketFactory> factories = new HashMap<>();
-    for (int i = 0; i < 150; i++) {
+    int capacity = CacheBudget.PRIVATE_AUTHORITIES.bytes() / 78_000;
+    for (int i = 0; i < capacity + 40; i++) {
       String pem = authority + " ".repeat(8_000 - authority.length() - i);
       factories.put(pem, PrivateAuthorities.socketFactory(pem));
     }
@@ -162,7 +164,7 @@ class WebhookClientTest {
       cached += entry.getValue().equals(PrivateAuthorities.socketFactory(entry.getKey())) ? 1 : 0;
     }
 
-    assertThat(cached).isLessThan(110);
+    assertThat(cached).isLessThanOrEqualTo(capacity);
   }
 
   @Test

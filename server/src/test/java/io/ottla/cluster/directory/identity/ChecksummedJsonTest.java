@@ -55,7 +55,8 @@ class ChecksummedJsonTest {
 
   @Test
   void distinguishesNewerFormatFromCorruption() throws IOException {
-    String body = "{\n  \"version\" : 9,\n  \"unheard_of\" : true";
+    String body =
+        "{\n  \"version\" : %d,\n  \"unheard_of\" : true".formatted(FormatVersion.CURRENT + 1);
     Files.write(path, ChecksummedJson.appendChecksum(body).getBytes(UTF_8));
 
     assertThatThrownBy(() -> readCopies(path))
