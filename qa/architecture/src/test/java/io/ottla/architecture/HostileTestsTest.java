@@ -23,15 +23,15 @@ class HostileTestsTest {
 
   private static final Pattern LISTENER =
       Pattern.compile(
-          "\\.(?<!request\\.)accept\\(\\)|new \\w+Connector\\(|new DatagramSocket\\(|DatagramChannel\\.open");
+          "\\.(?<!request\\.)accept\\(\\)|new \\w+Connector\\(|new"
+              + " DatagramSocket\\(|DatagramChannel\\.open");
 
   /** Omits signals, pools without a limit, and executors that end with their method. */
   private static final Pattern POOL =
       Pattern.compile(
           "new (?:[a-z.]+\\.)?(?:Semaphore|FairPermits|MemoryPool|ConnectionSlots|PerOwnerLimiter|ForkJoinPool"
-              + "|\\w*ThreadPool\\w*|\\w*Blocking(?:Queue|Deque))(?:<[^(]*>)?\\((?!0\\)|Long\\.MAX_VALUE)"
-              + "|extends \\w*ThreadPool"
-              + "|Executors(?<!try \\(\\w{1,20} \\w{1,20} = Executors)\\.new");
+              + "|\\w*ThreadPool\\w*|\\w*Blocking(?:Queue|Deque))(?:<[^(]*>)?\\((?!0\\)|Long\\.MAX_VALUE)|extends"
+              + " \\w*ThreadPool|Executors(?<!try \\(\\w{1,20} \\w{1,20} = Executors)\\.new");
 
   /** Finds a pool that counts by itself, in a class that has no other. */
   private static final Pattern COUNTED_POOL =

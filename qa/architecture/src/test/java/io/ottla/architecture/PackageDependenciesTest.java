@@ -55,7 +55,7 @@ class PackageDependenciesTest {
               "security",
               "platform.concurrent platform.disk platform.json platform.memory platform.result"),
           allow("storage.record", "platform.disk platform.memory"),
-          allow("storage.segment", "platform.disk storage.record"),
+          allow("storage.segment", "platform.disk platform.memory storage.record"),
           allow(
               "storage.log",
               "platform.concurrent platform.disk platform.memory storage.record storage.segment"),
@@ -299,8 +299,8 @@ class PackageDependenciesTest {
   @ParameterizedTest
   @CsvSource({
     "ch.qos.logback, server",
-    "com.github.benmanes, platform.memory security state.datagroup state.producer"
-        + " state.transaction content cluster.api cluster.scan service storage.record",
+    "com.github.benmanes, platform.memory security state.datagroup state.producer state.transaction"
+        + " content cluster.api cluster.scan service storage.record storage.segment",
     "com.github.luben, storage.record http",
     "com.google.protobuf, content.schema",
     "com.google.re2j, content.schema service",

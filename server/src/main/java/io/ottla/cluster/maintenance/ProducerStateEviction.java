@@ -131,7 +131,8 @@ public final class ProducerStateEviction {
         var command = new ExpireKafkaProducers(latestMs.getAsLong() + 1, owner);
         if (group.accumulator().submitAndAwait(List.of(command)).equals(CommandResult.DONE)) {
           LOG.info(
-              "evicted idle Kafka producers at the limit: cluster={} group={} owner={} minIdleMs={}",
+              "evicted idle Kafka producers at the limit: cluster={} group={} owner={}"
+                  + " minIdleMs={}",
               cluster.name(),
               group.number(),
               ownerId,

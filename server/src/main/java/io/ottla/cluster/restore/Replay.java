@@ -18,6 +18,7 @@ import io.ottla.state.datagroup.DataCommand;
 import io.ottla.state.datagroup.DataEntryCodec;
 import io.ottla.state.datagroup.DataGroupStateMachine;
 import io.ottla.state.datagroup.OfflineDataGroup;
+import io.ottla.state.datagroup.OtherReplicas;
 import io.ottla.state.datagroup.PartitionDirectories;
 import io.ottla.state.datagroup.PartitionReplica;
 import io.ottla.state.group.model.Group;
@@ -207,7 +208,8 @@ final class Replay implements AutoCloseable {
             disk,
             PartitionDirectories.open(disk, directory),
             openFiles,
-            PartitionListener.NONE));
+            PartitionListener.NONE,
+            OtherReplicas.NONE));
     try {
       dataGroup(group).restore(Optional.of(state));
     } catch (CorruptEntryException | StreamCorruptedException | EOFException e) {

@@ -175,16 +175,6 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
         new PartitionOpener(this, group, disk, directories, openFiles, producers, otherReplicas);
   }
 
-  /** Creates a state machine with no other replicas to repair from. */
-  public DataGroupStateMachine(
-      int group,
-      Disk disk,
-      PartitionDirectories directories,
-      OpenFileCache openFiles,
-      PartitionListener listener) {
-    this(group, disk, directories, openFiles, listener, OtherReplicas.NONE);
-  }
-
   @Override
   public Collection<PartitionReplica> partitions() {
     return partitions.values();

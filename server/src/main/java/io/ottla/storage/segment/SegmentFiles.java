@@ -1,6 +1,5 @@
 package io.ottla.storage.segment;
 
-import io.ottla.platform.concurrent.ParallelIo;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.DiskFile;
 import java.io.IOException;
@@ -61,6 +60,12 @@ final class SegmentFiles {
     disk.delete(logPath());
   }
 
+  /** An operation that writes to an open file. */
+  @FunctionalInterface
+  interface FileChange {
+    void apply(DiskFile file) throws IOException;
+  }
+
   /** The file of one index, which is opened for each access. Thread-safe. */
   final class IndexFile {
     private final IndexType type;
@@ -91,16 +96,16 @@ final class SegmentFiles {
     }
 
     /**
-     * Runs an operation that changes the file, which is created if necessary.
+     * Changes the file, which is created if necessary.
      *
      * @throws java.nio.channels.ClosedChannelException if the segment is closed, because its name
      *     may then belong to a segment of another log
      */
-    void write(ParallelIo.IoConsumer<DiskFile> operation) throws IOException {
+    void write(FileChange change) throws IOException {
       log.ensureNotClosed();
       try (DiskFile file = openOrCreate()) {
         log.ensureNotClosed();
-        operation.accept(file);
+        change.apply(file);
       }
     }
 

@@ -10,6 +10,7 @@ import io.ottla.state.datagroup.DataCommand;
 import io.ottla.state.datagroup.DataEntryCodec;
 import io.ottla.state.datagroup.DataGroupStateMachine;
 import io.ottla.state.datagroup.LeaderReplica;
+import io.ottla.state.datagroup.OtherReplicas;
 import io.ottla.state.datagroup.PartitionDirectories;
 import io.ottla.state.partition.PartitionConfig;
 import io.ottla.state.partition.PartitionId;
@@ -59,7 +60,8 @@ class PartitionChangeTrackerTest {
             disk,
             PartitionDirectories.open(disk, Path.of("/data/broker-1")),
             new OpenFileCache(5),
-            listener);
+            listener,
+            OtherReplicas.NONE);
     stateMachine.restore(Optional.empty());
   }
 

@@ -11,6 +11,7 @@ import io.ottla.state.datagroup.CompactionHistory;
 import io.ottla.state.datagroup.DataCommand;
 import io.ottla.state.datagroup.DataEntryCodec;
 import io.ottla.state.datagroup.DataGroupStateMachine;
+import io.ottla.state.datagroup.OtherReplicas;
 import io.ottla.state.datagroup.PartitionDirectories;
 import io.ottla.state.datagroup.PartitionReplica;
 import io.ottla.state.partition.PartitionConfig;
@@ -645,7 +646,8 @@ class CompactionPassTest {
             disk,
             PartitionDirectories.open(disk, BROKER),
             new OpenFileCache(5),
-            PartitionListener.NONE);
+            PartitionListener.NONE,
+            OtherReplicas.NONE);
     stateMachine.restore(checkpoint);
   }
 

@@ -7,6 +7,7 @@ import io.ottla.replication.api.Entry;
 import io.ottla.state.datagroup.DataCommand;
 import io.ottla.state.datagroup.DataEntryCodec;
 import io.ottla.state.datagroup.DataGroupStateMachine;
+import io.ottla.state.datagroup.OtherReplicas;
 import io.ottla.state.datagroup.PartitionDirectories;
 import io.ottla.state.partition.PartitionConfig;
 import io.ottla.state.partition.PartitionId;
@@ -43,7 +44,8 @@ class RetentionSweeperTest {
             disk,
             PartitionDirectories.open(disk, Path.of("/data/broker-1")),
             new OpenFileCache(5),
-            PartitionListener.NONE);
+            PartitionListener.NONE,
+            OtherReplicas.NONE);
     stateMachine.restore(Optional.empty());
     apply(new DataCommand.CreatePartition(ID.topicId(), "t", ID.partition(), config(false, true)));
     for (int i = 0; i < 5; i++) {

@@ -8,6 +8,7 @@ import io.ottla.replication.api.Entry;
 import io.ottla.state.datagroup.DataCommand;
 import io.ottla.state.datagroup.DataEntryCodec;
 import io.ottla.state.datagroup.DataGroupStateMachine;
+import io.ottla.state.datagroup.OtherReplicas;
 import io.ottla.state.datagroup.PartitionDirectories;
 import io.ottla.state.datagroup.PartitionReplica;
 import io.ottla.state.partition.PartitionConfig;
@@ -56,7 +57,8 @@ class ScrubberTest {
             disk,
             PartitionDirectories.open(disk, Path.of("/broker-1")),
             new OpenFileCache(1),
-            PartitionListener.NONE);
+            PartitionListener.NONE,
+            OtherReplicas.NONE);
     group.restore(Optional.empty());
     var config = new PartitionConfig(SEGMENT_BYTES, Long.MAX_VALUE, -1, -1, false);
     for (int partition = 0; partition < PARTITIONS; partition++) {

@@ -26,6 +26,7 @@ import io.ottla.state.datagroup.CommandResult;
 import io.ottla.state.datagroup.DataCommand;
 import io.ottla.state.datagroup.DataEntryCodec;
 import io.ottla.state.datagroup.DataGroupStateMachine;
+import io.ottla.state.datagroup.OtherReplicas;
 import io.ottla.state.datagroup.PartitionDirectories;
 import io.ottla.state.datagroup.SplitCheckpoints;
 import io.ottla.state.metadata.ClusterIdentity;
@@ -250,7 +251,12 @@ class SplitModelTest {
 
         parent.stateMachine =
             new DataGroupStateMachine(
-                group, disk, partitionDirectories, new OpenFileCache(10), PartitionListener.NONE);
+                group,
+                disk,
+                partitionDirectories,
+                new OpenFileCache(10),
+                PartitionListener.NONE,
+                OtherReplicas.NONE);
         parent.stateMachine.restore(checkpoint.state());
         parent.nextIndex = checkpoint.nextIndex();
       }
@@ -342,7 +348,8 @@ class SplitModelTest {
                 disk,
                 PartitionDirectories.open(disk, child),
                 new OpenFileCache(10),
-                PartitionListener.NONE)) {
+                PartitionListener.NONE,
+                OtherReplicas.NONE)) {
           stateMachine.restore(Optional.of(checkpoint.stateBytes()));
           int partition = group.number() - 3;
           for (int offset = 0; offset < RECORDS; offset++) {

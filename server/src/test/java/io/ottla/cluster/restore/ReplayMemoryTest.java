@@ -14,6 +14,7 @@ import io.ottla.replication.api.Entry;
 import io.ottla.state.datagroup.DataCommand;
 import io.ottla.state.datagroup.DataEntryCodec;
 import io.ottla.state.datagroup.DataGroupStateMachine;
+import io.ottla.state.datagroup.OtherReplicas;
 import io.ottla.state.datagroup.PartitionDirectories;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.partition.PartitionConfig;
@@ -139,7 +140,8 @@ class ReplayMemoryTest {
         disk,
         PartitionDirectories.open(disk, Path.of("/broker")),
         new OpenFileCache(10),
-        PartitionListener.NONE);
+        PartitionListener.NONE,
+        OtherReplicas.NONE);
   }
 
   private static void apply(DataGroupStateMachine group, DataCommand command) throws IOException {

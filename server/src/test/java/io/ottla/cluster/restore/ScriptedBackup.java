@@ -19,6 +19,7 @@ import io.ottla.security.authorization.Owner;
 import io.ottla.state.datagroup.DataCommand;
 import io.ottla.state.datagroup.DataEntryCodec;
 import io.ottla.state.datagroup.DataGroupStateMachine;
+import io.ottla.state.datagroup.OtherReplicas;
 import io.ottla.state.datagroup.PartitionDirectories;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.MetadataCodec;
@@ -92,7 +93,12 @@ final class ScriptedBackup {
     for (int group = 1; group <= GROUPS; group++) {
       addGroup(
           new DataGroupStateMachine(
-              group, disk, directories, new OpenFileCache(10), PartitionListener.NONE));
+              group,
+              disk,
+              directories,
+              new OpenFileCache(10),
+              PartitionListener.NONE,
+              OtherReplicas.NONE));
       var create =
           new DataCommand.CreatePartition(TOPIC_ID, TOPIC, group - 1, PartitionConfig.of(config));
       apply(group, DataEntryCodec.encode(List.of(create)));

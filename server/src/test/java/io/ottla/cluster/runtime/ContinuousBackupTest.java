@@ -25,6 +25,7 @@ import io.ottla.service.produce.ProduceEvents.ProduceRequest;
 import io.ottla.state.datagroup.CommandResult;
 import io.ottla.state.datagroup.DataCommand;
 import io.ottla.state.datagroup.DataGroupStateMachine;
+import io.ottla.state.datagroup.OtherReplicas;
 import io.ottla.state.datagroup.PartitionDirectories;
 import io.ottla.state.metadata.BackupWriters;
 import io.ottla.state.partition.PartitionListener;
@@ -100,7 +101,8 @@ class ContinuousBackupTest {
             disk,
             PartitionDirectories.open(disk, target),
             new OpenFileCache(10),
-            PartitionListener.NONE)) {
+            PartitionListener.NONE,
+            OtherReplicas.NONE)) {
       state.restore(Optional.of(checkpoint.stateBytes()));
       RestorePoint.load(archive, archive.manifest(manifest.number()))
           .replay(Set.of(1), (_, entry) -> state.apply(entry));

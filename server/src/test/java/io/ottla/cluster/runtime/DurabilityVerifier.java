@@ -11,6 +11,7 @@ import io.ottla.replication.StartupSimulator;
 import io.ottla.replication.StartupSimulator.RecoveredReplica;
 import io.ottla.replication.api.Entry;
 import io.ottla.state.datagroup.DataGroupStateMachine;
+import io.ottla.state.datagroup.OtherReplicas;
 import io.ottla.state.datagroup.PartitionDirectories;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.LogOffsets;
@@ -140,7 +141,8 @@ final class DurabilityVerifier {
             disk,
             PartitionDirectories.open(disk, brokerDirectory(replica.brokerId())),
             new OpenFileCache(50),
-            PartitionListener.NONE);
+            PartitionListener.NONE,
+            OtherReplicas.NONE);
     try {
       stateMachine.restore(replica.checkpoint());
       for (Entry entry : replica.entries()) {

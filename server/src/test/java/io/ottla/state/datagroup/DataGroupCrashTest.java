@@ -144,14 +144,16 @@ class DataGroupCrashTest {
                 referenceDisk,
                 referenceDirectories,
                 new OpenFileCache(50),
-                PartitionListener.NONE);
+                PartitionListener.NONE,
+                OtherReplicas.NONE);
         reference.restore(Optional.empty());
       }
 
       void restore(PartitionDirectories directories, OpenFileCache files) throws IOException {
         capture = null;
         stateMachine =
-            new DataGroupStateMachine(number, disk, directories, files, PartitionListener.NONE);
+            new DataGroupStateMachine(
+                number, disk, directories, files, PartitionListener.NONE, OtherReplicas.NONE);
         stateMachine.restore(checkpoint);
         for (Entry entry : journal.subList(checkpointIndex, journal.size())) {
           stateMachine.apply(entry);

@@ -58,7 +58,8 @@ public final class DataGroupFuzzTarget {
             disk,
             PartitionDirectories.open(disk, Path.of("/broker")),
             new OpenFileCache(1),
-            PartitionListener.NONE)) {
+            PartitionListener.NONE,
+            OtherReplicas.NONE)) {
       checkpoint.restore(stateMachine.components());
     }
     return true;

@@ -77,7 +77,12 @@ class DataGroupStateMachineTest {
         };
     DataGroupStateMachine opened =
         new DataGroupStateMachine(
-            1, disk, PartitionDirectories.open(disk, brokerDir), new OpenFileCache(10), listener);
+            1,
+            disk,
+            PartitionDirectories.open(disk, brokerDir),
+            new OpenFileCache(10),
+            listener,
+            OtherReplicas.NONE);
     opened.restore(checkpoint);
     return opened;
   }
@@ -342,7 +347,12 @@ class DataGroupStateMachineTest {
     PartitionDirectories directories = PartitionDirectories.open(disk, brokerDir);
     DataGroupStateMachine otherGroup =
         new DataGroupStateMachine(
-            2, disk, directories, new OpenFileCache(10), PartitionListener.NONE);
+            2,
+            disk,
+            directories,
+            new OpenFileCache(10),
+            PartitionListener.NONE,
+            OtherReplicas.NONE);
 
     otherGroup.restore(Optional.empty());
 

@@ -209,7 +209,12 @@ class UnknownDirectoriesTest {
       int group, PartitionDirectories directories, Optional<byte[]> savedState) throws IOException {
     DataGroupStateMachine stateMachine =
         new DataGroupStateMachine(
-            group, disk, directories, new OpenFileCache(10), PartitionListener.NONE);
+            group,
+            disk,
+            directories,
+            new OpenFileCache(10),
+            PartitionListener.NONE,
+            OtherReplicas.NONE);
     stateMachine.restore(savedState);
     return stateMachine;
   }

@@ -537,7 +537,8 @@ enum Metric {
   SCRUB_AGE(
       GAUGE,
       "ottla_scrub_age_seconds",
-      "Time since the last complete scrub of a local broker ended, for the broker where it is longest.",
+      "Time since the last complete scrub of a local broker ended, for the broker where it is"
+          + " longest.",
       "cluster"),
   CORRUPT_RANGES(
       COUNTER,
