@@ -14,7 +14,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Checks a segment for corruption, up to the size that was published when this object was created.
@@ -44,7 +43,7 @@ public final class SegmentChecker {
 
   /** An operation on an open file. */
   @FunctionalInterface
-  public interface FileOperation<T extends @Nullable Object> {
+  public interface FileOperation<T> {
     T apply(DiskFile file) throws IOException;
   }
 

@@ -6,7 +6,6 @@ import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The files of one segment. Their paths are computed for each use, because a process may have a
@@ -82,14 +81,13 @@ final class SegmentFiles {
     }
 
     /**
-     * Runs an operation that reads the file.
+     * Opens the file for reading. The caller closes it.
      *
      * @throws CorruptIndexException if the file does not exist
      */
-    <T extends @Nullable Object> T read(SegmentChecker.FileOperation<T> operation)
-        throws IOException {
-      try (DiskFile file = openFiles.open(disk, path(), Disk.OpenMode.READ)) {
-        return operation.apply(file);
+    DiskFile open() throws IOException {
+      try {
+        return openFiles.open(disk, path(), Disk.OpenMode.READ);
       } catch (NoSuchFileException e) {
         throw new CorruptIndexException("the index is missing");
       }

@@ -84,8 +84,10 @@ final class SparseIndex {
 
   /** Returns an index with the complete entries of a file, without reading them. */
   static SparseIndex open(IndexType type, SegmentFiles.IndexFile file) throws IOException {
-    long count = file.read(DiskFile::sizeBytes) / type.entryBytes();
-    return new SparseIndex(type, file, Math.clamp(count, 0, Integer.MAX_VALUE), NO_ENTRIES, 0);
+    try (DiskFile opened = file.open()) {
+      int count = Math.clamp(opened.sizeBytes() / type.entryBytes(), 0, Integer.MAX_VALUE);
+      return new SparseIndex(type, file, count, NO_ENTRIES, 0);
+    }
   }
 
   /** Returns an index on the heap, with the content of an index file. */
@@ -125,9 +127,12 @@ final class SparseIndex {
 
   private @Nullable Entry floor(Field field, long max) throws IOException {
     Entry entry = search(buffered(), storedCount, field, max);
-    return entry != null || storedCount == 0
-        ? entry
-        : file().read(opened -> searchFile(opened, field, max));
+    if (entry != null || storedCount == 0) {
+      return entry;
+    }
+    try (DiskFile opened = file().open()) {
+      return searchFile(opened, field, max);
+    }
   }
 
   private @Nullable Entry searchFile(DiskFile opened, Field field, long max) throws IOException {
