@@ -11,7 +11,7 @@
 
   <artifactId>ottla-ratis-patch</artifactId>
   <name>Ottla Ratis patch</name>
-  <description>The common and server classes of Apache Ratis, five of which are replaced.</description>
+  <description>The common and server classes of Apache Ratis, four of which are replaced, and one of which calls an election policy.</description>
 
   <dependencies>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
@@ -27,8 +27,8 @@
 
   <build>
     <plugins>
-      <!-- Repackages two Ratis libraries, so that class path order does not matter. The original of each replaced class is kept
-           as NAME.class.orig, which only tests load. -->
+      <!-- Repackages two Ratis libraries, so that class path order does not matter. The original of each patched class is kept
+           as NAME.class.orig, which the server never loads. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
@@ -65,6 +65,26 @@
                   </fileMappers>
                 </artifactItem>
               </artifactItems>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>election-gate</id>
+            <phase>compile</phase>
+            <goals><goal>exec</goal></goals>
+            <configuration>
+              <executable>${java.command}</executable>
+              <arguments>
+                <argument>-cp</argument>
+                <argument>${project.build.outputDirectory}</argument>
+                <argument>io.ottla.ratis.ElectionGateInstaller</argument>
+                <argument>${project.build.outputDirectory}</argument>
+              </arguments>
             </configuration>
           </execution>
         </executions>

@@ -94,6 +94,7 @@ class PackageDependenciesTest {
               "cli",
               "client platform.disk platform.result security storage.bucket cluster.restore",
               "storage.record storage.segment"),
+          allow("ratis"),
           allow("testkit"),
           allow("demo", "testkit"),
           allow("benchmarks", "testkit client platform.disk security.tls"),

@@ -5,12 +5,14 @@ import static org.awaitility.Awaitility.await;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.api.TestReplicationSettings;
 import io.ottla.replication.transport.RaftSettings;
+import io.ottla.testkit.LoadPause;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.Field;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -82,6 +84,12 @@ final class BareReplica implements AutoCloseable {
 
   /** The number of times that the transport's {@link ElectionPolicy} has refused an election. */
   final AtomicInteger refusedElections = new AtomicInteger();
+
+  /** The answer of that policy. */
+  volatile boolean mayStartElection;
+
+  /** How long the other member takes to grant a vote. */
+  volatile Duration voteLatency = Duration.ZERO;
 
   BareReplica(Path directory, StateMachine stateMachine) throws IOException {
     this(directory, stateMachine, _ -> {});
@@ -229,10 +237,16 @@ final class BareReplica implements AutoCloseable {
           StubRpc.class,
           (_, method, _) ->
               switch (method.getName()) {
-                case "requestVote" -> vote;
+                case "requestVote" -> {
+                  LoadPause.pause(replica.voteLatency);
+                  yield vote;
+                }
                 case "mayStartElection" -> {
-                  replica.refusedElections.incrementAndGet();
-                  yield false;
+                  boolean isAllowed = replica.mayStartElection;
+                  if (!isAllowed) {
+                    replica.refusedElections.incrementAndGet();
+                  }
+                  yield isAllowed;
                 }
                 default -> null;
               });

@@ -9,6 +9,7 @@ import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Random;
@@ -95,6 +96,19 @@ class RatisPatchesTest {
 
       assertThat(replica.division.getInfo().isFollower()).isTrue();
       assertThat(replica.division.getInfo().getCurrentTerm()).isZero();
+    }
+  }
+
+  @Test
+  void patchedCandidateAwaitsVotesLongerThanTheFirstTimeout(@TempDir Path directory)
+      throws IOException {
+    try (var replica = startWithShortFirstTimeout(directory)) {
+      replica.voteLatency = Duration.ofMillis(200);
+
+      replica.mayStartElection = true;
+
+      await().until(() -> replica.division.getInfo().isLeader());
+      assertThat(replica.division.getInfo().getCurrentTerm()).isOne();
     }
   }
 

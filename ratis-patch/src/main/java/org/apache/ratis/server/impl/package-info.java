@@ -1,4 +1,7 @@
-/** Replacements for two Ratis classes. The rest of ratis-server is repackaged unchanged. */
+/**
+ * The replacement for one Ratis class, and the new {@code ElectionGate}. Except for the call of
+ * that gate, the rest of ratis-server is repackaged unchanged.
+ */
 @NullMarked
 package org.apache.ratis.server.impl;
 

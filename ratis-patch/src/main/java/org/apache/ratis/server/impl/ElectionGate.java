@@ -1,0 +1,28 @@
+package org.apache.ratis.server.impl;
+
+import org.apache.ratis.util.ElectionPolicy;
+
+/**
+ * Connects a follower's election timer to the transport's {@link ElectionPolicy}. The build inserts
+ * the only call, with {@code io.ottla.ratis.ElectionGateInstaller}. Stateless.
+ */
+final class ElectionGate {
+  private ElectionGate() {}
+
+  /**
+   * Returns whether a follower becomes a candidate now. This is the last condition that its timer
+   * checks, under the replica's lock. A refusal changes neither the term nor the known leader.
+   */
+  static boolean admit(RaftServerImpl replica) {
+    if (!replica.isRunning()) {
+      return false;
+    }
+    if (replica.getServerRpc() instanceof ElectionPolicy policy
+        && !policy.mayStartElection(replica.getMemberId().getGroupId())) {
+      return false;
+    }
+    // Otherwise the short timeout of the first election would also limit each of its rounds.
+    replica.setFirstElection("election admitted");
+    return true;
+  }
+}
