@@ -22,6 +22,8 @@ final class SafeModeRoutes {
           "GET /events",
           "POST /events",
           "GET /search",
+          "GET /topic/{name}/volume",
+          "POST /transaction",
           "POST /ingest/{name}",
           "POST /queue/{name}/take",
           "GET /queue/{name}/jobs",

@@ -54,9 +54,9 @@ final class KafkaConnection implements EvictableClient {
   /** Sentinel for the in-flight count: the connection has drained and accepts no more requests. */
   private static final int SHUT_DOWN = -1;
 
-  /** The APIs that publish or read events. */
+  /** The APIs that publish or read events. A lookup by timestamp decodes them. */
   private static final Set<ApiKeys> EVENT_APIS =
-      Set.of(ApiKeys.PRODUCE, ApiKeys.FETCH, ApiKeys.SHARE_FETCH);
+      Set.of(ApiKeys.PRODUCE, ApiKeys.FETCH, ApiKeys.SHARE_FETCH, ApiKeys.LIST_OFFSETS);
 
   /** Maximum time that a throttled connection sleeps before checking whether it has been closed. */
   private static final Duration MAX_THROTTLE_SLEEP = Duration.ofSeconds(1);

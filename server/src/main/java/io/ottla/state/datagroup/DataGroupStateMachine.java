@@ -462,7 +462,8 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
           drop(partitions.remove(new PartitionId(drop.topicId(), drop.partition())));
       case AdvanceLogStartOffset trim -> trim(trim);
       case DataCommand.OfSegments change ->
-          SegmentCommands.apply(change, findForUpdate(change.topicId(), change.partition()));
+          SegmentCommands.apply(
+              change, findForUpdate(change.topicId(), change.partition()), segmentLimit);
       case DataCommand.CompleteCompaction complete -> compactions.apply(complete, partitions);
       case DataCommand.LogAttempt log -> attempts.apply(log, this);
       case DataCommand.Padding _ -> CommandResult.DONE;

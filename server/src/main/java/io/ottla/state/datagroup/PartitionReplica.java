@@ -241,7 +241,7 @@ public final class PartitionReplica {
   }
 
   long heapBytes() {
-    return HEAP_BYTES + log().heapBytes();
+    return HEAP_BYTES + log().heapBytes() + SegmentLimit.uncountedBytes(this);
   }
 
   PartitionMetadata metadata() {

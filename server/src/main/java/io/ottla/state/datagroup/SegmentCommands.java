@@ -27,7 +27,8 @@ final class SegmentCommands {
    *
    * @param replica the command's partition, or null if it does not exist
    */
-  static CommandResult apply(OfSegments command, @Nullable PartitionReplica replica)
+  static CommandResult apply(
+      OfSegments command, @Nullable PartitionReplica replica, SegmentLimit limit)
       throws IOException {
     if (replica == null) {
       return CommandResult.NO_SUCH_PARTITION;
@@ -36,7 +37,7 @@ final class SegmentCommands {
     try {
       return switch (command) {
         case RollSegment roll -> {
-          if (log.activeSegmentBaseOffset() == roll.baseOffset()) {
+          if (log.activeSegmentBaseOffset() == roll.baseOffset() && limit.allowsRoll(replica)) {
             log.rollIfNotEmpty();
           }
           yield CommandResult.DONE;

@@ -1,11 +1,12 @@
 package io.ottla.state.datagroup;
 
 import io.ottla.replication.api.Entry;
+import io.ottla.state.limit.FairShare;
 import io.ottla.state.limit.LimitExceeded;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.UsageReport;
 import io.ottla.state.metadata.Names;
-import io.ottla.state.metadata.TopicConfig;
+import io.ottla.state.partition.PartitionConfig;
 import io.ottla.storage.log.LogConfig;
 import io.ottla.storage.log.PartitionLog;
 import io.ottla.storage.segment.Segment;
@@ -15,26 +16,28 @@ import java.util.Collection;
 import java.util.Optional;
 
 /**
- * Keeps the heap for the segments of a data group within {@link StateKind#SEGMENTS}. Used by the
- * apply thread, except that any thread may call {@link #reportUsage}.
+ * Keeps the heap for the segments of a data group within {@link StateKind#SEGMENTS}, of which each
+ * topic has a {@link FairShare}. Used by the apply thread, except that any thread may call {@link
+ * #reportUsage}.
  *
- * <p>Above {@value #LARGE_SEGMENTS_PERCENT}% of the limit, appends roll a segment only at the
- * largest size, whatever the topic's settings. Many small segments therefore cannot stop
- * publishing. At the limit, a batch that would begin a segment is rejected.
+ * <p>A topic that nears its share gets {@linkplain PartitionConfig#withLargestSegments the largest
+ * segments}, whatever its settings. Once it has used its share, a batch that would begin a segment
+ * is rejected, unless it belongs to a committed transaction.
  *
- * <p>Neither rule applies to the offsets topic, which compaction keeps short. A partition without
- * closed segments is never rejected, and neither is a committed transaction.
+ * <p>The first {@value #UNCOUNTED_SEGMENTS} closed segments of a partition are always allowed, and
+ * so are those of the offsets topic, which compaction keeps short.
  *
  * <p>The usage is summed only when a segment is about to begin. It depends only on replicated
  * state, so all replicas roll at the same offsets.
  */
 final class SegmentLimit {
-  /** The usage at which the alert for a nearly reached limit fires. */
-  private static final int LARGE_SEGMENTS_PERCENT = 75;
+  /** As many as retention keeps, so that it never depends on other topics. */
+  static final int UNCOUNTED_SEGMENTS = 5;
 
-  private static final LogConfig LARGEST_SEGMENTS =
-      new LogConfig(
-          TopicConfig.MAX_SEGMENT_BYTES, Long.MAX_VALUE, LogConfig.DEFAULT_INDEX_INTERVAL_BYTES);
+  private static final long UNCOUNTED_BYTES = (long) UNCOUNTED_SEGMENTS * Segment.HEAP_BYTES;
+
+  /** A topic near its share rolls no smaller segment, not even for compaction. */
+  private static final long MIN_ROLL_BYTES = 16 << 20;
 
   private final Collection<PartitionReplica> partitions;
   private final DataGroupLimits limits;
@@ -51,16 +54,15 @@ final class SegmentLimit {
 
   /** Returns the reason for rejecting a batch, or empty if it may be appended. */
   Optional<LimitExceeded> check(PartitionReplica replica, ByteBuffer batch, Entry entry) {
-    PartitionLog log = replica.log();
-    if (!log.hasClosedSegments()
-        || !log.beginsSegment(batch, entry.appendTimeMs(), LARGEST_SEGMENTS)
-        || isExempt(replica)) {
+    if (isExempt(replica)
+        || !replica.log().beginsSegment(batch, entry.appendTimeMs(), largestSegments(replica))) {
       return Optional.empty();
     }
-    String holder = replica.topicName();
+    Usage usage = usageOf(replica);
+    String holder = replica.topicId().toString();
     return limits
         .get()
-        .check(StateKind.SEGMENTS, holder, log.historyBytes(), usedBytes(), Segment.HEAP_BYTES);
+        .check(StateKind.SEGMENTS, holder, usage.heldBytes, usage.usedBytes, Segment.HEAP_BYTES);
   }
 
   /** Appends a batch, and returns its base offset. See {@link PartitionLog#append}. */
@@ -68,28 +70,64 @@ final class SegmentLimit {
       throws IOException {
     PartitionLog log = replica.log();
     boolean postponesRoll =
-        log.beginsSegment(batch, entry.appendTimeMs(), log.config())
-            && !isExempt(replica)
-            && usedBytes() > limits.get().of(StateKind.SEGMENTS) * LARGE_SEGMENTS_PERCENT / 100;
-    return log.append(
-        batch, leaderEpoch, entry.appendTimeMs(), postponesRoll ? LARGEST_SEGMENTS : log.config());
+        log.beginsSegment(batch, entry.appendTimeMs(), log.config()) && isNearShare(replica);
+    LogConfig config = postponesRoll ? largestSegments(replica) : log.config();
+    return log.append(batch, leaderEpoch, entry.appendTimeMs(), config);
+  }
+
+  /** Returns whether a command may roll the active segment. */
+  boolean allowsRoll(PartitionReplica replica) {
+    long activeBaseOffset = replica.log().activeSegmentBaseOffset();
+    return !isNearShare(replica)
+        || replica.log().segments(activeBaseOffset, activeBaseOffset).getFirst().sizeBytes()
+            >= MIN_ROLL_BYTES;
+  }
+
+  /** A topic on its own is near its share at 7/9 of the limit, just after the alert has fired. */
+  private boolean isNearShare(PartitionReplica replica) {
+    if (isExempt(replica)) {
+      return false;
+    }
+    Usage usage = usageOf(replica);
+    long reducedLimit = limits.get().of(StateKind.SEGMENTS) / 8 * 7;
+    return FairShare.available(usage.heldBytes, usage.usedBytes, reducedLimit) < Segment.HEAP_BYTES;
+  }
+
+  private static LogConfig largestSegments(PartitionReplica replica) {
+    return replica.config().withLargestSegments().logConfig();
   }
 
   private static boolean isExempt(PartitionReplica replica) {
-    return replica.topicName().equals(Names.CONSUMER_OFFSETS);
+    return replica.log().historyBytes() < UNCOUNTED_BYTES
+        || replica.topicName().equals(Names.CONSUMER_OFFSETS);
   }
 
-  private long usedBytes() {
+  /** The usage of one topic, and that of all topics. */
+  private record Usage(long heldBytes, long usedBytes) {}
+
+  private Usage usageOf(PartitionReplica holder) {
+    long heldBytes = 0;
     long usedBytes = 0;
     for (PartitionReplica replica : partitions) {
-      usedBytes += replica.log().historyBytes();
+      long countedBytes = countedBytes(replica);
+      usedBytes += countedBytes;
+      heldBytes += replica.topicId().equals(holder.topicId()) ? countedBytes : 0;
     }
-    return usedBytes;
+    return new Usage(heldBytes, usedBytes);
+  }
+
+  private static long countedBytes(PartitionReplica replica) {
+    return Math.max(0, replica.log().historyBytes() - UNCOUNTED_BYTES);
+  }
+
+  /** Estimates the heap for the segments of a partition that {@link #reportUsage} omits. */
+  static long uncountedBytes(PartitionReplica replica) {
+    return Math.min(replica.log().historyBytes(), UNCOUNTED_BYTES);
   }
 
   void reportUsage(UsageReport report) {
     for (PartitionReplica replica : partitions) {
-      report.add(StateKind.SEGMENTS, replica.topicName(), replica.log().historyBytes());
+      report.add(StateKind.SEGMENTS, replica.topicId().toString(), countedBytes(replica));
     }
   }
 }

@@ -56,29 +56,45 @@ public record PartitionConfig(
               .withRetentionMs(-1)
               .withRetentionBytes(-1));
     }
-    long retentionMs = config.retentionMs();
-    long segmentMs =
+    var requested =
+        new PartitionConfig(
+            config.segmentBytes(),
+            config.segmentMs(),
+            config.retentionMs(),
+            config.retentionBytes(),
+            config.compacted(),
+            config.retentionEnabled(),
+            config.usesLogAppendTime());
+    return requested.withSegmentsUpTo(config.segmentBytes(), config.segmentMs());
+  }
+
+  /**
+   * Returns a copy with the largest segments that retention and compaction allow, whatever the
+   * topic has asked for.
+   */
+  public PartitionConfig withLargestSegments() {
+    return withSegmentsUpTo(TopicConfig.MAX_SEGMENT_BYTES, Long.MAX_VALUE);
+  }
+
+  private PartitionConfig withSegmentsUpTo(long maxBytes, long maxMs) {
+    long ageMs =
         retentionMs < 0
-            ? config.segmentMs()
+            ? maxMs
             : Math.min(
-                config.segmentMs(),
-                Math.max(retentionMs / SEGMENTS_PER_RETENTION, MIN_RETENTION_SEGMENT_MS));
-    long segmentBytes =
-        config.compacted()
-            ? Math.min(config.segmentBytes(), MAX_COMPACTED_SEGMENT_BYTES)
-            : config.segmentBytes();
-    if (config.retentionEnabled() && config.retentionBytes() >= 0) {
-      long targetBytes = config.retentionBytes() / SEGMENTS_PER_RETENTION;
-      segmentBytes = Math.min(segmentBytes, Math.max(targetBytes, MIN_RETENTION_SEGMENT_BYTES));
+                maxMs, Math.max(retentionMs / SEGMENTS_PER_RETENTION, MIN_RETENTION_SEGMENT_MS));
+    long sizeBytes = compacted ? Math.min(maxBytes, MAX_COMPACTED_SEGMENT_BYTES) : maxBytes;
+    if (retentionEnabled && retentionBytes >= 0) {
+      long targetBytes = retentionBytes / SEGMENTS_PER_RETENTION;
+      sizeBytes = Math.min(sizeBytes, Math.max(targetBytes, MIN_RETENTION_SEGMENT_BYTES));
     }
     return new PartitionConfig(
-        segmentBytes,
-        segmentMs,
+        sizeBytes,
+        ageMs,
         retentionMs,
-        config.retentionBytes(),
-        config.compacted(),
-        config.retentionEnabled(),
-        config.usesLogAppendTime());
+        retentionBytes,
+        compacted,
+        retentionEnabled,
+        usesLogAppendTime);
   }
 
   /** Creates a configuration that preserves producer timestamps. */

@@ -478,26 +478,21 @@ public final class PartitionLog implements AutoCloseable {
     return onDisk;
   }
 
-  public boolean hasClosedSegments() {
-    return segments.size() > 1;
-  }
-
   /**
-   * Estimates the heap for what a log accumulates: closed segments, abort indexes and past leader
-   * epochs. It is the same on all replicas, and takes constant time.
+   * Estimates the heap for the closed segments and the abort indexes. It is the same on all
+   * replicas, and takes constant time.
    */
   public long historyBytes() {
-    return segments.closedHeapBytes()
-        + (long) transactions.indexes().size() * Segment.HEAP_BYTES
-        + epochs.pastEpochsHeapBytes();
+    return segments.closedHeapBytes() + (long) transactions.indexes().size() * Segment.HEAP_BYTES;
   }
 
   /** Estimates the heap for what can grow besides {@link #historyBytes}. Apply thread only. */
   public long heapBytes() {
-    long otherFiles =
+    int otherFiles =
         segmentsOnDisk().size() - (segments.size() - 1) + transactions.obsoleteIndexes().size();
-    return otherFiles * Segment.HEAP_BYTES
-        + (long) transactions.open().size() * HeapLimit.MAP_ENTRY_BYTES;
+    return (long) otherFiles * Segment.HEAP_BYTES
+        + (long) transactions.open().size() * HeapLimit.MAP_ENTRY_BYTES
+        + (long) epochs.epochs().size() * HeapLimit.LIST_ELEMENT_BYTES;
   }
 
   /** Returns the timestamp lookups for this log. */

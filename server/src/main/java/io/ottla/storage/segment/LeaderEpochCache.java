@@ -14,8 +14,6 @@ public record LeaderEpochCache(List<EpochStart> epochs) {
   /** Without a limit, a log that is never trimmed would grow on the heap with each election. */
   public static final int MAX_EPOCHS = 32;
 
-  private static final int EPOCH_HEAP_BYTES = 28;
-
   public LeaderEpochCache {
     epochs = List.copyOf(epochs);
   }
@@ -31,11 +29,6 @@ public record LeaderEpochCache(List<EpochStart> epochs) {
   /** Returns the first offset whose epoch is known exactly, or 0 if nothing has been appended. */
   long firstKnownOffset() {
     return epochs.isEmpty() ? 0 : epochs.getFirst().startOffset();
-  }
-
-  /** Estimates the heap for all epochs but the latest. */
-  public long pastEpochsHeapBytes() {
-    return Math.max(0L, epochs.size() - 1) * EPOCH_HEAP_BYTES;
   }
 
   /** Returns the epoch in which an offset was appended, or -1 if nothing has been appended. */

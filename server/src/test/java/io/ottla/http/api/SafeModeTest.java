@@ -27,6 +27,8 @@ class SafeModeTest {
           "GET /events?topic=good",
           "POST /events?topic=good",
           "GET /search?topic=good",
+          "GET /topic/good/volume",
+          "POST /transaction",
           "POST /ingest/any",
           "POST /queue/filtered/take",
           "GET /queue/filtered/jobs",

@@ -23,12 +23,13 @@ class SegmentLimitTest {
   private static final UUID TOPIC = new UUID(3, 4);
   private static final UUID OTHER_TOPIC = new UUID(5, 6);
   private static final PartitionConfig ONE_BATCH_PER_SEGMENT =
-      new PartitionConfig(1024, 86_400_000, -1, -1, false);
+      new PartitionConfig(1024, Long.MAX_VALUE, -1, -1, false);
   private static final ByteBuffer BATCH = Logs.batch(500, "x".repeat(1000));
-  private static final int MAX_SEGMENTS = 20;
+  private static final int MAX_SEGMENTS = 36;
 
   private final List<Entry> journal = new ArrayList<>();
   private final RestartableReplica replica = new RestartableReplica(journal);
+  private long nowMs = 1_000;
 
   @BeforeEach
   void createPartition() throws IOException {
@@ -41,13 +42,37 @@ class SegmentLimitTest {
   }
 
   @Test
-  void nearTheLimitPublishingContinuesInLargerSegments() throws IOException {
-    for (int offset = 0; offset < 5 * MAX_SEGMENTS; offset++) {
+  void topicNearItsShareContinuesInLargerSegments() throws IOException {
+    for (int offset = 0; offset < 3 * MAX_SEGMENTS; offset++) {
       assertThat(append(TOPIC)).isEqualTo(new CommandResult.Appended(offset));
     }
 
-    assertThat(usedBytes()).isEqualTo(16L * Segment.HEAP_BYTES);
-    assertThat(partition(TOPIC).segments()).hasSize(17);
+    assertThat(usedBytes()).isEqualTo(MAX_SEGMENTS * 7L / 9 * Segment.HEAP_BYTES);
+  }
+
+  @Test
+  void rollsForCompactionDoNotUseUpTheShare() throws IOException {
+    for (int offset = 0; offset < 3 * MAX_SEGMENTS; offset++) {
+      assertThat(append(TOPIC)).isEqualTo(new CommandResult.Appended(offset));
+      apply(
+          new DataCommand.RollSegment(TOPIC, 0, partition(TOPIC).log().activeSegmentBaseOffset()));
+    }
+
+    assertThat(usedBytes()).isEqualTo(MAX_SEGMENTS * 7L / 9 * Segment.HEAP_BYTES);
+  }
+
+  @Test
+  void topicNearItsShareStillRollsAsItsRetentionNeeds() throws IOException {
+    apply(
+        new DataCommand.AlterPartition(TOPIC, 0, new PartitionConfig(1024, 1000, 4000, -1, false)));
+    for (int i = 0; i < 2 * MAX_SEGMENTS; i++) {
+      append(TOPIC);
+    }
+
+    nowMs += 1000;
+    append(TOPIC);
+
+    assertThat(partition(TOPIC).log().activeSegmentBaseOffset()).isEqualTo(2L * MAX_SEGMENTS);
   }
 
   @Test
@@ -68,44 +93,44 @@ class SegmentLimitTest {
 
   @Test
   void atTheLimitANewSegmentIsRejectedUntilEventsAreDeleted() throws IOException {
-    fillToTheLimit();
+    long endOffset = fillTheShare();
 
     assertThat(append(TOPIC))
         .isInstanceOfSatisfying(
             CommandResult.OverLimit.class,
             result -> assertThat(result.exceeded().kind()).isEqualTo(StateKind.SEGMENTS));
-    assertThat(apply(new DataCommand.AppendAt(TOPIC, 0, MAX_SEGMENTS, BATCH, List.of())))
+    assertThat(apply(new DataCommand.AppendAt(TOPIC, 0, endOffset, BATCH, List.of())))
         .isInstanceOf(CommandResult.OverLimit.class);
 
     apply(new DataCommand.AdvanceLogStartOffset(TOPIC, 0, 1));
-    assertThat(append(TOPIC)).isEqualTo(new CommandResult.Appended(MAX_SEGMENTS));
+    assertThat(append(TOPIC)).isEqualTo(new CommandResult.Appended(endOffset));
   }
 
   @Test
-  void atTheLimitANewPartitionAcceptsEvents() throws IOException {
-    fillToTheLimit();
+  void anotherTopicStillPublishesAndRollsItsFirstSegments() throws IOException {
+    fillTheShare();
     apply(new DataCommand.CreatePartition(OTHER_TOPIC, "other", 0, ONE_BATCH_PER_SEGMENT));
 
-    for (int offset = 0; offset < 3; offset++) {
+    for (int offset = 0; offset < MAX_SEGMENTS; offset++) {
       assertThat(append(OTHER_TOPIC)).isEqualTo(new CommandResult.Appended(offset));
     }
-    assertThat(partition(OTHER_TOPIC).segments()).hasSize(1);
+    assertThat(partition(OTHER_TOPIC).segments()).hasSize(SegmentLimit.UNCOUNTED_SEGMENTS + 1);
   }
 
   @Test
   void atTheLimitTheOffsetsTopicStillRolls() throws IOException {
-    fillToTheLimit();
+    fillTheShare();
     apply(
         new DataCommand.CreatePartition(
             OTHER_TOPIC, Names.CONSUMER_OFFSETS, 0, ONE_BATCH_PER_SEGMENT));
     var limit = new SegmentLimit(replica.stateMachine.partitions(), limitsOfReplica());
 
-    for (int i = 0; i < 3; i++) {
+    for (int i = 0; i < 10; i++) {
       limit.append(partition(OTHER_TOPIC), BATCH, 1, journal.getLast());
     }
     partition(OTHER_TOPIC).log().rollIfNotEmpty();
 
-    assertThat(partition(OTHER_TOPIC).segments()).hasSize(4);
+    assertThat(partition(OTHER_TOPIC).segments()).hasSize(11);
     assertThat(limit.check(partition(OTHER_TOPIC), BATCH, journal.getLast())).isEmpty();
     assertThat(limit.check(partition(TOPIC), BATCH, journal.getLast())).isPresent();
   }
@@ -116,12 +141,14 @@ class SegmentLimitTest {
     return limits;
   }
 
-  /** Rolls after each batch, as the offloader does on a small disk. */
-  private void fillToTheLimit() throws IOException {
-    for (int offset = 0; offset < MAX_SEGMENTS; offset++) {
+  /** Rolls after each batch, as if all were large. Returns the end offset. */
+  private long fillTheShare() throws IOException {
+    int segments = SegmentLimit.UNCOUNTED_SEGMENTS + MAX_SEGMENTS * 8 / 9;
+    for (int offset = 0; offset < segments; offset++) {
       assertThat(append(TOPIC)).isEqualTo(new CommandResult.Appended(offset));
-      apply(new DataCommand.RollSegment(TOPIC, 0, offset));
+      partition(TOPIC).log().rollIfNotEmpty();
     }
+    return segments;
   }
 
   private long usedBytes() {
@@ -141,7 +168,7 @@ class SegmentLimitTest {
   }
 
   private CommandResult apply(DataCommand command) throws IOException {
-    Entry entry = new Entry(journal.size() + 1, 1, 1_000, DataEntryCodec.encode(List.of(command)));
+    Entry entry = new Entry(journal.size() + 1, 1, nowMs, DataEntryCodec.encode(List.of(command)));
     journal.add(entry);
     return replica.stateMachine.apply(entry).getFirst();
   }
