@@ -161,11 +161,9 @@ final class OpenConnections implements AutoCloseable {
   /** A client can open requests faster than they could be evicted, so they are limited at once. */
   private Permit beginFurtherRequest(MonitoredClient client, Claimant sender) {
     ClientConnection connection = client.connection();
-    // Behind a proxy, an owner's connection may also carry the requests of others.
-    Runnable evict =
-        sender.equals(Claimant.UNAUTHENTICATED) ? connection::close : client::disconnect;
+    // Only the stream is evicted: behind a proxy, the connection also carries others' requests.
     ConnectionSlots.Slot slot =
-        slots.tryAcquire(sender, EvictableClient.of(() -> Duration.ZERO, evict));
+        slots.tryAcquire(sender, EvictableClient.of(() -> Duration.ZERO, client::disconnect));
     if (slot == null) {
       return reject(slots.isFull() ? ProblemException.overloaded().problem() : OWNER_LIMIT);
     }

@@ -20,11 +20,14 @@ import org.jspecify.annotations.Nullable;
  * <h2>Invariants</h2>
  *
  * <ol>
- *   <li>An owner gets a free slot only within its percentage of the slots that other owners leave.
- *       The last eighth of all slots is reserved for clients that have yet to authenticate.
- *   <li>An owner that gets no free slot takes one from the largest owner, if that has more than
- *       twice as many. So does an end user from other end users. The slot that has been idle
- *       longest is evicted, or else the oldest, but never an owner's only slot while it is in use.
+ *   <li>An owner gets a slot only within its percentage of the slots that other owners leave, which
+ *       is at least one. The last eighth of all slots is reserved for clients that have yet to
+ *       authenticate, but owners with fewer than {@link #FEW_SLOTS} may use half of that.
+ *   <li>Once that half is in use too, such an owner takes a slot from the largest owner, if that
+ *       has more than twice as many. The victim cannot take a reserved slot back, so reconnecting
+ *       evicts no more. An end user with as few slots takes one from other end users likewise. The
+ *       slot that has been idle longest is evicted, or else the oldest, but never an owner's only
+ *       slot while it is in use.
  *   <li>{@link Claimant#UNAUTHENTICATED} evicts only its own oldest slot, and loses none to this or
  *       the previous rule within {@link #GRACE_PERIOD}.
  *   <li>Unassigned slots may use what is free. Once seven eighths of all slots are in use, {@link
@@ -34,6 +37,9 @@ import org.jspecify.annotations.Nullable;
 public final class ConnectionSlots {
   /** The time that a new client has to authenticate. */
   public static final Duration GRACE_PERIOD = Duration.ofSeconds(1);
+
+  /** The number of slots that an owner needs to run a client, and for which it may evict. */
+  static final int FEW_SLOTS = 8;
 
   /** The smallest capacity of which every percentage is at least one slot. */
   private static final int MIN_CAPACITY = 4;
@@ -51,6 +57,9 @@ public final class ConnectionSlots {
 
   /** The slots that were evicted from an authenticated owner, and have not been released yet. */
   private int closingCount;
+
+  /** The same for {@link Claimant#UNAUTHENTICATED}. */
+  private int closingUnauthenticatedCount;
 
   private volatile int count;
 
@@ -126,8 +135,8 @@ public final class ConnectionSlots {
       synchronized (ConnectionSlots.this) {
         if (!hasEnded) {
           unlink();
-        } else if (isAuthenticated()) {
-          closingCount--;
+        } else {
+          addToClosingCount(-1);
         }
         hasEnded = true;
         count = count - 1;
@@ -145,7 +154,15 @@ public final class ConnectionSlots {
     private void markEvicted() {
       unlink();
       hasEnded = true;
-      closingCount += isAuthenticated() ? 1 : 0;
+      addToClosingCount(1);
+    }
+
+    private void addToClosingCount(int delta) {
+      if (isAuthenticated()) {
+        closingCount += delta;
+      } else if (owner != null) {
+        closingUnauthenticatedCount += delta;
+      }
     }
 
     private void link(Claimant claimant) {
@@ -224,17 +241,32 @@ public final class ConnectionSlots {
     if (previous != null && previous.owner().equals(claimant.owner())) {
       return true;
     }
-    int assigned = assignedCount - (previous == null ? 0 : 1);
-    int own = slotsOf(claimant).size();
-    long part = claimant.partOf(Math.max(0, Math.max(MIN_CAPACITY, capacity) - (assigned - own)));
-    if (claimant.equals(Claimant.UNAUTHENTICATED)) {
-      return own < Math.max(1, part);
+    if (!isWithinShare(claimant, previous)) {
+      return false;
     }
-    return own < part && (claimant.equals(Claimant.UNRESTRICTED) || assigned < unreserved());
+    if (claimant.equals(Claimant.UNAUTHENTICATED) || claimant.equals(Claimant.UNRESTRICTED)) {
+      return true;
+    }
+    int usableReserve = slotsOf(claimant).size() < FEW_SLOTS ? reserve() / 2 : 0;
+    return assignedWithout(previous) < unreserved() + usableReserve;
+  }
+
+  private boolean isWithinShare(Claimant claimant, @Nullable Claimant previous) {
+    int own = slotsOf(claimant).size();
+    int left = Math.max(MIN_CAPACITY, capacity) - (assignedWithout(previous) - own);
+    return own < Math.max(1, claimant.partOf(Math.max(0, left)));
+  }
+
+  private int assignedWithout(@Nullable Claimant previous) {
+    return assignedCount - (previous == null ? 0 : 1);
+  }
+
+  private int reserve() {
+    return capacity / RESERVE_DIVISOR;
   }
 
   private int unreserved() {
-    return capacity - capacity / RESERVE_DIVISOR;
+    return capacity - reserve();
   }
 
   private Set<Slot> slotsOf(Claimant claimant) {
@@ -253,13 +285,15 @@ public final class ConnectionSlots {
             .endUser()
             .map(user -> byEndUser.getOrDefault(user, Set.of()).size())
             .flatMap(held -> findVictim(byEndUser, held, waiting));
-    int held = slotsOf(claimant).size();
-    return ofEndUser.isPresent() || held >= claimant.partOf(capacity)
+    return ofEndUser.isPresent() || !isWithinShare(claimant, waiting.owner)
         ? ofEndUser
-        : findVictim(byOwner, held, waiting);
+        : findVictim(byOwner, slotsOf(claimant).size(), waiting);
   }
 
   private Optional<Slot> findVictim(Map<String, Set<Slot>> accounts, int held, Slot waiting) {
+    if (held >= FEW_SLOTS) {
+      return Optional.empty();
+    }
     return accounts.values().stream()
         .filter(slots -> slots.size() > 2 * held)
         .sorted(Comparator.comparingInt(slots -> -slots.size()))
@@ -284,11 +318,15 @@ public final class ConnectionSlots {
       }
     }
     // A running request can delay the release of its slot, and must not use up the reserve.
-    boolean mayEvictBusy = slots.size() > 1 && closingCount <= capacity / RESERVE_DIVISOR / 2;
+    boolean mayEvictBusy = slots.size() > 1 && closingCount <= reserve() / 4;
     return Optional.ofNullable(longestIdle == null && mayEvictBusy ? oldest : longestIdle);
   }
 
-  private static Optional<Slot> oldestPastGracePeriod(Set<Slot> slots) {
+  private Optional<Slot> oldestPastGracePeriod(Set<Slot> slots) {
+    // A stream that was reset keeps its slot for as long as its write to a stalled socket blocks.
+    if (closingUnauthenticatedCount > reserve() / 8) {
+      return Optional.empty();
+    }
     return slots.stream().findFirst().filter(Slot::isPastGracePeriod);
   }
 

@@ -326,6 +326,30 @@ class Http2Test {
   }
 
   @Test
+  void evictionOfAnAnonymousRequestResetsOnlyItsStream() throws IOException {
+    var authenticators =
+        AuthenticatorChain.of(List.of(new OwnerSharingTest.AnyToken()), Optional.empty());
+    start(AddressLimit.NONE, 16, authenticators);
+    try (RawHttp2 proxy = new RawHttp2(context, server.port());
+        RawHttp2 hostile = new RawHttp2(context, server.port())) {
+      proxy.send(getAsOwner(1));
+      proxy.read(DATA, 1);
+      proxy.send(get(3, "/public"));
+      proxy.read(DATA, 3);
+      nanoTime.addAndGet(Duration.ofSeconds(2).toNanos());
+
+      for (int stream = 1; stream < 9; stream += 2) {
+        hostile.send(get(stream, "/public"));
+        assertThat(hostile.read(DATA, stream).text()).hasSize(1);
+      }
+
+      assertThat(proxy.read(RST_STREAM, 3).errorCode()).isNotZero();
+      proxy.send(getAsOwner(5));
+      assertThat(proxy.read(DATA, 5).text()).hasSize(1);
+    }
+  }
+
+  @Test
   void ownerConnectsWhileAnonymousRequestsAndConnectionsFillTheLimit() throws IOException {
     var authenticators =
         AuthenticatorChain.of(List.of(new OwnerSharingTest.AnyToken()), Optional.empty());

@@ -16,11 +16,12 @@ import org.junit.jupiter.api.Test;
 class ConnectionSlotsTest {
   private static final int CAPACITY = 40;
   private static final int UNRESERVED = 35;
+  private static final int EXHAUSTED = 37;
   private static final List<Claimant> OWNERS =
       List.of(owner("a"), owner("b"), owner("c"), owner("d"), new Claimant("e", 25));
 
   private long nowNanos;
-  private final ConnectionSlots slots = new ConnectionSlots(CAPACITY, () -> nowNanos);
+  private ConnectionSlots slots = new ConnectionSlots(CAPACITY, () -> nowNanos);
   private final List<Client> clients = new ArrayList<>();
 
   private final class Client implements EvictableClient {
@@ -104,9 +105,10 @@ class ConnectionSlotsTest {
     long own = heldBy(owner);
     long assigned = clients.size() - heldBy(null);
     long largest = OWNERS.stream().mapToLong(this::heldBy).max().orElseThrow();
-    boolean fits =
-        own < owner.percent() * (CAPACITY - assigned + own) / 100 && assigned < UNRESERVED;
-    boolean evicts = !fits && largest > 2 * own && own < owner.percent() * CAPACITY / 100;
+    boolean isWithinShare = own < Math.max(1, owner.percent() * (CAPACITY - assigned + own) / 100);
+    boolean hasFew = own < ConnectionSlots.FEW_SLOTS;
+    boolean fits = isWithinShare && assigned < (hasFew ? EXHAUSTED : UNRESERVED);
+    boolean evicts = !fits && isWithinShare && hasFew && largest > 2 * own;
 
     assertThat(client.slot.tryAssignTo(owner)).isEqualTo(fits || evicts);
 
@@ -137,9 +139,65 @@ class ConnectionSlotsTest {
       connectUntilRefused(owner("hostile" + i), Duration.ofMillis(1));
     }
 
-    assertThat(slots.count()).isEqualTo(UNRESERVED);
+    assertThat(slots.count()).isEqualTo(EXHAUSTED);
     assertThat(tryConnect(Claimant.UNAUTHENTICATED, Duration.ZERO)).isTrue();
     assertThat(clients.getLast().slot.tryAssignTo(new Claimant("new", 25))).isTrue();
+  }
+
+  @Test
+  void ownerOverItsShareEvictsNobody() {
+    slots = new ConnectionSlots(260, () -> nowNanos);
+    for (int i = 0; i < 110; i++) {
+      assertThat(tryConnect(owner("a"), Duration.ofSeconds(1))).isTrue();
+    }
+    Claimant weak = new Claimant("weak", 25);
+
+    connectUntilRefused(weak, Duration.ZERO);
+
+    assertThat(heldBy(owner("a"))).isEqualTo(110);
+    assertThat(heldBy(weak)).isEqualTo((260 - 110) / 4);
+  }
+
+  @Test
+  void ownerThatKeepsReconnectingEvictsOnlyOnce() {
+    slots = new ConnectionSlots(260, () -> nowNanos);
+    for (int i = 0; i < 260; i++) {
+      tryConnect(owner("tenant" + i % 6), Duration.ofSeconds(1));
+      releaseEvicted();
+    }
+    for (int i = 0; i < 20; i++) {
+      assertThat(tryConnect(owner("small" + i), Duration.ZERO)).isTrue();
+      releaseEvicted();
+    }
+    Claimant weak = new Claimant("weak", 25);
+    connectUntilRefused(weak, Duration.ZERO);
+    assertThat(heldBy(weak)).isPositive();
+
+    for (int round = 0; round < 3; round++) {
+      List<Client> own = clients.stream().filter(client -> weak.equals(client.owner)).toList();
+      own.forEach(client -> client.slot.release());
+      clients.removeAll(own);
+      for (int i = 0; i < 6; i++) {
+        connectUntilRefused(owner("tenant" + i), Duration.ofSeconds(1));
+      }
+      for (int i = 0; i < own.size(); i++) {
+        assertThat(tryConnect(weak, Duration.ZERO)).isTrue();
+      }
+
+      assertThat(releaseEvicted()).isEmpty();
+    }
+  }
+
+  @Test
+  void evictedAnonymousRequestsThatKeepRunningDoNotAccumulate() {
+    for (int i = 0; i < 2 * CAPACITY; i++) {
+      nowNanos += ConnectionSlots.GRACE_PERIOD.toNanos();
+      tryConnect(Claimant.UNAUTHENTICATED, Duration.ZERO);
+    }
+
+    assertThat(slots.count()).isEqualTo(CAPACITY / 4 + 1);
+    assertThat(releaseEvicted()).hasSize(1);
+    assertThat(tryConnect(Claimant.UNAUTHENTICATED, Duration.ZERO)).isTrue();
   }
 
   @Test
@@ -151,7 +209,7 @@ class ConnectionSlotsTest {
 
     while (!longestIdle.isEvicted) {
       assertThat(releaseEvicted()).isEmpty();
-      assertThat(tryConnect(owner("b"), Duration.ZERO)).isTrue();
+      assertThat(tryConnect(owner("b" + clients.size()), Duration.ZERO)).isTrue();
     }
 
     assertThat(releaseEvicted()).containsExactly(longestIdle);
