@@ -9,6 +9,7 @@ import io.ottla.server.config.TestConfigurations;
 import io.ottla.testkit.FreePorts;
 import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
@@ -97,7 +98,7 @@ class CrashLoopTest {
     var header = new RequestHeader(ApiKeys.forId(request.apiKey()), version, "test", 1);
     ByteBuffer frame =
         RequestUtils.serialize(header.data(), header.headerVersion(), request, version);
-    try (var socket = new Socket("127.0.0.1", port)) {
+    try (var socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
       socket.setSoTimeout((int) HangTimeout.DURATION.toMillis());
       Channels.newChannel(socket.getOutputStream())
           .write(

@@ -66,7 +66,7 @@ class AgeingIT {
     create(3, 1 << 20);
 
     for (int kill = 1; kill <= 3; kill++) {
-      publishUpTo(kill * 170 * MEGABYTE);
+      publishUpTo(170 * MEGABYTE * kill);
       killAndCheckThatNothingIsLost();
     }
   }

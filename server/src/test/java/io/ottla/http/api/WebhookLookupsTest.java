@@ -113,8 +113,9 @@ class WebhookLookupsTest {
   }
 
   private Api.Response create(String owner, String host) {
-    String body = "{'name':'%s','topics':['t'],'url':'http://%s:1','max_deliveries':1}";
-    return post(owner, "/webhook", body.formatted(host, host));
+    String body =
+        "{'name':'%s','topics':['t'],'url':'http://%s:1','max_deliveries':1}".formatted(host, host);
+    return post(owner, "/webhook", body);
   }
 
   private Api.Response post(String owner, String path, String body) {

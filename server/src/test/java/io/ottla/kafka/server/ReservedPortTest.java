@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ServiceResult;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
@@ -32,7 +33,7 @@ class ReservedPortTest {
               return cluster.join();
             })) {
       while (clients.size() < CLIENTS) {
-        clients.add(new Socket("127.0.0.1", port.port()));
+        clients.add(new Socket(InetAddress.getLoopbackAddress(), port.port()));
       }
       await().until(() -> requests.get() > 0);
 

@@ -43,7 +43,7 @@ class ReleasedKeyedCollectionTest {
       for (int i = 0; i < count; i++) {
         topics.add(new CountedTopic().setName("orders"));
       }
-      return hashes;
+      return topics.size() == count ? hashes : -1;
     }
 
     private final class CountedTopic extends CreatableTopic {

@@ -115,8 +115,9 @@ class SharedIdPropertyTest {
       // Avro ignores the fields of an enum.
       String ignored = avroRecord(pick(notation, "Part", "Event"), "'name':'a','default':7");
       String unused =
-          "{'type':'enum','name':'U','symbols':['A'],'fields':[{'name':'f','type':%s}]}";
-      references.add(reference(SchemaFormat.AVRO, "U", unused.formatted(ignored)));
+          "{'type':'enum','name':'U','symbols':['A'],'fields':[{'name':'f','type':%s}]}"
+              .formatted(ignored);
+      references.add(reference(SchemaFormat.AVRO, "U", unused));
     }
     String partField = "'name':'part','default':{},'type':" + part;
     return register(
