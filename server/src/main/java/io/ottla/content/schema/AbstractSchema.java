@@ -47,6 +47,15 @@ abstract sealed class AbstractSchema implements ParsedSchema
 
   static ParsedSchema parse(SchemaSource source) throws InvalidSchemaException {
     source.checkLimits();
+    return parseAnySize(source);
+  }
+
+  /** Parses the normal form of this schema, which may be longer than a submitted text. */
+  final ParsedSchema parseNormalForm() throws InvalidSchemaException {
+    return parseAnySize(new SchemaSource(format(), normalForm, source.references()));
+  }
+
+  private static ParsedSchema parseAnySize(SchemaSource source) throws InvalidSchemaException {
     try (var _ = PERMITS.acquire()) {
       ParsedSchema schema =
           switch (source.format()) {

@@ -1,5 +1,6 @@
 package io.ottla.content.schema;
 
+import com.google.common.math.DoubleMath;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -42,6 +43,7 @@ final class AvroDeclarations {
 
   private static final Set<String> PRIMITIVES =
       Set.of("null", "boolean", "int", "long", "float", "double", "bytes", "string");
+  private static final Set<String> FLOATING_POINT = Set.of("float", "double");
 
   /** The default values of each named type by field name. */
   private final Map<String, Map<String, JsonNode>> defaults = new HashMap<>();
@@ -71,18 +73,12 @@ final class AvroDeclarations {
   private long referencedCount;
 
   /**
-   * The number of names so far that are written as an object, such as {@code {"type":"Colour"}}.
-   */
-  private int objectFormCount;
-
-  /**
    * Adds a schema's declarations, and returns the text for Avro's parser. Since Avro 1.12, that
-   * parser rejects a name in the form of an object, which existing registries contain.
+   * parser rejects a name in the form of an object, which existing registries contain. It would
+   * also round an integer that is written with a fraction or an exponent.
    */
   String add(String text, Budget nodes) throws InvalidSchemaException {
-    int countBefore = objectFormCount;
-    JsonNode schema = visit(JsonTrees.parseSchema(FACTORY, text, nodes), "");
-    return objectFormCount == countBefore ? text : JsonTrees.canonical(schema);
+    return JsonTrees.canonical(visit(JsonTrees.parseSchema(FACTORY, text, nodes), ""));
   }
 
   /** Adds the declarations of a schema that Avro has printed. */
@@ -137,7 +133,6 @@ final class AvroDeclarations {
         default -> {
           JsonNode name = object.path("type");
           if (name.isString() && !PRIMITIVES.contains(name.stringValue())) {
-            objectFormCount++;
             return visit(name, namespace);
           }
         }
@@ -198,6 +193,9 @@ final class AvroDeclarations {
         }
 
         if (field.has("default")) {
+          if (!FLOATING_POINT.contains(text(field.path("type"), ""))) {
+            checkStaysFractional(field.get("default"));
+          }
           fieldDefaults.put(fieldName, field.get("default"));
         }
       }
@@ -205,6 +203,16 @@ final class AvroDeclarations {
     long reachable = Math.min(declaredCount, declaredCount + referencedCount - countBefore);
     reachableCounts.merge(name, reachable, Math::max);
     parserBudget.charge(reachable);
+  }
+
+  /** Avro reads a fraction as a double, which could make it a valid default of an integer. */
+  private static void checkStaysFractional(JsonNode value) {
+    if (value.isBigDecimal()
+        && DoubleMath.isMathematicalInteger(value.decimalValue().doubleValue())) {
+      throw new IllegalArgumentException(
+          "the default " + value.decimalValue() + " would be rounded to an integer");
+    }
+    value.forEach(AvroDeclarations::checkStaysFractional);
   }
 
   private static void checkName(String name) {

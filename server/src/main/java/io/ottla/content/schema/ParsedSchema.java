@@ -42,6 +42,15 @@ public interface ParsedSchema {
     return text();
   }
 
+  /**
+   * Like {@link #serialized}, for the {@link #normalForm}. May block like {@link #parse}.
+   *
+   * @throws InvalidSchemaException if the normal form exceeds a limit of the parser
+   */
+  default String serializedNormalForm() throws InvalidSchemaException {
+    return normalForm();
+  }
+
   /** Returns an estimate of the heap that this object retains. */
   int weightBytes();
 

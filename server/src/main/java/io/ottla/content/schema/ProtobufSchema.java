@@ -24,7 +24,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * A Protobuf file in proto2 or proto3 syntax. Immutable.
+ * A Protobuf file in proto2 or proto3 syntax. Thread-safe.
  *
  * <p>A payload starts with the message indexes, which select one of the file's messages: their
  * count, and then the position at each level of nesting, all as zigzag varints. A count of zero
@@ -47,6 +47,9 @@ final class ProtobufSchema extends AbstractSchema {
 
   /** Whether the file has a later top-level message that is not merely the type of a field. */
   private final boolean hasSeveralEventTypes;
+
+  /** Computed on first use. */
+  private volatile @Nullable String serializedNormalForm;
 
   /** The type of a payload's message, and the position at which the message starts. */
   private record Selection(Descriptor type, int start) {}
@@ -94,6 +97,16 @@ final class ProtobufSchema extends AbstractSchema {
   @Override
   public String serialized() {
     return Base64.getEncoder().encodeToString(serialized.toByteArray());
+  }
+
+  @Override
+  public String serializedNormalForm() throws InvalidSchemaException {
+    String result = serializedNormalForm;
+    if (result == null) {
+      result = parseNormalForm().serialized();
+      serializedNormalForm = result;
+    }
+    return result;
   }
 
   @Override

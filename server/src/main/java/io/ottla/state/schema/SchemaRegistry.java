@@ -18,8 +18,7 @@ import org.pcollections.TreePMap;
  *
  * <p>Changes use optimistic concurrency control. The caller validates a change against a revision,
  * and {@link #apply} rejects it if a later change could have invalidated it. Additions to different
- * subjects conflict only if they give one id different definitions, so producers that start
- * together do not delay one another.
+ * subjects do not conflict, so producers that start together do not delay one another.
  *
  * <h2>Invariants</h2>
  *
@@ -189,20 +188,16 @@ public final class SchemaRegistry {
       return Optional.empty();
     }
     return switch (change) {
-      case AddVersion addition -> add(baseRevision, addition);
+      case AddVersion addition -> add(addition);
       case DeleteVersions deletion -> delete(deletion);
       case ReplaceSettings(String subject, SubjectSettings replacement) ->
           Optional.of(withSettings(index, subject, replacement));
     };
   }
 
-  private Optional<SchemaRegistry> add(long baseRevision, AddVersion addition) {
+  private Optional<SchemaRegistry> add(AddVersion addition) {
     RegisteredSchema schema = addition.schema();
-    boolean hasNewDefinition =
-        versionsOf(schema.id()).stream()
-            .anyMatch(other -> other.revision() > baseRevision && !other.schema().equals(schema));
-    if (hasNewDefinition
-        || !schema(schema.id()).orElse(schema).fingerprint().equals(schema.fingerprint())) {
+    if (!schema(schema.id()).orElse(schema).fingerprint().equals(schema.fingerprint())) {
       return Optional.empty();
     }
     var version =

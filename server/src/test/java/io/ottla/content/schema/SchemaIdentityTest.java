@@ -149,6 +149,31 @@ class SchemaIdentityTest {
         .hasMessageContaining("n.E");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"9007199254740993", "9007199254740993.0", "9.007199254740993e15"})
+  void avroDefaultKeepsItsValue(String number) throws Exception {
+    String text =
+        """
+        {'type':'record','name':'R','fields':[{'name':'a','type':'long','default':%s},
+          {'name':'b','type':{'type':'array','items':'long'},'default':[%s]}]}
+        """
+            .formatted(number, number);
+
+    assertThat(roundTrip(avro(text), "{}"))
+        .isEqualTo("{'a':9007199254740993,'b':[9007199254740993]}");
+  }
+
+  @Test
+  void avroDefaultThatWouldBecomeAnIntegerIsRejected() throws Exception {
+    String text =
+        "{'type':'record','name':'R','fields':[{'name':'a','type':'%s','default':1.00000000000000000001}]}";
+
+    assertThatThrownBy(() -> avro(text.formatted("long")))
+        .isInstanceOf(InvalidSchemaException.class)
+        .hasMessageContaining("rounded");
+    assertThat(roundTrip(avro(text.formatted("double")), "{}")).isEqualTo("{'a':1.0}");
+  }
+
   @Test
   void attributeThatAvroDropsDoesNotMatter() throws Exception {
     assertThat(avro("{'type':'array','items':'string','doc':'Articles'}").normalForm())

@@ -84,7 +84,7 @@ class SchemaFailoverTest {
   void schemaFromAnyNodeIsFoundOnEveryNodeAtOnce() {
     for (int writer : nodes.ids()) {
       String versions = SUBJECTS + "from-" + writer + "/versions";
-      String fixed = "{\"type\":\"fixed\",\"name\":\"F\",\"size\":" + writer + "}";
+      String fixed = "{\"name\":\"F\",\"size\":" + writer + ",\"type\":\"fixed\"}";
       String body = JsonMapper.shared().writeValueAsString(Map.of("schema", fixed));
       int id = send(writer, "POST", versions, body).ok(200).required("id").asInt();
 

@@ -50,6 +50,8 @@ class SchemaRegistryTest {
           "consume:other",
           "ci",
           "register:*/shared/*",
+          "tenant",
+          "register:*/tenant/*",
           "reader",
           "read:*",
           "stranger",
@@ -185,6 +187,58 @@ class SchemaRegistryTest {
   }
 
   @Test
+  void sharedIdReturnsNothingThatOnlyOneOwnerWrote() throws Exception {
+    String fixed = "{`name`:`F`,`size`:1,`type`:`fixed`}";
+    register("tenant", "tenant%2FF", "AVRO", "/* mine */" + fixed, "");
+    int avro = register("tenant", "tenant%2Favro", "AVRO", "/* mine */ [`F`]", "F");
+    register("tenant", "tenant%2Fp.json", "JSON", "{`type`:`mine`,`type`:`null`}", "");
+    int json =
+        register("tenant", "tenant%2Fjson", "JSON", "{`$ref`:`mine`,`$ref`:`p.json`}", "p.json");
+    String fields = "message P { optional int32 b = 2; optional int32 a = 1; }";
+    int protobuf = register("tenant", "tenant%2Fproto", "PROTOBUF", "/* mine */" + fields, "");
+    String sorted = "message P { optional int32 a = 1; optional int32 b = 2; }";
+
+    assertThat(register("root", "own-avro", "AVRO", "[" + fixed + "]", "")).isEqualTo(avro);
+    register("root", "p.json", "JSON", "{ `type`: `null` }", "");
+    assertThat(register("root", "own-json", "JSON", "{`$ref`: `p.json`}", "p.json"))
+        .isEqualTo(json);
+    assertThat(register("root", "own-proto", "PROTOBUF", sorted, "")).isEqualTo(protobuf);
+    run(
+        """
+        consumer GET schemas/ids/$avro => 200 {'schema':'[$fixed]'}
+        consumer GET schemas/ids/$json => 200 'subject':'tenant/p.json','version':1}],'schema':'{`$ref`:`p.json`}'
+        consumer GET subjects/tenant%2Fp.json/versions/1 => 200 'schema':'{`type`:`null`}'
+        consumer GET subjects/tenant%2Fjson/versions/1 => 200 mine
+        consumer POST subjects/own-avro {'schema':'[$fixed]'} => 200 'id':$avro
+        """
+            .replace("$avro", Integer.toString(avro))
+            .replace("$json", Integer.toString(json))
+            .replace("$fixed", fixed));
+    String path = "/registry/main/schemas/ids/" + protobuf;
+    assertThat(call("GET", path, "").required("schema").asString())
+        .isEqualToIgnoringWhitespace("syntax = \"proto2\";" + sorted);
+    String own = "/registry/main/subjects/own-proto/versions/1?format=serialized";
+    assertThat(call("GET", path + "?format=serialized", "").required("schema"))
+        .isEqualTo(call("GET", own, "").required("schema"));
+  }
+
+  /** Returns the id. A reference names a subject of the same token. */
+  private static int register(
+      String token, String subject, String type, String text, String reference) throws Exception {
+    String target = token.equals("tenant") ? "tenant/" + reference : reference;
+    List<Map<String, Object>> references =
+        reference.isEmpty()
+            ? List.of()
+            : List.of(Map.of("name", reference, "subject", target, "version", 1));
+    String body =
+        JSON.writeValueAsString(
+            Map.of("schemaType", type, "schema", text.replace('`', '"'), "references", references));
+    var response = send(token, "POST", "/registry/main/subjects/" + subject + "/versions", body);
+    assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
+    return JSON.readTree(response.body()).required("id").asInt();
+  }
+
+  @Test
   void metadataIsStoredAndUnsupportedInputIsRejected() throws Exception {
     run(
         """
@@ -234,7 +288,7 @@ class SchemaRegistryTest {
     assertThat(call("GET", "/audit", "").findParents("caller"))
         .filteredOn(entry -> entry.required("outcome").asString().equals("changed"))
         .map(entry -> entry.required("caller").asString())
-        .filteredOn(caller -> !caller.equals("root"))
+        .filteredOn(caller -> !caller.equals("root") && !caller.equals("tenant"))
         .containsExactlyInAnyOrder("producer", "ci");
   }
 

@@ -18,7 +18,7 @@ import io.ottla.service.admin.schema.Registration;
 import io.ottla.service.admin.schema.SchemaPlanner;
 import io.ottla.service.admin.schema.SchemaPlanner.Plan;
 import io.ottla.service.admin.schema.Schemas;
-import io.ottla.state.schema.RegisteredSchema;
+import io.ottla.state.schema.SchemaDefinition;
 import io.ottla.state.schema.SchemaRegistry;
 import io.ottla.state.schema.SubjectVersion;
 import java.util.List;
@@ -128,8 +128,8 @@ record RegistryRequest(Request http, Schemas schemas) {
   }
 
   /** Reserves memory for a response with one schema, before it is built. */
-  void reserveResponse(RegisteredSchema schema) throws ProblemException {
-    reserve(http.memory().response(), schema.definition().sizeBytes());
+  void reserveResponse(SchemaDefinition definition) throws ProblemException {
+    reserve(http.memory().response(), definition.sizeBytes());
   }
 
   private static void reserve(MemoryReservation memory, long bytes) throws ProblemException {

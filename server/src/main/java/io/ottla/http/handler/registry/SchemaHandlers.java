@@ -10,6 +10,7 @@ import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.service.admin.schema.SchemaQueries;
 import io.ottla.state.schema.RegisteredSchema;
+import io.ottla.state.schema.SchemaDefinition;
 import io.ottla.state.schema.SchemaRegistry;
 import io.ottla.state.schema.SubjectVersion;
 import java.util.ArrayList;
@@ -44,9 +45,8 @@ final class SchemaHandlers {
 
   static Reply describe(RegistryRequest request) throws InvalidJsonException, ProblemException {
     SchemaRegistry registry = resolve(request);
-    RegisteredSchema schema = find(request, registry);
-    Map<String, Object> document =
-        RegistryJson.schema(schema.definition(), textOf(request, registry, schema));
+    SchemaDefinition definition = normalized(request, registry, find(request, registry));
+    Map<String, Object> document = RegistryJson.schema(definition, definition.text());
     if (request.flag("fetchMaxId")) {
       document.put(
           "maxId", registry.versions().mapToInt(SubjectVersion::schemaId).max().orElseThrow());
@@ -56,7 +56,7 @@ final class SchemaHandlers {
 
   static Reply text(RegistryRequest request) throws ProblemException {
     SchemaRegistry registry = resolve(request);
-    return Reply.text(textOf(request, registry, find(request, registry)));
+    return Reply.text(normalized(request, registry, find(request, registry)).text());
   }
 
   static Reply subjects(RegistryRequest request) throws InvalidJsonException, ProblemException {
@@ -67,16 +67,37 @@ final class SchemaHandlers {
     return reply(request.page(versionsWithId(request).map(RegistryJson::subjectAndNumber)));
   }
 
-  /** Returns a schema's text in the requested format, and reserves memory for the response. */
-  static String textOf(RegistryRequest request, SchemaRegistry registry, RegisteredSchema schema)
+  /** Returns a version's text in the requested format, and reserves memory for the response. */
+  static String textOf(RegistryRequest request, SchemaRegistry registry, SubjectVersion version)
       throws ProblemException {
-    String format = request.text("format");
-    if (format.equals("resolved") && !schema.definition().references().isEmpty()) {
+    RegisteredSchema schema = version.schema();
+    if (SchemaQueries.mayStandInForAnother(registry, version)) {
+      return normalized(request, registry, schema).text();
+    }
+    prepareResponse(request, schema.definition());
+    return orProblem(SchemaQueries.text(registry, schema, wantsSerialized(request)));
+  }
+
+  private static SchemaDefinition normalized(
+      RegistryRequest request, SchemaRegistry registry, RegisteredSchema schema)
+      throws ProblemException {
+    SchemaDefinition definition =
+        orProblem(SchemaQueries.normalized(registry, schema, wantsSerialized(request)));
+    prepareResponse(request, definition);
+    return definition;
+  }
+
+  private static boolean wantsSerialized(RegistryRequest request) {
+    return request.text("format").equals("serialized");
+  }
+
+  private static void prepareResponse(RegistryRequest request, SchemaDefinition definition)
+      throws ProblemException {
+    if (request.text("format").equals("resolved") && !definition.references().isEmpty()) {
       throw new ProblemException(
           Problem.of(ServiceError.invalid("format", "the format \"resolved\" is not supported")));
     }
-    request.reserveResponse(schema);
-    return orProblem(SchemaQueries.text(registry, schema, format.equals("serialized")));
+    request.reserveResponse(definition);
   }
 
   private static Stream<SubjectVersion> versionsWithId(RegistryRequest request)

@@ -57,7 +57,7 @@ final class SubjectHandlers {
   static Reply text(RegistryRequest request) throws InvalidJsonException, ProblemException {
     SchemaRegistry registry = resolveVersion(request);
     SubjectVersion version = findVersion(request, registry, request.flag("deleted"));
-    return Reply.text(SchemaHandlers.textOf(request, registry, version.schema()));
+    return Reply.text(SchemaHandlers.textOf(request, registry, version));
   }
 
   static Reply referrers(RegistryRequest request) throws InvalidJsonException, ProblemException {
@@ -149,8 +149,7 @@ final class SubjectHandlers {
   private static Reply describe(
       RegistryRequest request, SchemaRegistry registry, SubjectVersion version)
       throws ProblemException {
-    return reply(
-        RegistryJson.version(version, SchemaHandlers.textOf(request, registry, version.schema())));
+    return reply(RegistryJson.version(version, SchemaHandlers.textOf(request, registry, version)));
   }
 
   /** Deserializers fetch references by number. Only the latest version needs a read barrier. */

@@ -10,7 +10,6 @@ import io.ottla.platform.memory.FairPermits;
 import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceResult;
-import io.ottla.security.authorization.Owner;
 import io.ottla.state.schema.Compatibility;
 import io.ottla.state.schema.RegisteredSchema;
 import io.ottla.state.schema.SchemaDefinition;
@@ -24,7 +23,6 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** A submitted schema that is valid, for comparison with those of a registry. Immutable. */
@@ -120,21 +118,12 @@ final class Candidate {
     return new RegisteredSchema(id, fingerprint, definition);
   }
 
-  /**
-   * Returns the id that this schema has in another subject, or else derives a free one. Clients
-   * fetch a text by its id, and their parsers accept less than ours. So owners share an id only if
-   * they have submitted the same text and references.
-   */
-  int chooseId(Owner owner) {
-    Predicate<SubjectVersion> mayStandIn =
-        version ->
-            version.owner().equals(owner) || version.schema().definition().equals(definition);
+  /** Returns the id that this schema has in another subject, or else derives a free one. */
+  int chooseId() {
     return registry
         .versions()
         .filter(version -> version.schema().fingerprint().equals(fingerprint))
         .mapToInt(SubjectVersion::schemaId)
-        .distinct()
-        .filter(id -> registry.versionsOf(id).stream().allMatch(mayStandIn))
         .min()
         .orElseGet(this::deriveId);
   }

@@ -124,7 +124,7 @@ public final class SchemaPlanner {
     String subject = request.subject();
     List<SubjectVersion> versions = registry.subject(subject).versions();
     int nextNumber = versions.isEmpty() ? 1 : versions.getLast().number() + 1;
-    int id = request.id().orElseGet(() -> candidate.chooseId(permissions.owner()));
+    int id = request.id().orElseGet(candidate::chooseId);
     var addition =
         new AddVersion(
             subject,

@@ -1,6 +1,8 @@
 package io.ottla.service.admin.schema;
 
 import io.ottla.cluster.api.CompiledSchemas;
+import io.ottla.content.schema.InvalidSchemaException;
+import io.ottla.content.schema.ParsedSchema;
 import io.ottla.content.schema.SchemaFormat;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
@@ -13,6 +15,7 @@ import io.ottla.state.schema.SubjectVersion;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 
 /**
  * Lookups in one revision of a registry. The messages follow Confluent's, because clients match
@@ -113,6 +116,46 @@ public final class SchemaQueries {
           .map(parsed -> serialized ? parsed.serialized() : parsed.text());
     }
     return ServiceResult.ok(schema.text());
+  }
+
+  /**
+   * Returns what a client gets for an id: the normal form, so that it does not matter who has
+   * registered the schema first. That of Avro needs no references. May block.
+   *
+   * @param serialized whether Protobuf is wanted as a descriptor in base64
+   */
+  public static ServiceResult<SchemaDefinition> normalized(
+      SchemaRegistry registry, RegisteredSchema schema, boolean serialized) {
+    SchemaDefinition submitted = schema.definition();
+    List<SchemaDefinition.Reference> references =
+        isAvro(schema) ? List.of() : submitted.references();
+    return CompiledSchemas.get(registry, schema)
+        .then(parsed -> normalText(parsed, serialized))
+        .map(text -> new SchemaDefinition(schema.type(), text, references, submitted.metadata()));
+  }
+
+  private static ServiceResult<String> normalText(ParsedSchema parsed, boolean serialized) {
+    try {
+      return ServiceResult.ok(serialized ? parsed.serializedNormalForm() : parsed.normalForm());
+    } catch (InvalidSchemaException e) {
+      return ServiceResult.rejected(ErrorCode.INVALID_SCHEMA, "Invalid schema: " + e.getMessage());
+    }
+  }
+
+  /**
+   * Returns whether the references of a shared id can lead a client to this version in place of one
+   * with another text. The client must then get the {@link #normalized} text.
+   */
+  public static boolean mayStandInForAnother(SchemaRegistry registry, SubjectVersion version) {
+    RegisteredSchema schema = version.schema();
+    return !isAvro(schema)
+        && registry.versionsOf(schema.id()).stream()
+            .anyMatch(other -> !other.schema().text().equals(schema.text()))
+        && registry.referrersOf(version.subject(), Set.of(version.number())).findAny().isPresent();
+  }
+
+  private static boolean isAvro(RegisteredSchema schema) {
+    return schema.type().equals(SchemaFormat.AVRO.name());
   }
 
   private static <T> ServiceResult<T> require(Optional<T> value, ErrorCode code, String name) {

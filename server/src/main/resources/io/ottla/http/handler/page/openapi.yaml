@@ -3953,7 +3953,7 @@ paths:
         - $ref: '#/components/parameters/RegistryFetchMaxId'
       responses:
         '200':
-          description: The schema, even if it is soft-deleted
+          description: The schema in its normal form, even if it is soft-deleted
           content:
             application/json:
               schema: {$ref: '#/components/schemas/SchemaVersion'}

@@ -19,7 +19,6 @@ import io.ottla.state.metadata.MetadataStateMachine;
 import io.ottla.state.metadata.SchemaValidation;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.schema.Compatibility;
-import io.ottla.state.schema.RegisteredSchema;
 import io.ottla.state.schema.SchemaDefinition;
 import io.ottla.state.schema.SchemaDefinition.Reference;
 import io.ottla.state.schema.SchemaRegistry;
@@ -128,27 +127,16 @@ class SchemaPlannerTest {
   }
 
   @Test
-  void anIdNeverReturnsTheTextOfAnotherOwner() throws IOException {
-    SchemaDefinition plain = enumOf("A");
-    commit(registerAs("produce:first", "first-value", withComment(plain)));
+  void idDependsNeitherOnLayoutNorOnOwnerNorOnOrder() throws IOException {
+    var first = registerAs("produce:first", "first-value", withComment(enumOf("A")));
+    var concurrent = registerAs("produce:second", "second-value", enumOf("A"));
+    MetadataCommand late = commandOf(concurrent);
+    commit(first);
 
-    var second = registerAs("produce:second", "second-value", plain);
-    commit(second);
-    var third = registerAs("produce:third", "third-value", plain);
-
-    assertThat(SchemaQueries.schema(metadata.view().schemas(), idOf(second)).toOptional())
-        .map(RegisteredSchema::definition)
-        .contains(plain);
-    assertThat(idOf(third)).isEqualTo(idOf(second));
-  }
-
-  @Test
-  void differentTextsThatArePlannedWithOneIdConflict() throws IOException {
-    var first = commandOf(registerAs("produce:first", "first-value", withComment(enumOf("A"))));
-    var second = commandOf(registerAs("produce:second", "second-value", enumOf("A")));
-
-    assertThat(succeeds(first)).isTrue();
-    assertThat(succeeds(second)).isFalse();
+    assertThat(idOf(registerAs("produce:third", "third-value", enumOf("A"))))
+        .isEqualTo(idOf(first))
+        .isEqualTo(idOf(concurrent));
+    assertThat(succeeds(late)).isTrue();
   }
 
   @Test

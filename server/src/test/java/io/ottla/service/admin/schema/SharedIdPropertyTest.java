@@ -60,6 +60,13 @@ class SharedIdPropertyTest {
           assertThat(second.id()).as("%s and %s", first, second).isEqualTo(first.id());
           ParsedSchema one = parse(first);
           ParsedSchema other = parse(second);
+          for (boolean serialized : List.of(false, true)) {
+            assertThat(valueOf(SchemaQueries.normalized(registry, second, serialized)).text())
+                .isEqualTo(valueOf(SchemaQueries.normalized(registry, first, serialized)).text());
+          }
+          SchemaDefinition served = valueOf(SchemaQueries.normalized(registry, first, false));
+          assertThat(register(format, served.text(), served.references()).id())
+              .isEqualTo(first.id());
 
           for (int i = 0; i <= VALUES_PER_SCHEMA; i++) {
             byte[] json = quoted(i == 0 ? "{}" : value()).getBytes(UTF_8);
@@ -138,7 +145,7 @@ class SharedIdPropertyTest {
             "'type':'long','default':" + pick(notation, "1", "1.0", "1e0"),
             "'type':'double','default':" + pick(notation, "1.5", "15e-1", "'1.5'"),
             "'type':'long','default':"
-                + pick(notation, "9007199254740992", "9007199254740992.0", "9007199254740992.5"),
+                + pick(notation, "9007199254740993", "9007199254740993.0", "9.007199254740993e15"),
             "'type':{'type':'map','values':'int'},'default':" + object("'x':1", "'y':2"),
             "'default':'a','type':"
                 + object(
@@ -225,8 +232,7 @@ class SharedIdPropertyTest {
             Candidate.use(
                 registry,
                 definition,
-                candidate ->
-                    ServiceResult.ok(candidate.withId(candidate.chooseId(Owner.ANONYMOUS)))));
+                candidate -> ServiceResult.ok(candidate.withId(candidate.chooseId()))));
     var addition =
         new SchemaChange.AddVersion("s" + (registry.revision() + 1), 1, schema, Owner.ANONYMOUS);
     registry = registry.apply(registry.revision(), addition).orElseThrow();
