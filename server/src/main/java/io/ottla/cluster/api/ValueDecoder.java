@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,6 +45,7 @@ public final class ValueDecoder {
   private final FilterThrottle throttle;
   private final SchemaLookup lookup;
   private boolean isRegistryCurrent;
+  private boolean holdsMemory;
 
   /** Provides the schemas of a cluster. Thread-safe. */
   public interface SchemaProvider {
@@ -98,12 +100,23 @@ public final class ValueDecoder {
    * StoredRecord#decoded} value. Leaves each of them unchanged if it is not framed or already
    * decoded, or if the registry has never been used. May block.
    *
+   * @param mayConvert gets the maximum size of the JSON before a conversion that may wait for
+   *     memory. It must not block
    * @param reader may wait for the throttle, but for nothing else, and must not decode
+   * @return the reader's result, or empty if {@code mayConvert} refused
    * @throws LeaderCallException if an id is unknown and the metadata cannot be confirmed
    */
-  public <T> T decode(StoredRecord record, Function<StoredRecord, T> reader)
+  public <T> Optional<T> decode(
+      StoredRecord record, LongPredicate mayConvert, Function<StoredRecord, Optional<T>> reader)
       throws LeaderCallException {
-    return apply(prepare(record, /* needsKey= */ true, /* needsValue= */ true), 0, reader);
+    PendingRecord pending = prepare(record, /* needsKey= */ true, /* needsValue= */ true);
+    StoredRecord small = pending.mayBeSmall() ? tryConvertSmall(pending) : null;
+    if (small != null) {
+      return reader.apply(small);
+    }
+    return mayConvert.test(pending.maxJsonBytes())
+        ? applyReserved(pending, 0, reader)
+        : Optional.empty();
   }
 
   /**
@@ -116,7 +129,18 @@ public final class ValueDecoder {
     long parsingBytes =
         parsingBytes(needsKey ? record.readableKey() : null)
             + parsingBytes(needsValue ? record.readableValue() : null);
-    return apply(prepare(record, needsKey, needsValue), parsingBytes, reader);
+    PendingRecord pending = prepare(record, needsKey, needsValue);
+    StoredRecord small =
+        parsingBytes == 0 && pending.mayBeSmall() ? tryConvertSmall(pending) : null;
+    return small != null ? reader.apply(small) : applyReserved(pending, parsingBytes, reader);
+  }
+
+  /**
+   * Returns whether the running reader function holds a {@link ConversionMemory}. Other owners may
+   * be waiting for it, so a function with many filters must then limit its time.
+   */
+  public boolean holdsMemory() {
+    return holdsMemory;
   }
 
   private static long parsingBytes(@Nullable ByteBuffer text) {
@@ -192,6 +216,10 @@ public final class ValueDecoder {
           && (value == null || value.payload().remaining() <= SMALL_PAYLOAD_BYTES);
     }
 
+    long maxJsonBytes() {
+      return (key == null ? 0L : key.maxJsonBytes()) + (value == null ? 0L : value.maxJsonBytes());
+    }
+
     long memoryBytes() {
       return (key == null ? 0 : ConversionMemory.neededFor(key.maxJsonBytes()))
           + (value == null ? 0 : ConversionMemory.neededFor(value.maxJsonBytes()));
@@ -247,14 +275,13 @@ public final class ValueDecoder {
         "schema " + id + " is not registered", /* isRegistered= */ false);
   }
 
-  private <T> T apply(PendingRecord pending, long parsingBytes, Function<StoredRecord, T> reader) {
-    StoredRecord small =
-        parsingBytes == 0 && pending.mayBeSmall() ? tryConvertSmall(pending) : null;
-    if (small != null) {
-      return reader.apply(small);
-    }
+  private <T> T applyReserved(
+      PendingRecord pending, long parsingBytes, Function<StoredRecord, T> reader) {
     try (var _ = reserve(parsingBytes + pending.memoryBytes())) {
+      holdsMemory = true;
       return reader.apply(convert(pending));
+    } finally {
+      holdsMemory = false;
     }
   }
 

@@ -30,6 +30,7 @@ final class MissingFields {
   private final Map<String, Field> fields = new HashMap<>();
   private long lastOffset = -1;
   private long eventCount;
+  private long lastEvaluatedEvent = -1;
 
   private static final class Field {
     final Deque<Filter> pending = new ArrayDeque<>();
@@ -82,7 +83,13 @@ final class MissingFields {
     if (field.pending.isEmpty() && nowNanos - field.nextCheckNanos >= 0) {
       field.checkAgain(queues, nowNanos);
     }
-    for (int i = 0; !field.pending.isEmpty() && (i < MIN_EVALUATIONS || !quota.hasExpired()); i++) {
+    int minEvaluations = MIN_EVALUATIONS;
+    if (quota.eventHoldsMemory()) {
+      // Others may wait for that memory, so all fields share one evaluation after the deadline.
+      minEvaluations = lastEvaluatedEvent == eventCount ? 0 : 1;
+    }
+    for (int i = 0; !field.pending.isEmpty() && (i < minEvaluations || !quota.hasExpired()); i++) {
+      lastEvaluatedEvent = eventCount;
       Filter filter = field.pending.removeFirst();
       if (fails.test(filter)) {
         field.failing.add(filter.text());

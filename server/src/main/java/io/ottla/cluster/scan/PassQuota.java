@@ -11,6 +11,9 @@ import java.util.function.LongSupplier;
  *
  * <p>An owner's first evaluation is always allowed, so its queues make progress. The time of an
  * owner that exceeds its quota does not count against the pass, so the others keep theirs.
+ *
+ * <p>If all queues have one owner, it is limited only while an event holds conversion memory, for
+ * which the owners of other topics may be waiting.
  */
 final class PassQuota {
   private static final long PASS_NANOS = Duration.ofMillis(50).toNanos();
@@ -24,6 +27,10 @@ final class PassQuota {
   private final Map<Long, OwnerUsage> usageByOwner = new HashMap<>();
   private long deadlineNanos;
   private long eventCount;
+  private boolean eventHoldsMemory;
+
+  private long eventStartNanos;
+  private boolean isOnlyOwnerExceeded;
 
   private static final class OwnerUsage {
     long nanos;
@@ -49,6 +56,18 @@ final class PassQuota {
     return nowNanos() - deadlineNanos > 0;
   }
 
+  /** Must precede the evaluations for an event. */
+  void startEvent(boolean holdsMemory) {
+    eventHoldsMemory = holdsMemory;
+    if (holdsMemory) {
+      eventStartNanos = nowNanos();
+    }
+  }
+
+  boolean eventHoldsMemory() {
+    return eventHoldsMemory;
+  }
+
   void countEvent() {
     eventCount++;
   }
@@ -56,12 +75,15 @@ final class PassQuota {
   /** Returns whether an owner's filters must not be evaluated again in this pass. */
   boolean isExceeded(long owner) {
     OwnerUsage usage = usageByOwner.get(owner);
-    return usage != null && usage.isExceeded;
+    return isOnlyOwnerExceeded || (usage != null && usage.isExceeded);
   }
 
   /** Charges an owner for an evaluation that has just ended. */
   void charge(long owner, long startNanos) {
     if (!limitsOwners) {
+      if (eventHoldsMemory && nowNanos() - eventStartNanos > PASS_NANOS) {
+        isOnlyOwnerExceeded = true;
+      }
       return;
     }
     OwnerUsage usage = usageByOwner.computeIfAbsent(owner, _ -> new OwnerUsage());

@@ -213,6 +213,7 @@ final class ScanPass {
     EventContent event = record == null ? null : new EventContent(topic, record);
     boolean isUndecodable = event != null && event.isUndecodable();
     int openBefore = openRequests.size();
+    quota.startEvent(valueDecoder.holdsMemory());
     for (CompiledRules queue : candidates(offset, isUndecodable ? null : event)) {
       if (!takesPart(queue.sourceId(), offset)) {
         continue;

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A reservation that exceeds the pool takes all of it, so each one is granted eventually. Its
  * holder may wait for a processor or a schema, but not for a client, another node or more memory.
- * Owners take turns.
+ * Owners take turns, and a turn lasts for one conversion and about one filter.
  */
 public final class ConversionMemory implements AutoCloseable {
   /** What a conversion may yield for an input of any size, and without a reservation. */

@@ -132,6 +132,11 @@ public final class FairShare extends MemoryPool {
   }
 
   @Override
+  long currentLimitBytes() {
+    return accounts.currentLimitOf(claimant);
+  }
+
+  @Override
   boolean leavesHalfFree(long bytes) {
     return accounts.leavesHalfFree(claimant, bytes);
   }

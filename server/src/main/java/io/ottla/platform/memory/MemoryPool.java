@@ -97,6 +97,11 @@ public sealed class MemoryPool permits FairShare {
     return limitBytes;
   }
 
+  /** Like {@link #limitBytes}, but considers what other owners hold now. */
+  long currentLimitBytes() {
+    return limitBytes;
+  }
+
   /** Returns whether at least half of the pool would remain free after a reservation. */
   boolean leavesHalfFree(long bytes) {
     return reservedBytes.get() + bytes <= limitBytes / 2;

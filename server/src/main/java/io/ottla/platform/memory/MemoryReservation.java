@@ -57,6 +57,14 @@ public final class MemoryReservation implements AutoCloseable {
     return reserve(pooledBytes, bytes - pooledBytes, timeout);
   }
 
+  /**
+   * Limits an estimate for one item to three quarters of what other owners currently leave to this
+   * reservation's owner.
+   */
+  public long capEstimate(long bytes) {
+    return Math.min(bytes, pool.currentLimitBytes() / 4 * 3);
+  }
+
   private synchronized long cap(long bytes) {
     long remainingBytes = pool.limitBytes() / 4 * 3 - (reservedBytes - excessBytes);
     return Math.clamp(remainingBytes, 0, bytes);

@@ -124,6 +124,11 @@ final class OwnerAccounts {
     return account == null ? 0 : account.bytes;
   }
 
+  synchronized long currentLimitOf(Claimant claimant) {
+    long otherBytes = pool.reservedBytes() - heldBy(claimant);
+    return claimant.partOf(Math.max(0, capacityBytes() - otherBytes));
+  }
+
   /** Returns whether half of both the pool and the owner's limit would remain free. */
   synchronized boolean leavesHalfFree(Claimant claimant, long bytes) {
     return pool.leavesHalfFree(bytes) && leavesHalfOfLimitFree(claimant, bytes);

@@ -517,6 +517,7 @@ public final class Jobs {
     do {
       result = read(partition, matcher, read);
     } while (collector.awaitMemory());
+    collector.releaseUnusedMemory();
     return result;
   }
 

@@ -130,6 +130,7 @@ final class TopicSearch {
       isFull = events.size() >= maxEvents;
       enqueueIfUnfinished(newest);
     }
+    collector.releaseUnusedMemory();
   }
 
   /**

@@ -279,6 +279,25 @@ class PartitionScannerTest {
   }
 
   @Test
+  void slowFiltersOfOneOwnerReleaseTheConversionMemoryInBetween() throws IOException {
+    for (int queue = 1; queue <= 5; queue++) {
+      partition.open(queue, "value != 'a'", false);
+    }
+    partition.scan();
+    partition.tickNanos = 100_000_000;
+    partition.value = "b".repeat(70_000);
+    partition.publish("k");
+
+    Scan first = partition.planScans(false).getFirst();
+    partition.apply(0, first);
+
+    assertThat(first.queues()).filteredOn(queue -> !queue.matches().isEmpty()).hasSize(1);
+    for (int queue = 1; queue <= 5; queue++) {
+      assertThat(partition.drain(queue)).containsExactly(0L);
+    }
+  }
+
+  @Test
   void backlogIsScannedOnlyAsFarAsBusyWorkersNeed() throws IOException {
     ScannedPartition busy = new ScannedPartition(1 << 24);
     for (int i = 0; i < 2000; i++) {

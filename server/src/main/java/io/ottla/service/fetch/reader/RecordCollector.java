@@ -190,7 +190,7 @@ public final class RecordCollector {
     return true;
   }
 
-  /** Releases what {@link #tryHold} has reserved beyond the needs of the records. */
+  /** Releases what was reserved for batches and conversions beyond the needs of the records. */
   public void releaseUnusedMemory() {
     if (unusedReservedBytes > (empty ? 0 : MAX_RESERVATION_STEP_BYTES)) {
       memory.release(unusedReservedBytes);
@@ -348,7 +348,25 @@ public final class RecordCollector {
       StoredRecord record = stored.withDecoded(null, null);
       return tryAdd(record) ? record : null;
     }
-    return decoder.decode(stored, record -> Optional.of(record).filter(this::tryAdd)).orElse(null);
+    return decoder
+        .decode(
+            stored,
+            maxJsonBytes -> !empty || reserveForConversion(memoryBytes(stored) + maxJsonBytes),
+            record -> Optional.of(record).filter(this::tryAdd))
+        .orElse(null);
+  }
+
+  /**
+   * Reserves for the largest result before the first record is converted. Otherwise, the batches of
+   * the readers that wait for a conversion could fill the pool, and each would discard its result.
+   * The estimate is capped, so that the memory of other owners never makes it fail.
+   */
+  private boolean reserveForConversion(long maxBytes) {
+    boolean isReserved = ensureUnusedMemory(memory.capEstimate(maxBytes));
+    if (!isReserved) {
+      stop(memoryExhaustedError());
+    }
+    return isReserved;
   }
 
   /**

@@ -12,6 +12,7 @@ import io.ottla.content.filter.Filter;
 import io.ottla.content.filter.FilterThrottle;
 import io.ottla.content.filter.ReadFilter;
 import io.ottla.content.schema.ConversionMemory;
+import io.ottla.platform.memory.Claimant;
 import io.ottla.platform.memory.MemoryPool;
 import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.security.authentication.QuotaTracker;
@@ -77,9 +78,9 @@ class DecodingTest {
     var plain = new StoredRecord(0, 0, null, ByteBuffer.allocate(100_000), List.of());
 
     try {
-      assertThat(decoder.<Boolean>decode(expandingKey(10), _ -> isPoolUnused())).isTrue();
-      assertThat(decoder.<Boolean>decode(expandingKey(50), _ -> isPoolUnused())).isFalse();
-      assertThat(decoder.<Boolean>decode(plain, _ -> isPoolUnused())).isTrue();
+      assertThat(isPoolUnusedBy(decoder, expandingKey(10))).isTrue();
+      assertThat(isPoolUnusedBy(decoder, expandingKey(50))).isFalse();
+      assertThat(isPoolUnusedBy(decoder, plain)).isTrue();
       assertThat(decoder.<Boolean>decodeForFilter(plain, false, true, _ -> isPoolUnused()))
           .isFalse();
     } finally {
@@ -122,6 +123,43 @@ class DecodingTest {
     assertThat(record.decodedKey())
         .isInstanceOf(isTooLarge ? DecodedValue.Failed.class : DecodedValue.AsJson.class);
     assertThat(record.decodeError().isPresent()).isEqualTo(isTooLarge);
+  }
+
+  @Test
+  void readerWithoutResponseMemoryDoesNotWaitForAConversion() throws Exception {
+    StoredRecord large = expandingKey(50);
+    var pool = new MemoryPool(200_000);
+    var memory = new MemoryReservation(pool);
+    var collector = new RecordCollector(schemas, new ReadLimits(1, 1, Duration.ZERO, memory));
+    var read = new FutureTask<>(() -> collector.decodeAndAdd(large));
+    assertThat(pool.tryReserve(150_000)).isTrue();
+
+    try (var _ = ConversionMemory.reserve(Long.MAX_VALUE)) {
+      Thread.ofPlatform().start(read);
+      await().until(read::isDone);
+    }
+    assertThat(read.get()).isNull();
+    pool.release(150_000);
+
+    assertThat(collector.awaitMemory()).isTrue();
+    assertThat(collector.decodeAndAdd(large)).isNotNull();
+  }
+
+  @Test
+  void memoryOfAnotherOwnerNeedNotLeaveRoomForTheLargestPossibleResult() throws Exception {
+    register(1, "n");
+    ByteBuffer value = UTF_8.encode(value(1, 5) + "x".repeat(20_000));
+    var pool = new MemoryPool(2_000_000);
+    assertThat(pool.shareOf(new Claimant("other", 100)).tryReserve(1_800_000)).isTrue();
+    var memory = new MemoryReservation(pool.shareOf(new Claimant("reader", 50)));
+    var collector = new RecordCollector(schemas, new ReadLimits(1, 1, Duration.ZERO, memory));
+
+    assertThat(collector.decodeAndAdd(new StoredRecord(0, 0, null, value, List.of()))).isNotNull();
+  }
+
+  private static boolean isPoolUnusedBy(ValueDecoder decoder, StoredRecord record)
+      throws IOException {
+    return decoder.decode(record, _ -> true, _ -> Optional.of(isPoolUnused())).orElseThrow();
   }
 
   private static boolean isPoolUnused() {
