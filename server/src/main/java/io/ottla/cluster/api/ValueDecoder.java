@@ -100,6 +100,7 @@ public final class ValueDecoder {
    * StoredRecord#decoded} value. Leaves each of them unchanged if it is not framed or already
    * decoded, or if the registry has never been used. May block.
    *
+   * @param isForFilter whether to reserve as {@link #decodeForFilter} does
    * @param mayConvert gets the maximum size of the JSON before a conversion that may wait for
    *     memory. It must not block
    * @param reader may wait for the throttle, but for nothing else, and must not decode
@@ -107,15 +108,22 @@ public final class ValueDecoder {
    * @throws LeaderCallException if an id is unknown and the metadata cannot be confirmed
    */
   public <T> Optional<T> decode(
-      StoredRecord record, LongPredicate mayConvert, Function<StoredRecord, Optional<T>> reader)
+      StoredRecord record,
+      boolean isForFilter,
+      LongPredicate mayConvert,
+      Function<StoredRecord, Optional<T>> reader)
       throws LeaderCallException {
     PendingRecord pending = prepare(record, /* needsKey= */ true, /* needsValue= */ true);
-    StoredRecord small = pending.mayBeSmall() ? tryConvertSmall(pending) : null;
+    long parsingBytes =
+        isForFilter ? parsingBytes(record.readableKey()) + parsingBytes(record.readableValue()) : 0;
+    StoredRecord small =
+        parsingBytes == 0 && pending.mayBeSmall() ? tryConvertSmall(pending) : null;
     if (small != null) {
       return reader.apply(small);
     }
-    return mayConvert.test(pending.maxJsonBytes())
-        ? applyReserved(pending, 0, reader)
+    long maxJsonBytes = pending.maxJsonBytes();
+    return maxJsonBytes == 0 || mayConvert.test(maxJsonBytes)
+        ? applyReserved(pending, parsingBytes, reader)
         : Optional.empty();
   }
 

@@ -322,7 +322,8 @@ public final class RecordCollector {
   /**
    * A filter sees the decoded value even if the response has the stored one.
    *
-   * @return false if the record is selected, but does not fit
+   * @return false if the record is selected but does not fit, or if there is no memory to convert
+   *     it
    */
   private boolean addIfSelected(StoredRecord stored, List<StoredRecord> matches)
       throws LeaderCallException {
@@ -330,11 +331,14 @@ public final class RecordCollector {
     if (filter != null && filter.usesValue() && !raw) {
       // Decodes the key too, so that a match need not be decoded again.
       filter.beforeEvaluating(stored);
-      return decoder.decodeForFilter(
-          stored,
-          /* needsKey= */ true,
-          /* needsValue= */ true,
-          record -> !filter.matches(record) || (tryAdd(record) && matches.add(record)));
+      Optional<Boolean> isConsumed =
+          decoder.decode(
+              stored,
+              /* isForFilter= */ true,
+              maxJsonBytes -> reserveForConversion(stored, maxJsonBytes),
+              record ->
+                  Optional.of(!filter.matches(record) || (tryAdd(record) && matches.add(record))));
+      return isConsumed.orElse(false);
     }
     if (filter != null && !filter.selects(stored, decoder)) {
       return true;
@@ -351,7 +355,8 @@ public final class RecordCollector {
     return decoder
         .decode(
             stored,
-            maxJsonBytes -> !empty || reserveForConversion(memoryBytes(stored) + maxJsonBytes),
+            /* isForFilter= */ false,
+            maxJsonBytes -> reserveForConversion(stored, maxJsonBytes),
             record -> Optional.of(record).filter(this::tryAdd))
         .orElse(null);
   }
@@ -361,8 +366,9 @@ public final class RecordCollector {
    * the readers that wait for a conversion could fill the pool, and each would discard its result.
    * The estimate is capped, so that the memory of other owners never makes it fail.
    */
-  private boolean reserveForConversion(long maxBytes) {
-    boolean isReserved = ensureUnusedMemory(memory.capEstimate(maxBytes));
+  private boolean reserveForConversion(StoredRecord stored, long maxJsonBytes) {
+    long maxBytes = memoryBytes(stored) + maxJsonBytes;
+    boolean isReserved = !empty || ensureUnusedMemory(memory.capEstimate(maxBytes));
     if (!isReserved) {
       stop(memoryExhaustedError());
     }

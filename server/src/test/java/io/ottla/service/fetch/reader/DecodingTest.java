@@ -159,7 +159,7 @@ class DecodingTest {
 
   private static boolean isPoolUnusedBy(ValueDecoder decoder, StoredRecord record)
       throws IOException {
-    return decoder.decode(record, _ -> true, _ -> Optional.of(isPoolUnused())).orElseThrow();
+    return decoder.decode(record, false, _ -> true, _ -> Optional.of(isPoolUnused())).orElseThrow();
   }
 
   private static boolean isPoolUnused() {
