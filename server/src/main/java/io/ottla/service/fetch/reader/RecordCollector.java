@@ -190,7 +190,7 @@ public final class RecordCollector {
     return true;
   }
 
-  /** Releases what {@link #tryHold} has reserved beyond the needs of the records. */
+  /** Releases what was reserved for batches and conversions beyond the needs of the records. */
   public void releaseUnusedMemory() {
     if (unusedReservedBytes > (empty ? 0 : MAX_RESERVATION_STEP_BYTES)) {
       memory.release(unusedReservedBytes);
@@ -322,7 +322,8 @@ public final class RecordCollector {
   /**
    * A filter sees the decoded value even if the response has the stored one.
    *
-   * @return false if the record is selected, but does not fit
+   * @return false if the record is selected but does not fit, or if there is no memory to convert
+   *     it
    */
   private boolean addIfSelected(StoredRecord stored, List<StoredRecord> matches)
       throws LeaderCallException {
@@ -330,11 +331,14 @@ public final class RecordCollector {
     if (filter != null && filter.usesValue() && !raw) {
       // Decodes the key too, so that a match need not be decoded again.
       filter.beforeEvaluating(stored);
-      return decoder.decodeForFilter(
-          stored,
-          /* needsKey= */ true,
-          /* needsValue= */ true,
-          record -> !filter.matches(record) || (tryAdd(record) && matches.add(record)));
+      Optional<Boolean> isConsumed =
+          decoder.decode(
+              stored,
+              /* isForFilter= */ true,
+              maxJsonBytes -> reserveForConversion(stored, maxJsonBytes),
+              record ->
+                  Optional.of(!filter.matches(record) || (tryAdd(record) && matches.add(record))));
+      return isConsumed.orElse(false);
     }
     if (filter != null && !filter.selects(stored, decoder)) {
       return true;
@@ -348,7 +352,27 @@ public final class RecordCollector {
       StoredRecord record = stored.withDecoded(null, null);
       return tryAdd(record) ? record : null;
     }
-    return decoder.decode(stored, record -> Optional.of(record).filter(this::tryAdd)).orElse(null);
+    return decoder
+        .decode(
+            stored,
+            /* isForFilter= */ false,
+            maxJsonBytes -> reserveForConversion(stored, maxJsonBytes),
+            record -> Optional.of(record).filter(this::tryAdd))
+        .orElse(null);
+  }
+
+  /**
+   * Reserves for the largest result before the first record is converted. Otherwise, the batches of
+   * the readers that wait for a conversion could fill the pool, and each would discard its result.
+   * The estimate is capped, so that the memory of other owners never makes it fail.
+   */
+  private boolean reserveForConversion(StoredRecord stored, long maxJsonBytes) {
+    long maxBytes = memoryBytes(stored) + maxJsonBytes;
+    boolean isReserved = !empty || ensureUnusedMemory(memory.capEstimate(maxBytes));
+    if (!isReserved) {
+      stop(memoryExhaustedError());
+    }
+    return isReserved;
   }
 
   /**
