@@ -71,6 +71,7 @@ paths:
     post:
       operationId: createCluster
       tags: [Clusters]
+      x-stability: stable
       summary: Create a cluster and its brokers
       description: Responds once the cluster is ready for topics to be created.
       requestBody:
@@ -117,6 +118,7 @@ paths:
     get:
       operationId: listClusters
       tags: [Clusters]
+      x-stability: stable
       summary: List the clusters
       responses:
         '200':
@@ -137,6 +139,7 @@ paths:
     get:
       operationId: getCluster
       tags: [Clusters]
+      x-stability: stable
       summary: Describe a cluster and its topics
       parameters:
         - $ref: '#/components/parameters/View'
@@ -156,6 +159,7 @@ paths:
     patch:
       operationId: updateCluster
       tags: [Clusters]
+      x-stability: stable
       summary: Add brokers, or change the Kafka ports
       description: |
         A request can make only one of the two changes. Responds once the new brokers are running, or the new ports are open. Connections to
@@ -198,6 +202,7 @@ paths:
     delete:
       operationId: deleteCluster
       tags: [Clusters]
+      x-stability: stable
       summary: Delete a cluster with its topics and directories
       description: If the deletion fails partway, retry the request.
       responses:
@@ -216,6 +221,7 @@ paths:
     get:
       operationId: checkCluster
       tags: [Operating]
+      x-stability: experimental
       summary: Compare the replicas of all partitions and data groups
       description: The check changes no data. If the response has `complete` set to `false` and a `cursor`, send that `cursor` to continue.
       parameters:
@@ -249,6 +255,7 @@ paths:
     get:
       operationId: listBackups
       tags: [Operating]
+      x-stability: stable
       summary: List the backups in the server's bucket
       responses:
         '200':
@@ -274,6 +281,7 @@ paths:
     post:
       operationId: initializeBucket
       tags: [Operating]
+      x-stability: stable
       summary: Make the configured directory a bucket
       description: |
         A server uses a directory only after this request, so that it never takes an empty mount point for its bucket. An `s3://` location
@@ -318,6 +326,7 @@ paths:
     post:
       operationId: listBackupsAt
       tags: [Operating]
+      x-stability: experimental
       summary: List the backups at another location
       description: It changes nothing, but the server sends signed requests to the location, so the audit log records it.
       requestBody:
@@ -355,6 +364,7 @@ paths:
     delete:
       operationId: deleteBackup
       tags: [Operating]
+      x-stability: stable
       summary: Delete the backup of a deleted cluster
       description: An interrupted deletion can be repeated.
       parameters:
@@ -406,6 +416,7 @@ paths:
     get:
       operationId: listBackupOwners
       tags: [Operating]
+      x-stability: experimental
       summary: List the owners of a backup
       description: An owner is a cluster that writes the backup, or that wrote it and has been neither deleted nor retired. Its segments are kept.
       responses:
@@ -468,6 +479,7 @@ paths:
     delete:
       operationId: retireBackupOwner
       tags: [Operating]
+      x-stability: experimental
       summary: Retire an owner of a backup
       description: Declares that the owner will never run again. The objects that only it needs are then deleted, including its offloaded events.
       responses:
@@ -506,6 +518,7 @@ paths:
     get:
       operationId: getBackupProgress
       tags: [Operating]
+      x-stability: experimental
       summary: Show the progress of a backup or its deletion
       description: Describes a running `POST /cluster/{name}/backup` or `DELETE /backup/{name}`.
       responses:
@@ -540,6 +553,7 @@ paths:
     post:
       operationId: backUpCluster
       tags: [Operating]
+      x-stability: stable
       summary: Back up a cluster now
       description: |
         Responds when everything that was acknowledged before the request is backed up. With `to`, the server needs no bucket.
@@ -606,6 +620,7 @@ paths:
     get:
       operationId: getRestoreStatus
       tags: [Operating]
+      x-stability: experimental
       summary: Show the progress of a restore
       description: Describes the latest restore. It is forgotten after a restart or a change of the controller.
       responses:
@@ -632,6 +647,7 @@ paths:
       operationId: restoreBackup
       x-group-parameters: true
       tags: [Operating]
+      x-stability: experimental
       summary: Restore a cluster or topics
       description: |
         Restores an entire cluster, or only topics if `topics`, `into` or `as` is set. Never replaces an existing cluster or topic.
@@ -754,6 +770,7 @@ paths:
     post:
       operationId: stopBroker
       tags: [Operating]
+      x-stability: experimental
       summary: Stop a broker
       description: Idempotent. A stopped broker starts again when the server restarts.
       requestBody:
@@ -791,6 +808,7 @@ paths:
     post:
       operationId: startBroker
       tags: [Operating]
+      x-stability: experimental
       summary: Start a stopped broker
       description: Idempotent.
       responses:
@@ -813,6 +831,7 @@ paths:
     post:
       operationId: createTopic
       tags: [Topics]
+      x-stability: stable
       summary: Create a topic
       description: |
         Responds once every partition is writable. Topics are never created implicitly. After a `503`, the topic may already exist or may
@@ -856,6 +875,7 @@ paths:
     get:
       operationId: listTopics
       tags: [Topics]
+      x-stability: stable
       summary: List topics
       parameters:
         - name: cluster
@@ -897,6 +917,7 @@ paths:
     get:
       operationId: getTopic
       tags: [Topics]
+      x-stability: stable
       summary: Describe a topic, its partitions and their replicas
       parameters:
         - $ref: '#/components/parameters/Cluster'
@@ -916,6 +937,7 @@ paths:
     patch:
       operationId: updateTopic
       tags: [Topics]
+      x-stability: stable
       summary: Change the settings of a topic
       description: |
         Adding partitions changes the mapping of keys to partitions. Enabling compaction retains existing events without a key, but new ones
@@ -955,6 +977,7 @@ paths:
     delete:
       operationId: deleteTopic
       tags: [Topics]
+      x-stability: stable
       summary: Delete a topic and its events
       description: |
         A topic that is later created with the same name is a different topic. Cursors and committed offsets of the old topic do not apply
@@ -993,6 +1016,7 @@ paths:
     delete:
       operationId: deleteEvents
       tags: [Topics]
+      x-stability: stable
       summary: Delete the oldest events of a topic
       description: |
         Without `before`, deletes all current events of the partition, or of the entire topic. Offsets are not reused. The operation is not
@@ -1057,6 +1081,7 @@ paths:
     get:
       operationId: getVolume
       tags: [Topics]
+      x-stability: internal
       summary: Get a histogram of a topic's events over time
       description: The counts are approximate, because timestamps are sampled, and aborted and compacted records are included.
       parameters:
@@ -1121,6 +1146,7 @@ paths:
     get:
       operationId: listRejections
       tags: [Topics]
+      x-stability: experimental
       summary: List the latest failures of schema validation
       description: Each node keeps its rejections in memory until it restarts. They name fields, but contain no values.
       parameters:
@@ -1160,6 +1186,7 @@ paths:
     post:
       operationId: registerProducer
       tags: [Publishing]
+      x-stability: stable
       summary: Register an idempotent producer
       description: |
         Each request registers a new producer. To retry safely across restarts of your application, persist the producer id and the next
@@ -1202,6 +1229,7 @@ paths:
     delete:
       operationId: deleteProducers
       tags: [Publishing]
+      x-stability: stable
       summary: Delete the idle producers of an owner
       description: |
         Frees the registrations and the state of HTTP producers, and the state of idempotent Kafka producers. A deleted HTTP producer gets
@@ -1239,6 +1267,7 @@ paths:
     get:
       operationId: listProducers
       tags: [Publishing]
+      x-stability: stable
       summary: List the most recently registered producers
       description: Includes the producers of other owners only if the caller may describe all topics and groups.
       parameters:
@@ -1286,6 +1315,7 @@ paths:
       operationId: publish
       x-group-parameters: true
       tags: [Publishing]
+      x-stability: stable
       summary: Publish events
       description: |
         `201` means that a majority of the replicas has fsynced the events. `Content-Type` selects the body format:
@@ -1509,6 +1539,7 @@ paths:
       operationId: read
       x-group-parameters: true
       tags: [Reading]
+      x-stability: stable
       summary: Read events
       description: |
         There are three ways to read:
@@ -1761,6 +1792,7 @@ paths:
       operationId: search
       x-group-parameters: true
       tags: [Reading]
+      x-stability: stable
       summary: Search events
       description: |
         Finds the events of a topic that match all filters, newest first. Without filters, returns the newest events.
@@ -1848,6 +1880,7 @@ paths:
     post:
       operationId: createConsumer
       tags: [Consumers]
+      x-stability: stable
       summary: Create a consumer for one or more topics
       description: The consumer joins its group immediately. `GET /events` can also create a single-topic consumer implicitly.
       requestBody:
@@ -1889,6 +1922,7 @@ paths:
     get:
       operationId: listConsumers
       tags: [Consumers]
+      x-stability: stable
       summary: List the most recently active consumers
       description: Includes consumers that use the Kafka protocol.
       parameters:
@@ -1929,6 +1963,7 @@ paths:
     get:
       operationId: getConsumer
       tags: [Consumers]
+      x-stability: stable
       summary: Describe a consumer, its settings and its assignment
       responses:
         '200':
@@ -1946,6 +1981,7 @@ paths:
     delete:
       operationId: deleteConsumer
       tags: [Consumers]
+      x-stability: stable
       summary: Delete a consumer
       description: Its partitions are immediately reassigned to the other members of its group.
       responses:
@@ -1964,6 +2000,7 @@ paths:
     post:
       operationId: heartbeat
       tags: [Consumers]
+      x-stability: stable
       summary: Keep a consumer's session alive when processing exceeds the session timeout
       responses:
         '200':
@@ -1993,6 +2030,7 @@ paths:
     post:
       operationId: seek
       tags: [Consumers]
+      x-stability: stable
       summary: Change a consumer's read positions
       description: Committed offsets are not changed. Send either `to` or `offsets`, and omit `cursor` from the next poll.
       requestBody:
@@ -2053,6 +2091,7 @@ paths:
     post:
       operationId: commitOffsets
       tags: [Offsets]
+      x-stability: stable
       summary: Commit offsets, or reset a group
       description: |
         A committed offset is the offset of the next event to read. Send one of these combinations:
@@ -2124,6 +2163,7 @@ paths:
     delete:
       operationId: deleteOffsets
       tags: [Offsets]
+      x-stability: stable
       summary: Delete a group's committed offsets in a topic
       description: The group may have active members, as long as none of them subscribes to the topic.
       parameters:
@@ -2153,6 +2193,7 @@ paths:
     get:
       operationId: getOffsets
       tags: [Offsets]
+      x-stability: stable
       summary: Get the offsets and lag of a consumer or group
       description: Send either `consumer_id` or `group`.
       parameters:
@@ -2197,6 +2238,7 @@ paths:
     get:
       operationId: listGroups
       tags: [Groups]
+      x-stability: stable
       summary: List consumer groups
       parameters:
         - name: cluster
@@ -2274,6 +2316,7 @@ paths:
     get:
       operationId: getGroup
       tags: [Groups]
+      x-stability: stable
       summary: Describe a group, its members and its offsets
       responses:
         '200':
@@ -2291,6 +2334,7 @@ paths:
     delete:
       operationId: deleteGroup
       tags: [Groups]
+      x-stability: stable
       summary: Delete a group and its committed offsets
       responses:
         '204': {description: The group was deleted}
@@ -2312,6 +2356,7 @@ paths:
     post:
       operationId: transact
       tags: [Transactions]
+      x-stability: stable
       summary: Publish events and acknowledge their input atomically
       description: |
         Atomically publishes events to any topics of one cluster. The same transaction can commit a consumer's offsets or accept events
@@ -2395,6 +2440,7 @@ paths:
     get:
       operationId: listTransactions
       tags: [Transactions]
+      x-stability: stable
       summary: List the open transactions of Kafka clients
       parameters:
         - $ref: '#/components/parameters/Cluster'
@@ -2424,6 +2470,7 @@ paths:
     delete:
       operationId: abortTransaction
       tags: [Transactions]
+      x-stability: stable
       summary: Abort an open transaction, and fence its producer
       responses:
         '204': {description: The transaction was aborted}
@@ -2444,6 +2491,7 @@ paths:
     post:
       operationId: applyManifest
       tags: [Operating]
+      x-stability: stable
       summary: Create or update schemas, topics, queues and webhooks from YAML
       description: |
         Resources and fields that the manifest omits stay unchanged. The entire manifest is validated first, so an invalid one changes
@@ -2535,6 +2583,7 @@ paths:
     get:
       operationId: exportManifest
       tags: [Operating]
+      x-stability: stable
       summary: Export the topics, queues and webhooks as YAML
       description: Applying the result to the same cluster changes nothing. It has no internal topics, and no secrets by default.
       parameters:
@@ -2568,6 +2617,7 @@ paths:
     get:
       operationId: describeLimits
       tags: [Operating]
+      x-stability: experimental
       summary: Show the usage of each limit on replicated state
       parameters:
         - $ref: '#/components/parameters/Cluster'
@@ -2623,6 +2673,7 @@ paths:
     delete:
       operationId: deleteTransactionalIds
       tags: [Transactions]
+      x-stability: stable
       summary: Delete transactional ids that have no open transaction
       description: >-
         Requires either `name` or `prefix`. A producer that still uses a deleted id fails, and has to be restarted. After a `503`, some of the
@@ -2661,6 +2712,7 @@ paths:
     post:
       operationId: createQueue
       tags: [Queues]
+      x-stability: stable
       summary: Create a queue
       description: Requires the operator role, or a grant that names the queue, such as `consume:liked@senders`. The caller becomes its owner.
       requestBody:
@@ -2694,6 +2746,7 @@ paths:
     get:
       operationId: listQueues
       tags: [Queues]
+      x-stability: stable
       summary: List queues, including webhooks
       parameters:
         - $ref: '#/components/parameters/Cluster'
@@ -2726,6 +2779,7 @@ paths:
     get:
       operationId: getQueue
       tags: [Queues]
+      x-stability: stable
       summary: Describe a queue and its event counts
       responses:
         '200':
@@ -2743,6 +2797,7 @@ paths:
     patch:
       operationId: updateQueue
       tags: [Queues]
+      x-stability: stable
       summary: Change, pause or resume a queue
       description: Requires the operator role or ownership of the queue.
       requestBody:
@@ -2768,6 +2823,7 @@ paths:
     delete:
       operationId: deleteQueue
       tags: [Queues]
+      x-stability: stable
       summary: Delete a queue, but not its topics
       description: Requires the operator role or ownership of the queue.
       responses:
@@ -2787,6 +2843,7 @@ paths:
     post:
       operationId: rescheduleJob
       tags: [Queues]
+      x-stability: stable
       summary: Change the due time of a waiting job, or run it now
       description: The job keeps its delivery count and its order. The request is safe to repeat.
       requestBody:
@@ -2819,6 +2876,7 @@ paths:
     get:
       operationId: listJobs
       tags: [Queues]
+      x-stability: stable
       summary: List the jobs in a state
       description: Jobs are sorted by partition and offset. A page may be short or empty, so continue until `cursor` is null.
       parameters:
@@ -2858,6 +2916,7 @@ paths:
     get:
       operationId: describeJob
       tags: [Queues]
+      x-stability: stable
       summary: Read a job and its history
       description: An id selects all unfinished, dead and recently cancelled jobs that have it. A position also selects a finished job.
       parameters:
@@ -2903,6 +2962,7 @@ paths:
     post:
       operationId: cancelJob
       tags: [Queues]
+      x-stability: stable
       summary: Cancel a waiting job, or discard a dead letter
       description: The event stays in its topic, and other queues still deliver it. The request is safe to repeat.
       requestBody:
@@ -2934,6 +2994,7 @@ paths:
     get:
       operationId: getQueueHistory
       tags: [Queues]
+      x-stability: internal
       summary: Get a queue's throughput in the last hour
       description: The counts are kept in memory, so those from before a restart may be unknown.
       responses:
@@ -2957,6 +3018,7 @@ paths:
     post:
       operationId: takeEvents
       tags: [Queues]
+      x-stability: stable
       summary: Acknowledge events and take the next batch
       description: |
         A batch comes from one partition and is limited to 4 MiB. From its third delivery on, an event is no longer batched with other
@@ -2992,6 +3054,7 @@ paths:
     post:
       operationId: ackEvents
       tags: [Queues]
+      x-stability: stable
       summary: Acknowledge events, or renew their leases
       description: |
         A per-event acknowledgement overrides the acknowledgement of its batch. An `accept` after the lease has expired still succeeds if
@@ -3024,6 +3087,7 @@ paths:
     get:
       operationId: listDeadLetters
       tags: [Queues]
+      x-stability: stable
       summary: Read the dead letters of a queue or webhook
       parameters:
         - $ref: '#/components/parameters/Raw'
@@ -3051,6 +3115,7 @@ paths:
     delete:
       operationId: discardDeadLetters
       tags: [Queues]
+      x-stability: stable
       summary: Discard dead letters without deleting them from their topic
       description: Also discards an event from the queue's `blocked_by`, if it is listed in `events`.
       requestBody:
@@ -3084,6 +3149,7 @@ paths:
     post:
       operationId: clearQueueKey
       tags: [Queues]
+      x-stability: experimental
       summary: Dead-letter the backlog of a key
       description: |
         For a queue or webhook that is ordered by key. Affects all unfinished events of the key that were published so far, except one
@@ -3115,6 +3181,7 @@ paths:
     post:
       operationId: backfillQueue
       tags: [Queues]
+      x-stability: experimental
       summary: Deliver the events that earlier filters skipped
       description: |
         Adds the retained events that match the current filter of a queue or webhook, and that none of its earlier filters has selected.
@@ -3141,6 +3208,7 @@ paths:
     post:
       operationId: redriveDeadLetters
       tags: [Queues]
+      x-stability: stable
       summary: Redeliver dead letters
       requestBody:
         content:
@@ -3165,6 +3233,7 @@ paths:
     post:
       operationId: createWebhook
       tags: [Webhooks]
+      x-stability: stable
       summary: Create a webhook
       description: |
         The server posts the value of each event to the endpoint, signed according to Standard Webhooks 1.0.0. Requests carry the headers
@@ -3203,6 +3272,7 @@ paths:
       operationId: listWebhooks
       x-group-parameters: true
       tags: [Webhooks]
+      x-stability: stable
       summary: List the webhooks
       parameters:
         - $ref: '#/components/parameters/Cluster'
@@ -3226,6 +3296,7 @@ paths:
             enum: [down, throttled, no_topic, losing_events, filter_failing, paused, suspended, stalled, unreadable, failing, blocked, dead_letters, retrying, ok]
         - name: with_summary
           in: query
+          x-stability: internal
           description: Whether to return `summary`, for which the server examines the partitions of every matching webhook
           schema: {type: boolean, default: false}
         - name: limit
@@ -3257,6 +3328,7 @@ paths:
     get:
       operationId: getWebhook
       tags: [Webhooks]
+      x-stability: stable
       summary: Describe a webhook
       responses:
         '200':
@@ -3274,6 +3346,7 @@ paths:
     patch:
       operationId: updateWebhook
       tags: [Webhooks]
+      x-stability: stable
       summary: Change, pause or resume a webhook
       requestBody:
         content:
@@ -3298,6 +3371,7 @@ paths:
     delete:
       operationId: deleteWebhook
       tags: [Webhooks]
+      x-stability: stable
       summary: Delete a webhook
       responses:
         '204': {description: The webhook was deleted}
@@ -3317,6 +3391,7 @@ paths:
       operationId: listWebhookAttempts
       x-group-parameters: true
       tags: [Webhooks]
+      x-stability: stable
       summary: Search the attempt log
       description: The log is replicated and bounded, so an old attempt may have been evicted.
       parameters:
@@ -3369,6 +3444,7 @@ paths:
     post:
       operationId: resendWebhookEvents
       tags: [Webhooks]
+      x-stability: stable
       summary: Send one event or a time range again
       description: |
         Returns the selected events that match the webhook's filter to its queue, with a new delivery count and the same `webhook-id`.
@@ -3401,6 +3477,7 @@ paths:
     post:
       operationId: testWebhook
       tags: [Webhooks]
+      x-stability: stable
       summary: Send a test message
       description: |
         Posts `{"type":"ottla.test"}` to the endpoint. If the test succeeds, a webhook that is `down` or `throttled` resumes on all nodes.
@@ -3422,6 +3499,7 @@ paths:
     post:
       operationId: createIncomingWebhook
       tags: [Incoming webhooks]
+      x-stability: stable
       summary: Create an incoming webhook
       description: Requires the operator role.
       requestBody:
@@ -3460,6 +3538,7 @@ paths:
     get:
       operationId: listIncomingWebhooks
       tags: [Incoming webhooks]
+      x-stability: stable
       summary: List incoming webhooks
       description: Lists those whose topic the caller may describe, each with only its latest rejection.
       parameters:
@@ -3489,6 +3568,7 @@ paths:
     options:
       operationId: validateIngest
       tags: [Incoming webhooks]
+      x-stability: stable
       summary: Answer the handshake of a CloudEvents sender
       description: Needs no token. Senders such as Azure Event Grid ask for consent before they deliver events.
       parameters:
@@ -3513,6 +3593,7 @@ paths:
     post:
       operationId: ingest
       tags: [Incoming webhooks]
+      x-stability: stable
       summary: Receive a provider's request
       description: |
         Needs no token. The request is verified as the webhook's `verification` prescribes. The body, of any content type, becomes the value
@@ -3570,6 +3651,7 @@ paths:
     get:
       operationId: getIncomingWebhook
       tags: [Incoming webhooks]
+      x-stability: stable
       summary: Describe an incoming webhook
       responses:
         '200':
@@ -3587,6 +3669,7 @@ paths:
     patch:
       operationId: updateIncomingWebhook
       tags: [Incoming webhooks]
+      x-stability: stable
       summary: Change an incoming webhook, or rotate its secret
       requestBody:
         content:
@@ -3609,6 +3692,7 @@ paths:
     delete:
       operationId: deleteIncomingWebhook
       tags: [Incoming webhooks]
+      x-stability: stable
       summary: Delete an incoming webhook
       responses:
         '204': {description: The incoming webhook was deleted}
@@ -3627,6 +3711,7 @@ paths:
     post:
       operationId: registerSchema
       tags: [Schema registry]
+      x-stability: stable
       summary: Add a schema to a subject
       description: |
         A new version requires `register:SUBJECT`. `produce:TOPIC` includes that for `TOPIC-key` and `TOPIC-value` while the topic does not
@@ -3654,6 +3739,7 @@ paths:
     get:
       operationId: listSchemaVersions
       tags: [Schema registry]
+      x-stability: stable
       summary: List the versions of a subject
       parameters:
         - $ref: '#/components/parameters/RegistryDeleted'
@@ -3680,6 +3766,7 @@ paths:
     get:
       operationId: getSchemaVersion
       tags: [Schema registry]
+      x-stability: stable
       summary: Describe a version
       parameters:
         - $ref: '#/components/parameters/RegistryDeleted'
@@ -3699,6 +3786,7 @@ paths:
     delete:
       operationId: deleteSchemaVersion
       tags: [Schema registry]
+      x-stability: stable
       summary: Delete a version
       parameters:
         - $ref: '#/components/parameters/RegistryPermanent'
@@ -3723,6 +3811,7 @@ paths:
     get:
       operationId: getSchemaVersionText
       tags: [Schema registry]
+      x-stability: stable
       summary: Get the text of a version
       parameters:
         - $ref: '#/components/parameters/RegistryDeleted'
@@ -3748,6 +3837,7 @@ paths:
     get:
       operationId: listSchemaReferrers
       tags: [Schema registry]
+      x-stability: stable
       summary: List the schemas that refer to a version
       parameters:
         - $ref: '#/components/parameters/RegistryDeleted'
@@ -3774,6 +3864,7 @@ paths:
     post:
       operationId: lookUpSchema
       tags: [Schema registry]
+      x-stability: stable
       summary: Find the version that has a schema
       parameters:
         - $ref: '#/components/parameters/RegistryDeleted'
@@ -3799,6 +3890,7 @@ paths:
     delete:
       operationId: deleteSubject
       tags: [Schema registry]
+      x-stability: stable
       summary: Delete all versions of a subject
       parameters:
         - $ref: '#/components/parameters/RegistryPermanent'
@@ -3821,6 +3913,7 @@ paths:
     get:
       operationId: listSubjects
       tags: [Schema registry]
+      x-stability: stable
       summary: List subjects
       parameters:
         - $ref: '#/components/parameters/RegistryPrefix'
@@ -3847,6 +3940,7 @@ paths:
     post:
       operationId: checkSchema
       tags: [Schema registry]
+      x-stability: stable
       summary: Check compatibility as a registration would
       requestBody:
         required: true
@@ -3875,6 +3969,7 @@ paths:
     post:
       operationId: checkSchemaAgainstVersion
       tags: [Schema registry]
+      x-stability: stable
       summary: Check compatibility with one version
       requestBody:
         required: true
@@ -3901,6 +3996,7 @@ paths:
     get:
       operationId: listSchemas
       tags: [Schema registry]
+      x-stability: stable
       summary: List the versions of all subjects
       parameters:
         - $ref: '#/components/parameters/RegistryPrefix'
@@ -3927,6 +4023,7 @@ paths:
     get:
       operationId: listSchemaTypes
       tags: [Schema registry]
+      x-stability: stable
       summary: List the supported formats
       responses:
         '200':
@@ -3947,6 +4044,7 @@ paths:
     get:
       operationId: getSchema
       tags: [Schema registry]
+      x-stability: stable
       summary: Get a schema by its id
       parameters:
         - $ref: '#/components/parameters/RegistryFormat'
@@ -3970,6 +4068,7 @@ paths:
     get:
       operationId: getSchemaText
       tags: [Schema registry]
+      x-stability: stable
       summary: Get the text of a schema
       parameters:
         - $ref: '#/components/parameters/RegistryFormat'
@@ -3992,6 +4091,7 @@ paths:
     get:
       operationId: listSubjectsOfSchema
       tags: [Schema registry]
+      x-stability: stable
       summary: List the subjects that have a schema
       parameters:
         - $ref: '#/components/parameters/RegistryDeleted'
@@ -4017,6 +4117,7 @@ paths:
     get:
       operationId: listVersionsOfSchema
       tags: [Schema registry]
+      x-stability: stable
       summary: List the versions that have a schema
       parameters:
         - $ref: '#/components/parameters/RegistryDeleted'
@@ -4041,6 +4142,7 @@ paths:
     put:
       operationId: setRegistryConfig
       tags: [Schema registry]
+      x-stability: stable
       summary: Set the default compatibility level
       requestBody:
         required: true
@@ -4063,6 +4165,7 @@ paths:
     get:
       operationId: getRegistryConfig
       tags: [Schema registry]
+      x-stability: stable
       summary: Get the default compatibility level
       responses:
         '200':
@@ -4078,6 +4181,7 @@ paths:
     delete:
       operationId: resetRegistryConfig
       tags: [Schema registry]
+      x-stability: stable
       summary: Reset the default compatibility level
       responses:
         '200':
@@ -4099,6 +4203,7 @@ paths:
     put:
       operationId: setSubjectConfig
       tags: [Schema registry]
+      x-stability: stable
       summary: Set the compatibility level of a subject
       description: |
         Requires the operator role. Others may only name the level that is in force, which stores nothing.
@@ -4124,6 +4229,7 @@ paths:
     get:
       operationId: getSubjectConfig
       tags: [Schema registry]
+      x-stability: stable
       summary: Get the compatibility level of a subject
       parameters:
         - $ref: '#/components/parameters/RegistryDefaultToGlobal'
@@ -4141,6 +4247,7 @@ paths:
     delete:
       operationId: resetSubjectConfig
       tags: [Schema registry]
+      x-stability: stable
       summary: Let a subject inherit its compatibility level
       responses:
         '200':
@@ -4161,6 +4268,7 @@ paths:
     put:
       operationId: setRegistryMode
       tags: [Schema registry]
+      x-stability: stable
       summary: Set the default mode
       parameters:
         - $ref: '#/components/parameters/RegistryForce'
@@ -4185,6 +4293,7 @@ paths:
     get:
       operationId: getRegistryMode
       tags: [Schema registry]
+      x-stability: stable
       summary: Get the default mode
       responses:
         '200':
@@ -4205,6 +4314,7 @@ paths:
     put:
       operationId: setSubjectMode
       tags: [Schema registry]
+      x-stability: stable
       summary: Set the mode of a subject
       parameters:
         - $ref: '#/components/parameters/RegistryForce'
@@ -4230,6 +4340,7 @@ paths:
     get:
       operationId: getSubjectMode
       tags: [Schema registry]
+      x-stability: stable
       summary: Get the mode of a subject
       parameters:
         - $ref: '#/components/parameters/RegistryDefaultToGlobal'
@@ -4247,6 +4358,7 @@ paths:
     delete:
       operationId: resetSubjectMode
       tags: [Schema registry]
+      x-stability: stable
       summary: Let a subject inherit its mode
       responses:
         '200':
@@ -4267,6 +4379,7 @@ paths:
     get:
       operationId: pingRegistry
       tags: [Schema registry]
+      x-stability: stable
       summary: Check that the registry exists
       responses:
         '200':
@@ -4286,6 +4399,7 @@ paths:
     get:
       operationId: listSchemaContexts
       tags: [Schema registry]
+      x-stability: stable
       summary: List schema contexts
       responses:
         '200':
@@ -4307,6 +4421,7 @@ paths:
     get:
       operationId: listSchemaAssociations
       tags: [Schema registry]
+      x-stability: experimental
       summary: List the associations of a topic
       responses:
         '200':
@@ -4324,6 +4439,7 @@ paths:
     post:
       operationId: createToken
       tags: [Tokens]
+      x-stability: stable
       summary: Create a token
       description: |
         The response contains the token's secret, which the server does not store. A multi-node deployment supports about 3,000 tokens.
@@ -4355,6 +4471,7 @@ paths:
     get:
       operationId: listTokens
       tags: [Tokens]
+      x-stability: stable
       summary: List tokens, without their secrets
       responses:
         '200':
@@ -4384,6 +4501,7 @@ paths:
     delete:
       operationId: revokeToken
       tags: [Tokens]
+      x-stability: stable
       summary: Revoke a token
       description: >-
         Connections that use the token, including streams, are closed within one second. After `204` or `404`, an unreachable node stops serving
@@ -4407,6 +4525,7 @@ paths:
     get:
       operationId: getHistory
       tags: [Operating]
+      x-stability: internal
       summary: Get the last hour of traffic or consumer lag
       description: |
         Without `topic` or `group`, returns the traffic of a cluster. Each series has one sample per interval, oldest first. A sample is
@@ -4447,6 +4566,7 @@ paths:
     get:
       operationId: getMetrics
       tags: [Operating]
+      x-stability: stable
       summary: Get Prometheus metrics
       parameters:
         - name: names
@@ -4470,6 +4590,7 @@ paths:
     get:
       operationId: describeFeatures
       tags: [Operating]
+      x-stability: stable
       summary: Describe the feature level, as seen by the responding node
       responses:
         '200':
@@ -4488,6 +4609,7 @@ paths:
     post:
       operationId: upgradeFeatureLevel
       tags: [Operating]
+      x-stability: stable
       summary: Raise the feature level after all nodes have been upgraded
       description: This cannot be undone. Versions that do not support the level can no longer start. Requesting the current level changes nothing.
       requestBody:
@@ -4524,6 +4646,7 @@ paths:
     get:
       operationId: listNodes
       tags: [Operating]
+      x-stability: stable
       summary: List the nodes of the deployment, as seen by the responding node
       responses:
         '200':
@@ -4549,6 +4672,7 @@ paths:
     delete:
       operationId: removeNode
       tags: [Operating]
+      x-stability: stable
       summary: Remove a drained node
       description: The node id is never reused.
       responses:
@@ -4587,6 +4711,7 @@ paths:
     post:
       operationId: drainNode
       tags: [Operating]
+      x-stability: stable
       summary: Drain a node by reassigning its brokers
       description: |
         While the node is unreachable, the drain waits for it, up to `node_lost_after`. A broker that has failed is rebuilt from the other
@@ -4636,6 +4761,7 @@ paths:
     delete:
       operationId: cancelDrain
       tags: [Operating]
+      x-stability: stable
       summary: Cancel the draining of a node
       description: Brokers are reassigned to the node as needed to balance the deployment.
       responses:
@@ -4668,6 +4794,7 @@ paths:
     post:
       operationId: replaceNode
       tags: [Operating]
+      x-stability: stable
       summary: Replace a lost node with a new node that is waiting to join
       description: The lost node is permanently fenced. The new node copies all data from the other nodes.
       requestBody:
@@ -4714,6 +4841,7 @@ paths:
     post:
       operationId: recoverQuorum
       tags: [Operating]
+      x-stability: experimental
       summary: Create a new controller quorum from the reachable nodes
       description: >-
         For use after two of the three voters are lost. Any surviving node accepts the request. Event data is not modified, but administrative changes
@@ -4766,6 +4894,7 @@ paths:
     get:
       operationId: isLive
       tags: [Operating]
+      x-stability: stable
       summary: Check liveness
       responses:
         '200':
@@ -4780,6 +4909,7 @@ paths:
     get:
       operationId: isReady
       tags: [Operating]
+      x-stability: stable
       summary: Check readiness
       parameters:
         - name: scope
@@ -4829,6 +4959,7 @@ paths:
     get:
       operationId: getHome
       tags: [Operating]
+      x-stability: internal
       summary: Get a short summary of the server and its state
       responses:
         '200':
@@ -4842,6 +4973,7 @@ paths:
     get:
       operationId: getOpenApi
       tags: [Operating]
+      x-stability: stable
       summary: Get this document
       responses:
         '200':
@@ -4854,6 +4986,7 @@ paths:
     get:
       operationId: getDocs
       tags: [Operating]
+      x-stability: internal
       summary: Open the interactive API reference
       responses:
         '200':
@@ -4868,6 +5001,7 @@ paths:
     get:
       operationId: getDocsFile
       tags: [Operating]
+      x-stability: internal
       summary: Get this document as JSON, or a script of the API reference
       parameters:
         - name: file
@@ -4895,6 +5029,7 @@ paths:
     get:
       operationId: getCaller
       tags: [Operating]
+      x-stability: experimental
       summary: Get the authenticated principal and its permissions
       responses:
         '200':
@@ -4928,6 +5063,7 @@ paths:
     get:
       operationId: listAudit
       tags: [Operating]
+      x-stability: experimental
       summary: List recent administrative changes, disclosures of secrets and denied requests
       description: |
         Returns audit log entries, without secrets. Each node keeps the latest 1000 entries per outcome in memory, and loses them on
@@ -4985,6 +5121,7 @@ paths:
     get:
       operationId: getConsole
       tags: [Operating]
+      x-stability: internal
       summary: Open the web console
       description: |
         Browsers receive the same page at `/`. The page is served without authentication, and prompts for a token if one is required.
@@ -5001,6 +5138,7 @@ paths:
     get:
       operationId: getConsoleFile
       tags: [Operating]
+      x-stability: internal
       summary: Get a static file of the console
       parameters:
         - name: file
@@ -5031,6 +5169,7 @@ paths:
     get:
       operationId: getIcon
       tags: [Operating]
+      x-stability: internal
       summary: Get the favicon
       responses:
         '200':
@@ -5194,6 +5333,7 @@ components:
     View:
       name: view
       in: query
+      x-stability: internal
       description: '`summary` returns totals instead of details, which is faster with thousands of entries'
       schema: {type: string, enum: [summary]}
     ClusterName:
@@ -5722,6 +5862,7 @@ components:
       additionalProperties: false
       properties:
         num_brokers:
+          x-stability: experimental
           description: |
             A multiple of the current broker count. Each cell (a set of three brokers that replicate each other) is split, so that the
             cluster can use more nodes. This cannot be undone.
@@ -5729,6 +5870,7 @@ components:
           minimum: 1
           maximum: 99
         allow_shorter_id_window:
+          x-stability: experimental
           description: 'Split even if the remaining memory per data group may not hold the current event ids and idempotency keys. Default: `false`.'
           type: boolean
         kafka_port: {$ref: '#/components/schemas/KafkaPort'}
@@ -6254,6 +6396,7 @@ components:
         end_offset: {description: The offset of the next event to be appended, type: integer, format: int64}
         last_stable_offset: {$ref: '#/components/schemas/LastStableOffset'}
         unavailable:
+          x-stability: experimental
           description: The offloaded events whose object in the bucket is known to be missing or corrupt. Absent if there are none.
           type: array
           items:
@@ -6265,6 +6408,7 @@ components:
           type: object
           properties: {transactional_id: {type: string}, since: {type: string, format: date-time}}
         replica_details:
+          x-stability: experimental
           description: Returned only by `GET /topic/{name}`
           type: array
           items:
