@@ -63,6 +63,26 @@ class NodeDrainCommandTest {
   }
 
   @Test
+  void listShowsEachNode() {
+    String node =
+        "{\"id\":2,\"url\":\"http://h:8080\",\"state\":\"up\",\"controller\":true,"
+            + "\"voter\":true,\"voter_in_sync\":true,\"draining\":false,"
+            + "\"brokers\":[{\"id\":2,\"in_sync\":true}]}";
+    shell.server.stub("GET /node", 200, _ -> "{\"nodes\":[" + node + "]}");
+
+    assertThat(shell.run("node", "list").out()).containsPattern("2 +up +yes +1 +http://h:8080");
+  }
+
+  @Test
+  void drainOfLostNodeSendsTheFlag() {
+    shell.run("node", "drain", "3", "--lost");
+
+    assertThat(shell.server.received())
+        .singleElement()
+        .satisfies(request -> assertThat(request.body()).isEqualTo("{\"lost\":true}"));
+  }
+
+  @Test
   void rejectsLostTogetherWithCancel() {
     assertThat(shell.run("node", "drain", "3", "--lost", "--cancel").err())
         .contains("cannot be combined");

@@ -1,19 +1,13 @@
 package io.ottla.cli.backup;
 
 import io.ottla.cli.backup.ProgressReporter.Step;
-import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Confirmation;
 import io.ottla.cli.terminal.Table;
 import io.ottla.client.OttlaException;
-import io.ottla.client.admin.BackupListing;
-import io.ottla.client.admin.BackupOwners;
-import io.ottla.client.admin.BackupProgress;
 import io.ottla.client.admin.ClusterDescription;
-import io.ottla.client.admin.EventRange;
 import io.ottla.client.admin.OttlaAdmin;
-import io.ottla.client.admin.RestorePoint;
 import io.ottla.client.admin.Settings;
 import io.ottla.storage.bucket.BucketUrl;
 import java.util.List;
@@ -51,9 +45,9 @@ public final class BackupCommands {
         .formatted(range.firstOffset(), range.lastOffset(), range.partition(), range.topic());
   }
 
-  private static Step currentStep(OttlaAdmin admin, String name) {
+  private static Step currentStep(Backups backups, String name) {
     try {
-      BackupProgress progress = admin.backups().progress(name);
+      BackupProgress progress = backups.progress(name);
       return new Step(progress.phase(), progress.doneBytes(), progress.totalBytes());
     } catch (OttlaException e) {
       return new Step("waiting for the server");
@@ -63,15 +57,15 @@ public final class BackupCommands {
   @Command(
       name = "init",
       description = "Makes the server's configured directory a bucket. Mount its volume first.")
-  static final class Init extends AdminCommand {
+  static final class Init extends BackupSubcommand {
     @Option(
         names = "--force",
         description = "Proceed although the volume seems to be missing, and begin a new backup.")
     private boolean force;
 
     @Override
-    protected void run(OttlaAdmin admin) {
-      String warning = admin.backups().initialize(force);
+    protected void run(Backups backups) {
+      String warning = backups.initialize(force);
       if (warning != null) {
         console().printMessage("warning: " + warning);
       }
@@ -82,7 +76,7 @@ public final class BackupCommands {
   @Command(
       name = "status",
       description = "Lists the backups and their restore points. Fails if any has an error.")
-  static final class Status extends AdminCommand {
+  static final class Status extends BackupSubcommand {
     @Option(
         names = "--from",
         paramLabel = "URL",
@@ -91,8 +85,8 @@ public final class BackupCommands {
     private @Nullable BucketUrl from;
 
     @Override
-    protected void run(OttlaAdmin admin) {
-      BackupListing listing = admin.backups().status(from == null ? null : from.toString());
+    protected void run(Backups backups) {
+      BackupListing listing = backups.status(from == null ? null : from.toString());
       print(listing.json(), () -> printTable(listing));
       console().flush();
       List<String> errors =
@@ -161,7 +155,7 @@ public final class BackupCommands {
   }
 
   @Command(name = "now", description = "Waits until all acknowledged changes are backed up.")
-  static final class Now extends AdminCommand {
+  static final class Now extends BackupSubcommand {
     @Mixin private ClusterOption cluster;
 
     @Option(
@@ -187,10 +181,10 @@ public final class BackupCommands {
     @Mixin private Confirmation confirmation;
 
     @Override
-    protected void run(OttlaAdmin admin) {
-      String name = Objects.requireNonNullElseGet(cluster.name(), () -> soleClusterName(admin));
+    protected void run(Backups backups) {
+      String name = Objects.requireNonNullElseGet(cluster.name(), () -> soleClusterName());
       if (Boolean.TRUE.equals(acceptsLoss)) {
-        confirm(confirmation, () -> describeLoss(admin, name));
+        confirm(confirmation, () -> describeLoss(backups, name));
       }
       Settings options =
           Settings.NONE
@@ -198,8 +192,8 @@ public final class BackupCommands {
               .with("take_over", takesOver)
               .with("accept_loss", acceptsLoss);
       RestorePoint point;
-      try (var _ = ProgressReporter.start(console(), () -> currentStep(admin, name))) {
-        point = admin.backups().backUp(name, options);
+      try (var _ = ProgressReporter.start(console(), () -> currentStep(backups, name))) {
+        point = backups.backUp(name, options);
       }
       point.lost().forEach(range -> console().printMessage("lost " + describe(range)));
       console()
@@ -210,8 +204,8 @@ public final class BackupCommands {
                       .formatted(name, point.time(), describeDestination()));
     }
 
-    private static String describeLoss(OttlaAdmin admin, String name) {
-      return admin.backups().status(null).clusters().stream()
+    private static String describeLoss(Backups backups, String name) {
+      return backups.status(null).clusters().stream()
               .filter(entry -> entry.name().equals(name))
               .flatMap(entry -> Stream.ofNullable(entry.damage()))
               .flatMap(List::stream)
@@ -231,8 +225,11 @@ public final class BackupCommands {
       };
     }
 
-    private static String soleClusterName(OttlaAdmin admin) {
-      List<ClusterDescription> clusters = admin.listClusters();
+    private String soleClusterName() {
+      List<ClusterDescription> clusters;
+      try (OttlaAdmin admin = new OttlaAdmin(server())) {
+        clusters = admin.listClusters();
+      }
       if (clusters.size() != 1) {
         throw CommandFailure.usage(
             clusters.isEmpty()
@@ -244,13 +241,13 @@ public final class BackupCommands {
   }
 
   @Command(name = "owners", description = "Lists the clusters that may still need a backup.")
-  static final class Owners extends AdminCommand {
+  static final class Owners extends BackupSubcommand {
     @Parameters(paramLabel = "CLUSTER", description = "The cluster, as backup status shows it.")
     private String name;
 
     @Override
-    protected void run(OttlaAdmin admin) {
-      BackupOwners listing = admin.backups().owners(name);
+    protected void run(Backups backups) {
+      BackupOwners listing = backups.owners(name);
       Table table = new Table("OWNER", "STATE", "RUNS", "LEASE UNTIL");
       for (BackupOwners.Owner owner : listing.owners()) {
         table.addRow(
@@ -263,7 +260,7 @@ public final class BackupCommands {
   @Command(
       name = "retire",
       description = "Declares that an earlier owner of a backup will never run again.")
-  static final class Retire extends AdminCommand {
+  static final class Retire extends BackupSubcommand {
     @Parameters(
         index = "0",
         paramLabel = "CLUSTER",
@@ -279,22 +276,22 @@ public final class BackupCommands {
     @Mixin private Confirmation confirmation;
 
     @Override
-    protected void run(OttlaAdmin admin) {
+    protected void run(Backups backups) {
       confirm(
           confirmation,
           () ->
               "If owner "
                   + owner
                   + " runs again, it may have lost its offloaded events. Retire it?");
-      admin.backups().retire(name, owner);
+      backups.retire(name, owner);
       report("retired owner " + owner + " of the backup of cluster " + name);
     }
   }
 
   /** Tells the operator how to retire the owners that a restore has replaced. Never fails. */
-  static void reportEarlierOwners(OttlaAdmin admin, String name, Consumer<String> messages) {
+  static void reportEarlierOwners(Backups backups, String name, Consumer<String> messages) {
     try {
-      admin.backups().owners(name).owners().stream()
+      backups.owners(name).owners().stream()
           .filter(owner -> !owner.isLocal())
           .forEach(
               owner ->
@@ -307,7 +304,7 @@ public final class BackupCommands {
   }
 
   @Command(name = "delete", description = "Permanently deletes the backup of a deleted cluster.")
-  static final class Delete extends AdminCommand {
+  static final class Delete extends BackupSubcommand {
     @Parameters(paramLabel = "CLUSTER", description = "The cluster, as backup status shows it.")
     private String name;
 
@@ -321,10 +318,10 @@ public final class BackupCommands {
     @Mixin private Confirmation confirmation;
 
     @Override
-    protected void run(OttlaAdmin admin) {
+    protected void run(Backups backups) {
       confirm(confirmation, () -> "Delete all restore points of cluster " + name + "?");
-      try (var _ = ProgressReporter.start(console(), () -> currentStep(admin, name))) {
-        admin.backups().delete(name, force);
+      try (var _ = ProgressReporter.start(console(), () -> currentStep(backups, name))) {
+        backups.delete(name, force);
       }
       report("deleted the backup of cluster " + name);
     }

@@ -1,13 +1,9 @@
 package io.ottla.cli.backup;
 
 import io.ottla.cli.backup.ProgressReporter.Step;
-import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
 import io.ottla.client.OttlaException;
-import io.ottla.client.admin.OttlaAdmin;
-import io.ottla.client.admin.RestoreStatus;
-import io.ottla.client.admin.RestoredBackup;
 import io.ottla.client.admin.Settings;
 import io.ottla.storage.bucket.BucketUrl;
 import java.time.Instant;
@@ -25,7 +21,7 @@ import picocli.CommandLine.Parameters;
       "Existing clusters and topics are never replaced. The server continues if this command is"
           + " interrupted."
     })
-public final class RestoreCommand extends AdminCommand {
+public final class RestoreCommand extends BackupSubcommand {
   @Parameters(
       paramLabel = "CLUSTER",
       arity = "0..1",
@@ -102,14 +98,14 @@ public final class RestoreCommand extends AdminCommand {
   private boolean replayQueues;
 
   @Override
-  protected void run(OttlaAdmin admin) {
+  protected void run(Backups backups) {
     if (cluster != null && cluster.contains("/")) {
       throw CommandFailure.usage(
           "expected a cluster name; use --from for the location of a backup");
     }
     RestoredBackup restored;
-    try (var _ = ProgressReporter.start(console(), () -> currentStep(admin))) {
-      restored = admin.backups().restore(options());
+    try (var _ = ProgressReporter.start(console(), () -> currentStep(backups))) {
+      restored = backups.restore(options());
     }
     if (topics == null && targetCluster == null && newTopicName == null) {
       console()
@@ -117,7 +113,7 @@ public final class RestoreCommand extends AdminCommand {
               "restored cluster %s as of %s".formatted(restored.cluster(), restored.time()));
       if (from == null && !Boolean.TRUE.equals(isDrill)) {
         String name = cluster == null ? restored.cluster() : cluster;
-        BackupCommands.reportEarlierOwners(admin, name, console()::printMessage);
+        BackupCommands.reportEarlierOwners(backups, name, console()::printMessage);
       }
     } else {
       reportTopics(restored);
@@ -148,9 +144,9 @@ public final class RestoreCommand extends AdminCommand {
         .with("queues", replayQueues ? "replay" : null);
   }
 
-  private static Step currentStep(OttlaAdmin admin) {
+  private static Step currentStep(Backups backups) {
     try {
-      RestoreStatus status = admin.backups().restoreStatus();
+      RestoreStatus status = backups.restoreStatus();
       return status.state().equals("running")
           ? new Step(status.phase(), status.doneBytes(), status.totalBytes())
           : new Step("restoring");

@@ -1,11 +1,8 @@
 package io.ottla.cli.node;
 
-import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.Confirmation;
 import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.Table;
-import io.ottla.client.admin.Features;
-import io.ottla.client.admin.OttlaAdmin;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -36,9 +33,9 @@ public final class FeatureCommands {
   }
 
   @Command(name = "list", description = "Shows the feature level and the version of each node.")
-  static final class FeatureList extends AdminCommand {
+  static final class FeatureList extends NodeAdminCommand {
     @Override
-    protected void run(OttlaAdmin admin) {
+    protected void run(NodeAdmin admin) {
       Features features = admin.describeFeatures();
       print(features.json(), () -> printText(console(), features));
     }
@@ -47,7 +44,7 @@ public final class FeatureCommands {
   @Command(
       name = "upgrade",
       description = "Raises the feature level. Older versions cannot start afterwards.")
-  static final class FeatureUpgrade extends AdminCommand {
+  static final class FeatureUpgrade extends NodeAdminCommand {
     @Option(
         names = "--level",
         paramLabel = "N",
@@ -57,7 +54,7 @@ public final class FeatureCommands {
     @Mixin private Confirmation confirmation;
 
     @Override
-    protected void run(OttlaAdmin admin) {
+    protected void run(NodeAdmin admin) {
       Features current = admin.describeFeatures();
       int target = level == null ? highestLevel(current) : level;
       if (target > current.level()) {

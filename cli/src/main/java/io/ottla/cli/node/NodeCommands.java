@@ -1,16 +1,11 @@
 package io.ottla.cli.node;
 
-import io.ottla.cli.terminal.AdminCommand;
+import io.ottla.cli.node.DeploymentDescription.UnusedNode;
+import io.ottla.cli.node.DeploymentDescription.WaitingMove;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Confirmation;
 import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.Table;
-import io.ottla.client.admin.BrokerReassignment;
-import io.ottla.client.admin.DeploymentDescription;
-import io.ottla.client.admin.DeploymentDescription.UnusedNode;
-import io.ottla.client.admin.DeploymentDescription.WaitingMove;
-import io.ottla.client.admin.NodeDescription;
-import io.ottla.client.admin.OttlaAdmin;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -34,7 +29,7 @@ public final class NodeCommands {
   private NodeCommands() {}
 
   /** Base class of the subcommands that print the nodes. */
-  abstract static class NodeSubcommand extends AdminCommand {
+  abstract static class NodeSubcommand extends NodeAdminCommand {
     void printNodes(List<NodeDescription> nodes) {
       print(jsonList("nodes", nodes, NodeDescription::json), table(nodes));
     }
@@ -107,7 +102,7 @@ public final class NodeCommands {
   @Command(name = "list", description = "Lists the nodes, and the reassignments that run or wait.")
   static final class NodeList extends NodeSubcommand {
     @Override
-    protected void run(OttlaAdmin admin) {
+    protected void run(NodeAdmin admin) {
       printDeployment(admin.describeDeployment());
     }
   }
@@ -128,7 +123,7 @@ public final class NodeCommands {
     @Mixin private Confirmation confirmation;
 
     @Override
-    protected void run(OttlaAdmin admin) {
+    protected void run(NodeAdmin admin) {
       confirm(
           confirmation,
           () ->
@@ -158,7 +153,7 @@ public final class NodeCommands {
     private boolean lost;
 
     @Override
-    protected void run(OttlaAdmin admin) {
+    protected void run(NodeAdmin admin) {
       if (cancel && lost) {
         throw CommandFailure.usage("--cancel and --lost cannot be combined");
       }
@@ -172,7 +167,7 @@ public final class NodeCommands {
     private int id;
 
     @Override
-    protected void run(OttlaAdmin admin) {
+    protected void run(NodeAdmin admin) {
       printNodes(admin.removeNode(id));
     }
   }

@@ -1,8 +1,5 @@
 package io.ottla.cli.node;
 
-import io.ottla.cli.terminal.AdminCommand;
-import io.ottla.client.admin.OttlaAdmin;
-import io.ottla.client.admin.QuorumRecoveryReport;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -14,7 +11,7 @@ import picocli.CommandLine.Option;
     description =
         "Creates a new controller quorum from the reachable nodes, after two voters were lost."
             + " Prints the plan unless --execute is given.")
-final class NodeRecoverQuorum extends AdminCommand {
+final class NodeRecoverQuorum extends NodeAdminCommand {
   @Option(
       names = "--lost",
       paramLabel = "ID",
@@ -26,7 +23,7 @@ final class NodeRecoverQuorum extends AdminCommand {
   private boolean execute;
 
   @Override
-  protected void run(OttlaAdmin admin) {
+  protected void run(NodeAdmin admin) {
     QuorumRecoveryReport report = admin.recoverQuorum(lost, execute);
     print(report.json(), () -> printText(report));
   }

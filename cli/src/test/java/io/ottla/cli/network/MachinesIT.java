@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.ottla.cli.documents.DocumentedCommand;
 import io.ottla.cli.documents.ShellSession;
-import io.ottla.client.admin.NodeDescription;
-import io.ottla.client.admin.OttlaAdmin;
+import io.ottla.client.ServerAddress;
+import io.ottla.client.wire.Fields;
+import io.ottla.client.wire.Request;
+import io.ottla.client.wire.Transport;
 import io.ottla.testkit.MachineNetwork;
 import io.ottla.testkit.PackagedServer;
 import io.ottla.testkit.ServerProcess;
@@ -131,10 +133,14 @@ class MachinesIT {
 
   /** Waits for a controller election and returns the URL of a node that is not the controller. */
   private static String awaitFollowerUrl(String bootstrapUrl) {
-    try (OttlaAdmin admin = new OttlaAdmin(bootstrapUrl)) {
+    try (Transport transport = new Transport(ServerAddress.of(bootstrapUrl))) {
       return Awaitility.await()
           .ignoreExceptions()
-          .until(() -> findFollowerUrl(admin.describeDeployment().nodes()), Optional::isPresent)
+          .until(
+              () ->
+                  findFollowerUrl(
+                      Fields.of(transport.send(Request.get("node")).orThrow()).objects("nodes")),
+              Optional::isPresent)
           .orElseThrow();
     }
   }
@@ -143,12 +149,12 @@ class MachinesIT {
    * Returns the URL of a live non-controller node, or empty before the first election, which any
    * node may win.
    */
-  private static Optional<String> findFollowerUrl(List<NodeDescription> nodes) {
+  private static Optional<String> findFollowerUrl(List<Fields> nodes) {
     return nodes.stream()
-        .filter(node -> !node.controller() && node.state().equals("up"))
-        .map(NodeDescription::url)
+        .filter(node -> !node.flag("controller") && node.text("state").equals("up"))
+        .map(node -> node.text("url"))
         .findFirst()
-        .filter(_ -> nodes.stream().anyMatch(NodeDescription::controller));
+        .filter(_ -> nodes.stream().anyMatch(node -> node.flag("controller")));
   }
 
   private static void awaitSuccess(ShellSession shell, String command) {

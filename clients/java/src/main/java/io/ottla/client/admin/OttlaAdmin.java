@@ -16,8 +16,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The admin client, which manages a deployment's clusters, topics, queues, consumer groups, tokens
- * and nodes, and checks its health. Thread-safe.
+ * The admin client, which manages a deployment's clusters, topics, queues, consumer groups and
+ * tokens, and checks its health. Thread-safe.
  *
  * <p>Each call sends one request and, unless documented otherwise, blocks for up to 60 s. Failed
  * requests are not retried; they throw {@link OttlaException}. Methods that take a topic, queue or
@@ -526,89 +526,6 @@ public final class OttlaAdmin implements AutoCloseable {
     send(Request.delete("token", token));
   }
 
-  /** {@return the feature level, and the versions of the nodes} */
-  public Features describeFeatures() {
-    return Features.of(send(Request.get("feature")));
-  }
-
-  /**
-   * Raises the feature level. Versions that do not support it can no longer start afterwards.
-   *
-   * @param level the new level, which all nodes must support
-   * @return the new state
-   */
-  public Features upgradeFeatureLevel(int level) {
-    return Features.of(send(Request.post("feature", "upgrade").field("level", level)));
-  }
-
-  /**
-   * Replaces a lost node with a new node that is waiting to join. The new node's brokers are
-   * rebuilt from the replicas on other nodes.
-   *
-   * @param node the id of the lost node
-   * @param peer the peer address of the new node; may be null if only one is waiting
-   * @return the nodes, sorted by id
-   */
-  public List<NodeDescription> replaceNode(int node, @Nullable String peer) {
-    return send(Request.post("node", Integer.toString(node), "replace").field("peer", peer))
-        .objects("nodes", NodeDescription::of);
-  }
-
-  /**
-   * Creates a new controller quorum from the reachable nodes. Administrative changes that reached
-   * only the lost nodes are discarded. Fails with {@code recovery_rejected} if the quorum works.
-   *
-   * @param lost the ids of all unreachable nodes, which must be stopped; may be empty for a dry run
-   * @param execute false for a dry run
-   * @return what was done, or would be
-   */
-  public QuorumRecoveryReport recoverQuorum(List<Integer> lost, boolean execute) {
-    return QuorumRecoveryReport.of(
-        send(Request.post("quorum", "recover").field("lost", lost).field("execute", execute)));
-  }
-
-  /** {@return the nodes, the reassignments in progress, and the reasons why others are waiting} */
-  public DeploymentDescription describeDeployment() {
-    return DeploymentDescription.of(send(Request.get("node")));
-  }
-
-  /**
-   * Starts or cancels the reassignment of all brokers away from a node. Does not wait for
-   * completion.
-   *
-   * @param node the node id
-   * @param drain true to drain the node; false to let it host brokers again
-   * @return the deployment, including the reasons if the drain has to wait
-   */
-  public DeploymentDescription drainNode(int node, boolean drain) {
-    String id = Integer.toString(node);
-    return DeploymentDescription.of(
-        send(drain ? Request.post("node", id, "drain") : Request.delete("node", id, "drain")));
-  }
-
-  /**
-   * Drains an unreachable node by rebuilding its brokers from the other replicas.
-   *
-   * @param node the node id
-   * @return the deployment, including the reasons if the drain has to wait
-   * @throws OttlaException if the node is reachable
-   */
-  public DeploymentDescription drainLostNode(int node) {
-    return DeploymentDescription.of(
-        send(Request.post("node", Integer.toString(node), "drain").field("lost", true)));
-  }
-
-  /**
-   * Permanently removes a drained node.
-   *
-   * @param node the node id
-   * @return the remaining nodes, sorted by id
-   */
-  public List<NodeDescription> removeNode(int node) {
-    return send(Request.delete("node", Integer.toString(node)))
-        .objects("nodes", NodeDescription::of);
-  }
-
   /**
    * Checks that the server is live.
    *
@@ -627,11 +544,6 @@ public final class OttlaAdmin implements AutoCloseable {
     OttlaException problem = response.toException();
     List<String> reasons = new Fields(problem.attributes()).texts("reasons");
     return new Readiness(reasons.isEmpty() ? List.of(problem.getMessage()) : reasons, List.of());
-  }
-
-  /** {@return the operations on backups, which are usable until this client is closed} */
-  public Backups backups() {
-    return new Backups(transport);
   }
 
   /** {@return the operations on manifests, which are usable until this client is closed} */

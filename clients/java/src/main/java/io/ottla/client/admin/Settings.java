@@ -1,6 +1,7 @@
 package io.ottla.client.admin;
 
 import io.ottla.client.wire.Request;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -40,9 +41,13 @@ public final class Settings {
     return values.isEmpty();
   }
 
+  /** {@return the values by field name, as an unmodifiable map} */
+  public Map<String, Object> asMap() {
+    return Collections.unmodifiableMap(values);
+  }
+
   Request addTo(Request request) {
-    values.forEach(request::field);
-    return request;
+    return request.fields(values);
   }
 
   Request addToQuery(Request request) {

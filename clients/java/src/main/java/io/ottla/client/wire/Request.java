@@ -72,6 +72,12 @@ public final class Request {
     return header("Content-Type", "application/json");
   }
 
+  /** Adds fields to the JSON body. */
+  public Request fields(Map<String, Object> values) {
+    values.forEach(this::field);
+    return this;
+  }
+
   /** Adds the {@code offsets} field used by commit and seek requests. */
   public Request offsets(Map<TopicPartition, Long> offsets) {
     List<Object> rows = new ArrayList<>();

@@ -113,19 +113,6 @@ class OttlaAdminTest {
   }
 
   @Test
-  void listsNodes() {
-    String node =
-        "{\"id\":2,\"url\":\"http://h:8080\",\"state\":\"up\",\"controller\":true,"
-            + "\"voter\":true,\"voter_in_sync\":true,\"draining\":false,"
-            + "\"brokers\":[{\"id\":2,\"in_sync\":true}]}";
-    server.stub("GET /node", 200, "{\"nodes\":[" + node + "]}");
-
-    assertThat(admin.describeDeployment().nodes())
-        .containsExactly(
-            new NodeDescription(2, "http://h:8080", "up", true, false, true, true, 1, 1, node));
-  }
-
-  @Test
   void tokenDescriptionIsSafeToLog() {
     var token =
         TokenDescription.of(
@@ -140,14 +127,6 @@ class OttlaAdminTest {
                 "2026-01-01T00:00:00Z"));
 
     assertThat(token.toString()).contains("shop").doesNotContain("secret");
-  }
-
-  @Test
-  void drainOfLostNodeSendsTheFlag() {
-    server.stub("POST /node/2/drain", 200, "{\"nodes\":[],\"moves\":[],\"waiting\":[]}");
-
-    assertThat(admin.drainLostNode(2).waiting()).isEmpty();
-    assertThat(onlyRequestBody()).isEqualTo("{\"lost\":true}");
   }
 
   @Test

@@ -1,4 +1,4 @@
-package io.ottla.client.admin;
+package io.ottla.cli.backup;
 
 import io.ottla.client.wire.Fields;
 
@@ -9,7 +9,7 @@ import io.ottla.client.wire.Fields;
  * @param doneBytes the bytes that the step has processed
  * @param totalBytes the size of the step, which may grow, or 0 if it has none
  */
-public record BackupProgress(String phase, long doneBytes, long totalBytes) {
+record BackupProgress(String phase, long doneBytes, long totalBytes) {
   static BackupProgress of(Fields fields) {
     return new BackupProgress(
         fields.text("phase"), fields.number("done_bytes"), fields.number("total_bytes"));

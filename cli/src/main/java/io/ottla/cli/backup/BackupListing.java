@@ -1,4 +1,4 @@
-package io.ottla.client.admin;
+package io.ottla.cli.backup;
 
 import io.ottla.client.wire.Fields;
 import java.time.Instant;
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  *     their cluster and have not been recreated, newest first
  * @param json the JSON returned by the server
  */
-public record BackupListing(
+record BackupListing(
     String bucket,
     List<Entry> clusters,
     @Nullable String error,
@@ -29,7 +29,7 @@ public record BackupListing(
    * @param name the topic name
    * @param deletedAt the time of the deletion
    */
-  public record DeletedTopic(String cluster, String name, Instant deletedAt) {
+  record DeletedTopic(String cluster, String name, Instant deletedAt) {
     static DeletedTopic of(Fields fields) {
       return new DeletedTopic(
           fields.text("cluster"), fields.text("name"), fields.instant("deleted_at"));
@@ -51,7 +51,7 @@ public record BackupListing(
    *     not write the backup, and so has not looked
    * @param checkedAt when the last complete scrub ended; null if none is known
    */
-  public record Entry(
+  record Entry(
       String name,
       String id,
       String state,
@@ -82,7 +82,7 @@ public record BackupListing(
    * @param reason {@code missing}, {@code truncated} or {@code corrupt}
    * @param unavailable the events of which it is the only copy; null if there are none
    */
-  public record Damage(String object, String reason, @Nullable EventRange unavailable) {
+  record Damage(String object, String reason, @Nullable EventRange unavailable) {
     static Damage of(Fields fields) {
       return new Damage(
           fields.text("object"),

@@ -1,4 +1,4 @@
-package io.ottla.client.admin;
+package io.ottla.cli.backup;
 
 import io.ottla.client.wire.Fields;
 import org.jspecify.annotations.Nullable;
@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param totalBytes the size of the step, which may grow, or 0 if it has none
  * @param error why the restore failed; otherwise null
  */
-public record RestoreStatus(
+record RestoreStatus(
     String state, String phase, long doneBytes, long totalBytes, @Nullable String error) {
   static RestoreStatus of(Fields fields) {
     return new RestoreStatus(

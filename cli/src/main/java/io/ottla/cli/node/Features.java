@@ -1,4 +1,4 @@
-package io.ottla.client.admin;
+package io.ottla.cli.node;
 
 import io.ottla.client.wire.Fields;
 import java.util.List;
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param nodes the nodes, sorted by id
  * @param json the JSON returned by the server
  */
-public record Features(int level, int availableLevel, List<NodeSupport> nodes, String json) {
+record Features(int level, int availableLevel, List<NodeSupport> nodes, String json) {
   /**
    * What one node supports.
    *
@@ -21,7 +21,7 @@ public record Features(int level, int availableLevel, List<NodeSupport> nodes, S
    * @param version the node's version of Ottla; null while it is unreachable
    * @param maxLevel the highest level that the node supports; null while it is unreachable
    */
-  public record NodeSupport(int id, @Nullable String version, @Nullable Integer maxLevel) {
+  record NodeSupport(int id, @Nullable String version, @Nullable Integer maxLevel) {
     static NodeSupport of(Fields fields) {
       return fields.optionalText("version") != null
           ? new NodeSupport(

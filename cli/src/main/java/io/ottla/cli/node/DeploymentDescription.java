@@ -1,4 +1,4 @@
-package io.ottla.client.admin;
+package io.ottla.cli.node;
 
 import io.ottla.client.wire.Fields;
 import java.util.List;
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param unused the nodes that will have no brokers unless an operator acts
  * @param json the JSON returned by the server
  */
-public record DeploymentDescription(
+record DeploymentDescription(
     List<NodeDescription> nodes,
     List<BrokerReassignment> reassignments,
     List<WaitingMove> waiting,
@@ -40,7 +40,7 @@ public record DeploymentDescription(
    * @param reason a code such as {@code no_disk_space}
    * @param detail the cause and its remedy
    */
-  public record WaitingMove(
+  record WaitingMove(
       int node, @Nullable String cluster, @Nullable Integer broker, String reason, String detail) {
     static WaitingMove of(Fields fields) {
 
@@ -60,7 +60,7 @@ public record DeploymentDescription(
    * @param detail the cause and its remedy
    * @param command the command that puts the node to work, or null if there is none
    */
-  public record UnusedNode(int node, String detail, @Nullable String command) {
+  record UnusedNode(int node, String detail, @Nullable String command) {
     static UnusedNode of(Fields node) {
       Fields unused = node.object("unused");
       return new UnusedNode(

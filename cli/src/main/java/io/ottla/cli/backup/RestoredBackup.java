@@ -1,4 +1,4 @@
-package io.ottla.client.admin;
+package io.ottla.cli.backup;
 
 import io.ottla.client.wire.Fields;
 import java.time.Instant;
@@ -23,7 +23,7 @@ import java.util.List;
  *     they were cancelled or rescheduled
  * @param json the JSON returned by the server
  */
-public record RestoredBackup(
+record RestoredBackup(
     String cluster,
     Instant time,
     List<EventRange> lost,

@@ -1,4 +1,4 @@
-package io.ottla.client.admin;
+package io.ottla.cli.node;
 
 import io.ottla.client.wire.Fields;
 import org.jspecify.annotations.Nullable;
@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param percent the percentage of the data copied so far; always 0 for a voter
  * @param json the JSON returned by the server
  */
-public record BrokerReassignment(
+record BrokerReassignment(
     @Nullable String cluster,
     @Nullable Integer broker,
     int from,

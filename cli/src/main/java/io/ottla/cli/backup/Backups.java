@@ -1,5 +1,6 @@
-package io.ottla.client.admin;
+package io.ottla.cli.backup;
 
+import io.ottla.client.admin.Settings;
 import io.ottla.client.wire.Fields;
 import io.ottla.client.wire.Request;
 import io.ottla.client.wire.Transport;
@@ -8,14 +9,14 @@ import java.time.temporal.ChronoUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lists, creates, restores and deletes backups. Requires the operator role. Obtained from {@link
- * OttlaAdmin#backups}. Thread-safe.
+ * Lists, creates, restores and deletes backups. Requires the operator role. Thread-safe.
  *
  * <p>The server transfers the data, so a location is an {@code s3://} URL or an absolute path on
  * the server. Calls that transfer or delete data block without a timeout, and the server continues
  * if they are interrupted.
  */
-public final class Backups {
+final class Backups {
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final Duration NO_TIMEOUT = ChronoUnit.FOREVER.getDuration();
 
   private final Transport transport;
@@ -31,8 +32,8 @@ public final class Backups {
    * @param force whether to proceed although the directory's volume seems to be missing
    * @return why the directory may still be an empty mount point; null if nothing suggests that
    */
-  public @Nullable String initialize(boolean force) {
-    return send(Request.post("backup", "init").field("force", force), ClusterClient.TIMEOUT)
+  @Nullable String initialize(boolean force) {
+    return send(Request.post("backup", "init").field("force", force), TIMEOUT)
         .optionalText("warning");
   }
 
@@ -41,10 +42,10 @@ public final class Backups {
    *
    * @param from the location; null for the server's bucket
    */
-  public BackupListing status(@Nullable String from) {
+  BackupListing status(@Nullable String from) {
     Request request =
         from == null ? Request.get("backup") : Request.post("backup", "list").field("from", from);
-    return BackupListing.of(send(request, ClusterClient.TIMEOUT));
+    return BackupListing.of(send(request, TIMEOUT));
   }
 
   /**
@@ -54,9 +55,9 @@ public final class Backups {
    * @param options the fields of {@code POST /cluster/NAME/backup}, such as {@code to}
    * @return the restore point that has these changes
    */
-  public RestorePoint backUp(String cluster, Settings options) {
+  RestorePoint backUp(String cluster, Settings options) {
     return RestorePoint.of(
-        send(options.addTo(Request.post("cluster", cluster, "backup")), NO_TIMEOUT));
+        send(Request.post("cluster", cluster, "backup").fields(options.asMap()), NO_TIMEOUT));
   }
 
   /**
@@ -65,13 +66,13 @@ public final class Backups {
    * @param options the fields of {@code POST /restore}, such as {@code at} and {@code topics}
    * @return a summary of what was restored
    */
-  public RestoredBackup restore(Settings options) {
-    return RestoredBackup.of(send(options.addTo(Request.post("restore")), NO_TIMEOUT));
+  RestoredBackup restore(Settings options) {
+    return RestoredBackup.of(send(Request.post("restore").fields(options.asMap()), NO_TIMEOUT));
   }
 
   /** {@return the progress or outcome of the latest restore} */
-  public RestoreStatus restoreStatus() {
-    return RestoreStatus.of(send(Request.get("restore"), ClusterClient.TIMEOUT));
+  RestoreStatus restoreStatus() {
+    return RestoreStatus.of(send(Request.get("restore"), TIMEOUT));
   }
 
   /**
@@ -80,7 +81,7 @@ public final class Backups {
    * @param name the cluster name, or {@code NAME-ID} if several backups have that name
    * @param force whether to proceed although the cluster may be running elsewhere
    */
-  public void delete(String name, boolean force) {
+  void delete(String name, boolean force) {
     send(Request.delete("backup", name).query("force", force), NO_TIMEOUT);
   }
 
@@ -89,8 +90,8 @@ public final class Backups {
    *
    * @param name the cluster name, or {@code NAME-ID} if several backups have that name
    */
-  public BackupOwners owners(String name) {
-    return BackupOwners.of(send(Request.get("backup", name, "owners"), ClusterClient.TIMEOUT));
+  BackupOwners owners(String name) {
+    return BackupOwners.of(send(Request.get("backup", name, "owners"), TIMEOUT));
   }
 
   /**
@@ -100,8 +101,8 @@ public final class Backups {
    * @param name the cluster name, or {@code NAME-ID} if several backups have that name
    * @param owner an id from {@link #owners}
    */
-  public void retire(String name, String owner) {
-    send(Request.delete("backup", name, "owners", owner), ClusterClient.TIMEOUT);
+  void retire(String name, String owner) {
+    send(Request.delete("backup", name, "owners", owner), TIMEOUT);
   }
 
   /**
@@ -111,8 +112,8 @@ public final class Backups {
    * @param name the name that was passed to that call
    * @return its current step
    */
-  public BackupProgress progress(String name) {
-    return BackupProgress.of(send(Request.get("backup", name, "progress"), ClusterClient.TIMEOUT));
+  BackupProgress progress(String name) {
+    return BackupProgress.of(send(Request.get("backup", name, "progress"), TIMEOUT));
   }
 
   private Fields send(Request request, Duration timeout) {

@@ -1,4 +1,4 @@
-package io.ottla.client.admin;
+package io.ottla.cli.backup;
 
 import io.ottla.client.wire.Fields;
 import java.time.Instant;
@@ -10,7 +10,7 @@ import java.util.List;
  * @param owners those that have been neither deleted nor retired
  * @param json the JSON returned by the server
  */
-public record BackupOwners(List<Owner> owners, String json) {
+record BackupOwners(List<Owner> owners, String json) {
   /**
    * One owner.
    *
@@ -19,7 +19,7 @@ public record BackupOwners(List<Owner> owners, String json) {
    * @param isLocal whether it is a cluster of this deployment that writes the backup
    * @param leaseUntil when its lease expires or expired
    */
-  public record Owner(String id, String state, boolean isLocal, Instant leaseUntil) {
+  record Owner(String id, String state, boolean isLocal, Instant leaseUntil) {
     static Owner of(Fields fields) {
       return new Owner(
           fields.text("id"),

@@ -1,4 +1,4 @@
-package io.ottla.client.admin;
+package io.ottla.cli.backup;
 
 import io.ottla.client.wire.Fields;
 
@@ -10,7 +10,7 @@ import io.ottla.client.wire.Fields;
  * @param firstOffset the first offset
  * @param lastOffset the last offset, inclusive
  */
-public record EventRange(String topic, int partition, long firstOffset, long lastOffset) {
+record EventRange(String topic, int partition, long firstOffset, long lastOffset) {
   static EventRange of(Fields fields) {
     return new EventRange(
         fields.text("topic"),

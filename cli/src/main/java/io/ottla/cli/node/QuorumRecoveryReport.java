@@ -1,4 +1,4 @@
-package io.ottla.client.admin;
+package io.ottla.cli.node;
 
 import io.ottla.client.wire.Fields;
 import java.util.List;
@@ -13,7 +13,7 @@ import java.util.List;
  * @param warnings what may be lost or remains to be repaired
  * @param json the JSON returned by the server
  */
-public record QuorumRecoveryReport(
+record QuorumRecoveryReport(
     boolean executed,
     List<Integer> survivors,
     List<Integer> lost,

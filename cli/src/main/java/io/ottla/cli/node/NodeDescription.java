@@ -1,4 +1,4 @@
-package io.ottla.client.admin;
+package io.ottla.cli.node;
 
 import io.ottla.client.wire.Fields;
 import java.util.Collections;
@@ -19,7 +19,7 @@ import java.util.List;
  * @param brokersInSync how many of those brokers are running and in sync
  * @param json the JSON returned by the server
  */
-public record NodeDescription(
+record NodeDescription(
     int id,
     String url,
     String state,

@@ -1,4 +1,4 @@
-package io.ottla.client.admin;
+package io.ottla.cli.backup;
 
 import io.ottla.client.wire.Fields;
 import java.time.Instant;
@@ -13,8 +13,7 @@ import java.util.List;
  * @param lost the events that were given up with {@code accept_loss}
  * @param json the JSON returned by the server
  */
-public record RestorePoint(
-    String cluster, long number, Instant time, List<EventRange> lost, String json) {
+record RestorePoint(String cluster, long number, Instant time, List<EventRange> lost, String json) {
   static RestorePoint of(Fields fields) {
     return new RestorePoint(
         fields.text("cluster"),

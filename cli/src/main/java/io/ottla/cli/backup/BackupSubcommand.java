@@ -1,0 +1,17 @@
+package io.ottla.cli.backup;
+
+import io.ottla.cli.terminal.RequestCommand;
+import io.ottla.client.wire.Transport;
+
+/** Base class of the {@code backup} and {@code restore} commands that call a server. */
+abstract class BackupSubcommand extends RequestCommand {
+  @Override
+  protected final void execute() {
+    try (Transport transport = new Transport(server())) {
+      run(new Backups(transport));
+    }
+  }
+
+  /** Runs the command, which succeeds unless it throws or calls {@link #markFailed}. */
+  protected abstract void run(Backups backups);
+}
