@@ -81,7 +81,7 @@ export class Lease {
   async acceptWith(events: TransactionEvent[]): Promise<void> {
     if (!Array.isArray(events)) throw new TypeError('The events must be an array.');
     if (this.#accepted || this.#transaction) throw new Error('The job has already been accepted.');
-    if (this.lost.aborted) throw new OttlaError({ code: 'lease_lost', detail: 'The lease was lost.', appended: false });
+    if (this.lost.aborted) throw new OttlaError({ code: 'lease_lost', detail: 'The lease was lost.', may_be_appended: false });
     this.#transaction = commitTransaction(this.#queue.transport, { queue: this.#queue.name, accept: this.token, events });
     try {
       await this.#transaction;

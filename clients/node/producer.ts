@@ -19,7 +19,7 @@ type PublishResponse = { events: { partition: number; offset: number; repeated?:
 interface PendingEvent extends Routed {
   json: string;
   queuedAtMs: number;
-  appended: false | 'unknown';
+  mayBeAppended: boolean;
   resolve(receipt: Receipt): void;
   reject(error: unknown): void;
 }
@@ -60,13 +60,13 @@ export class Producer {
     const json = JSON.stringify({ ...traced, id });
     const sizeBytes = new TextEncoder().encode(json).length;
     if (this.#bufferedBytes > 0 && this.#bufferedBytes + sizeBytes > this.#limits.bufferBytes) {
-      throw new OttlaError({ code: 'buffer_full', detail: 'The buffer is full: await flush().', retriable: true, appended: false });
+      throw new OttlaError({ code: 'buffer_full', detail: 'The buffer is full: await flush().', retriable: true, may_be_appended: false });
     }
     const route = routeOf(event, id);
     this.#bufferedBytes += sizeBytes;
     return new Promise((resolve, reject) => {
       const number = this.#sentCount++;
-      const isFirst = this.#lanes.add({ json, number, sizeBytes, route, queuedAtMs: performance.now(), appended: false, resolve, reject });
+      const isFirst = this.#lanes.add({ json, number, sizeBytes, route, queuedAtMs: performance.now(), mayBeAppended: false, resolve, reject });
       if (isFirst || this.#lanes.waitingBytes >= this.#limits.batchBytes) this.#sendDueBatches();
     });
   }
@@ -137,7 +137,7 @@ export class Producer {
         await this.#deliver(batch.slice(0, batch.length >> 1));
         return this.#deliver(batch.slice(batch.length >> 1));
       } else {
-        return failed.forEach((last, event) => event.reject(copyError(last, { appended: event.appended })));
+        return failed.forEach((last, event) => event.reject(copyError(last, { may_be_appended: event.mayBeAppended })));
       }
     }
   }
@@ -158,7 +158,7 @@ export class Producer {
       if (!(error instanceof OttlaError)) throw error;
       for (const event of batch) failed.set(event, error);
     }
-    failed.forEach((error, event) => (event.appended ||= error.appended));
+    failed.forEach((error, event) => (event.mayBeAppended ||= error.mayBeAppended));
     return failed;
   }
 }

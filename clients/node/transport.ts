@@ -18,7 +18,7 @@ export interface Problem {
   detail?: string;
   status?: number;
   retriable?: boolean;
-  appended?: false | 'unknown';
+  may_be_appended?: boolean;
   field?: string;
   line?: number;
   column?: number;
@@ -39,7 +39,7 @@ export class OttlaError extends Error {
   readonly status: number | undefined;
   readonly retriable: boolean;
   /** After a failed publish, `false` means that no attempt appended the event. */
-  readonly appended: false | 'unknown';
+  readonly mayBeAppended: boolean;
   /** The request field that was rejected. */
   readonly field: string | undefined;
   /** The line of the error in a filter or manifest, starting at 1. */
@@ -54,7 +54,7 @@ export class OttlaError extends Error {
     this.code = problem.code;
     this.status = problem.status;
     this.retriable = problem.retriable ?? false;
-    this.appended = problem.appended ?? 'unknown';
+    this.mayBeAppended = problem.may_be_appended !== false;
     this.field = problem.field;
     this.line = problem.line;
     this.column = problem.column;
@@ -64,7 +64,7 @@ export class OttlaError extends Error {
 
 /** Returns a copy of an error with some fields changed. */
 export function copyError(error: OttlaError, changes: Partial<Problem>): OttlaError {
-  return new OttlaError({ ...error, detail: error.message, ...changes });
+  return new OttlaError({ ...error, detail: error.message, may_be_appended: error.mayBeAppended, ...changes });
 }
 
 const REQUEST_TIMEOUT_MS = 30_000;
@@ -106,18 +106,18 @@ export class Transport {
     return this.retry(() => this.request<T>(method, this.path(segments), body));
   }
 
-  /** Repeats `send` after retriable errors, for up to `retryMs`. The final error's `appended` covers all attempts. */
+  /** Repeats `send` after retriable errors, for up to `retryMs`. The final error's `mayBeAppended` covers all attempts. */
   async retry<T>(send: () => Promise<T>, signal?: AbortSignal): Promise<T> {
     const deadlineMs = performance.now() + this.retryMs;
-    let appended: false | 'unknown' = false;
+    let mayBeAppended = false;
     for (let failures = 0; ; failures++) {
       try {
         return await send();
       } catch (error) {
         signal?.throwIfAborted();
         if (!(error instanceof OttlaError)) throw error;
-        appended ||= error.appended;
-        if (!error.retriable || performance.now() >= deadlineMs) throw copyError(error, { appended });
+        mayBeAppended ||= error.mayBeAppended;
+        if (!error.retriable || performance.now() >= deadlineMs) throw copyError(error, { may_be_appended: mayBeAppended });
         await this.backOff(error, failures);
       }
     }
@@ -183,7 +183,7 @@ function parseResponse({ ok, status, headers }: Response, text: string): unknown
 function networkError(url: string, error: Error): OttlaError {
   const { code = '', message } = (error.cause ?? error) as Error & { code?: string };
   if (/CERT|UNABLE_TO_VERIFY|WRONG_VERSION_NUMBER/.test(code)) {
-    return new OttlaError({ code: 'tls_failed', detail: `TLS with ${url} failed: ${message}`, appended: false });
+    return new OttlaError({ code: 'tls_failed', detail: `TLS with ${url} failed: ${message}`, may_be_appended: false });
   }
   return new OttlaError({ code: 'no_response', detail: `No response from ${url}: ${message || code}`, retriable: true });
 }

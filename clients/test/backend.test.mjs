@@ -185,7 +185,7 @@ test('the Node client in a backend', async (suite) => {
     for (const n of [0, 1]) {
       assert.deepEqual(await withTraceContext(traceOf(n), () => ottla.transaction(events, { id: 'once' })), { repeated: n > 0 });
     }
-    await assert.rejects(ottla.transaction([...events, { topic: 'absent', value: 3 }]), { code: 'topic_not_found', appended: false });
+    await assert.rejects(ottla.transaction([...events, { topic: 'absent', value: 3 }]), { code: 'topic_not_found', mayBeAppended: false });
 
     assert.deepEqual([await stored(name), await stored(results)], [[1, 1], [2, 2]]);
   });

@@ -153,7 +153,7 @@ test('the Node client', async (suite) => {
   await it('rejects an event while the buffer is full', async ({ ottla, topic }) => {
     const producer = ottla.producer(topic, { bufferBytes: 100 });
     producer.send({ key: 'k', value: 1 });
-    assert.throws(() => producer.send({ key: 'k', value: 2 }), { code: 'buffer_full', appended: false });
+    assert.throws(() => producer.send({ key: 'k', value: 2 }), { code: 'buffer_full', mayBeAppended: false });
     await producer.flush();
     await producer.send({ key: 'k', value: 3 });
     assert.deepEqual(await stored(topic), [1, 3]);
@@ -164,18 +164,18 @@ test('the Node client', async (suite) => {
       await ottla.publish(topic, { id: 'used', partition: 0, value: 'first' });
       const producer = ottla.producer(topic);
       const results = range(6).map((value) => producer.send({ value, partition: value % 2, ...(value === 2 && bad) }));
-      await assert.rejects(results[2], { code, appended: false });
+      await assert.rejects(results[2], { code, mayBeAppended: false });
       await producer.flush();
       assert.deepEqual(await stored(topic), ['first', 0, 4, 1, 3, 5]);
     });
   }
 
   await it('reports whether a failed event may be stored', async ({ ottla, topic, proxy }) => {
-    await assert.rejects(ottla.publish('absent', { value: 1 }), { code: 'topic_not_found', status: 404, appended: false });
+    await assert.rejects(ottla.publish('absent', { value: 1 }), { code: 'topic_not_found', status: 404, mayBeAppended: false });
     proxy.dropResponse(/^POST/);
-    await assert.rejects(new Ottla(proxy.url, { retryMs: 0 }).publish(topic, { value: 1 }), { code: 'no_response', appended: 'unknown' });
+    await assert.rejects(new Ottla(proxy.url, { retryMs: 0 }).publish(topic, { value: 1 }), { code: 'no_response', mayBeAppended: true });
     proxy.dropResponse(/^POST/, () => ottla.request('DELETE', `/topic/${topic}`));
-    await assert.rejects(ottla.publish(topic, { value: 1 }), { code: 'topic_not_found', appended: 'unknown' });
+    await assert.rejects(ottla.publish(topic, { value: 1 }), { code: 'topic_not_found', mayBeAppended: true });
   });
 
   await it('fails over to the next node after a closed port or a 502', async ({ t, topic }) => {

@@ -219,7 +219,7 @@ class BackendTest(unittest.IsolatedAsyncioTestCase):
         for n in 0, 1:
             with use_trace_context(trace_of(n)):
                 self.assertEqual((await self.ottla.transaction(events, id="once")).repeated, n > 0)
-        self.assertIs((await self.error_of(self.ottla.transaction([*events, NewEvent("absent", 3)]))).appended, False)
+        self.assertIs((await self.error_of(self.ottla.transaction([*events, NewEvent("absent", 3)]))).may_be_appended, False)
 
         stored = [(event["value"], event["headers"]) for event in self.stored(self.name) + self.stored(self.results)]
         self.assertEqual(stored, [(1, trace_of(0)), (2, trace_of(0))])

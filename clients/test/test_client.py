@@ -277,19 +277,19 @@ class ClientTest(unittest.TestCase):
     def test_fails_only_the_bad_event_of_a_batch(self):
         self.ottla.publish(self.topic, "first", id="used", partition=0)
         for code, bad in ("id_reused", {"id": "used"}), ("record_too_large", {"key": "x" * 2000}):
-            with self.assert_fails(code=code, appended=False), self.ottla.producer(self.topic, linger=3600) as producer:
+            with self.assert_fails(code=code, may_be_appended=False), self.ottla.producer(self.topic, linger=3600) as producer:
                 futures = [producer.send(n, partition=n % 2, **(bad if n == 2 else {})) for n in range(6)]
             self.assertEqual([n for n in range(6) if futures[n].exception()], [2])
         self.assertEqual(self.stored(), ["first", 0, 4, 0, 4, 1, 3, 5, 1, 3, 5])
 
     def test_reports_whether_a_failed_event_may_be_stored(self):
-        with self.assert_fails(code="topic_not_found", status=404, appended=False):
+        with self.assert_fails(code="topic_not_found", status=404, may_be_appended=False):
             self.ottla.publish("absent", 1)
         self.drop_response("^POST")
-        with self.assert_fails(code="no_response", appended="unknown"):
+        with self.assert_fails(code="no_response", may_be_appended=True):
             Ottla(self.url, retry_for=0).publish(self.topic, 1)
         self.drop_response("^POST", lambda: self.direct.request("DELETE", f"/topic/{self.topic}"))
-        with self.assert_fails(code="topic_not_found", appended="unknown"):
+        with self.assert_fails(code="topic_not_found", may_be_appended=True):
             self.ottla.publish(self.topic, 1)
 
     def test_fails_over_to_the_next_node(self):

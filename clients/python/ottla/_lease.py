@@ -89,7 +89,7 @@ class Lease:
         if self.accepted:
             raise RuntimeError("The job has already been accepted.")
         if self.lost.is_set():
-            raise OttlaError("lease_lost", "The lease was lost.", appended=False)
+            raise OttlaError("lease_lost", "The lease was lost.", may_be_appended=False)
         self._accepting = True
         try:
             commit_transaction(self._queue.transport, fields)

@@ -8,7 +8,7 @@ from collections.abc import Mapping
 from concurrent.futures import Future
 from contextlib import suppress
 from datetime import datetime
-from typing import Literal, Self
+from typing import Self
 
 from ._events import Headers, NewEvent, Receipt, event_fields, to_json
 from ._lanes import Lane, Lanes
@@ -31,7 +31,7 @@ class PendingEvent:
         elif event.key_schema_id is not None:
             self.route = None
         self.queued_at = time.monotonic()
-        self.appended: Literal[False, "unknown"] = False
+        self.may_be_appended = False
         self.future: Future[Receipt] = Future()
         self.future.set_running_or_notify_cancel()  # A queued event cannot be cancelled.
 
@@ -60,7 +60,7 @@ class Sender:
             else:
                 for event, last in failed.items():
                     failure = OttlaError(detail=str(last), **vars(last))
-                    failure.appended = event.appended
+                    failure.may_be_appended = event.may_be_appended
                     event.future.set_exception(failure)
                 return
 
@@ -78,7 +78,7 @@ class Sender:
         except OttlaError as error:
             failed = dict.fromkeys(batch, error)
         for event, failure in failed.items():
-            event.appended = event.appended or failure.appended
+            event.may_be_appended = event.may_be_appended or failure.may_be_appended
         return failed
 
 

@@ -11,7 +11,7 @@ import time
 from collections.abc import Callable, Mapping
 from functools import partial
 from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnection
-from typing import Any, Literal, NamedTuple, TypeVar
+from typing import Any, NamedTuple, TypeVar
 from urllib.parse import quote, urlencode, urlsplit
 
 from ._json import parse_json
@@ -38,7 +38,7 @@ class OttlaError(Exception):
         self.status: int | None = problem.get("status")
         self.retriable: bool = problem.get("retriable", False)
         #: After a failed publish, False means that no attempt appended the event.
-        self.appended: Literal[False, "unknown"] = problem.get("appended", "unknown")
+        self.may_be_appended: bool = problem.get("may_be_appended") is not False
         #: The request field that was rejected.
         self.field: str | None = problem.get("field")
         #: The line of the error in a filter or manifest, starting at 1.
@@ -94,15 +94,15 @@ class Transport:
         return self.retry(partial(self.request, method, path, body))
 
     def retry(self, send: Callable[[], _R]) -> _R:
-        """Repeats `send` after retriable errors, for up to `retry_for`. The final error's `appended` covers all attempts."""
+        """Repeats `send` after retriable errors, for up to `retry_for`. The final error's `may_be_appended` covers all attempts."""
         deadline = time.monotonic() + self.retry_for
-        appended: Literal[False, "unknown"] = False
+        may_be_appended = False
         failures = 0
         while True:
             try:
                 return send()
             except OttlaError as error:
-                appended = error.appended = appended or error.appended
+                may_be_appended = error.may_be_appended = may_be_appended or error.may_be_appended
                 if not error.retriable or time.monotonic() >= deadline:
                     raise
                 failures += 1
@@ -131,7 +131,7 @@ class Transport:
         except (OttlaError, OSError, HTTPException, json.JSONDecodeError) as raised:
             connection.close()
             if isinstance(raised, ssl.SSLError) and re.search("CERT|WRONG_VERSION_NUMBER", str(raised)):
-                raise OttlaError("tls_failed", f"TLS with {url.geturl()} failed: {raised}", appended=False) from None
+                raise OttlaError("tls_failed", f"TLS with {url.geturl()} failed: {raised}", may_be_appended=False) from None
             error = raised if isinstance(raised, OttlaError) else OttlaError("no_response", f"{url.netloc}: {raised}", retriable=True)
             with self._lock:
                 if error.retriable and self._node == node:

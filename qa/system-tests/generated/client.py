@@ -62,7 +62,7 @@ def read_error():
         publishing.publish(ottla.NewEvents(topic="missing", cluster="python", value=1))
         raise AssertionError("published to a missing topic")
     except ottla.ApiException as error:
-        assert (error.data.code, error.data.appended.actual_instance) == ("topic_not_found", False), error
+        assert (error.data.code, error.data.may_be_appended) == ("topic_not_found", False), error
 
 
 make_five_requests()

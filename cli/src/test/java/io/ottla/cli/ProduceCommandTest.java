@@ -263,7 +263,7 @@ class ProduceCommandTest {
     shell.server.stub(
         "POST /events",
         403,
-        _ -> "{\"code\":\"forbidden\",\"detail\":\"not you\",\"appended\":false}");
+        _ -> "{\"code\":\"forbidden\",\"detail\":\"not you\",\"may_be_appended\":false}");
 
     Result result = shell.runWithInput("", "1\n2\n", "produce", "liked");
 
@@ -278,7 +278,7 @@ class ProduceCommandTest {
         "POST /events",
         409,
         _ ->
-            "{\"code\":\"broken\",\"detail\":\"who knows\",\"appended\":\"unknown\","
+            "{\"code\":\"broken\",\"detail\":\"who knows\",\"may_be_appended\":true,"
                 + "\"retriable\":false}");
 
     Result result = shell.runWithInput("", "1\n", "produce", "liked");

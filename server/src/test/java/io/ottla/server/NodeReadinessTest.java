@@ -157,7 +157,7 @@ class NodeReadinessTest {
     }
     JsonNode problem = publish(3, shopToken, 0).expect(503);
     assertThat(problem.path("isolated").asBoolean()).isTrue();
-    assertThat(problem.path("appended").asString()).isEqualTo("false");
+    assertThat(problem.path("may_be_appended").asString()).isEqualTo("false");
     publish(3, "created-meanwhile", 0).expect(503);
 
     stop(3);

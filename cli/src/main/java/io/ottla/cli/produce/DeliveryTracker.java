@@ -46,7 +46,7 @@ final class DeliveryTracker {
     }
     if (e != null) {
       failed++;
-      inDoubt |= e.appended().filter(OttlaException.Appended.UNKNOWN::equals).isPresent();
+      inDoubt |= e.mayBeAppended();
       if (firstFailure == null || lineNumber < firstFailedLine) {
         firstFailure = e;
         firstFailedLine = lineNumber;

@@ -16,7 +16,6 @@ import java.io.InputStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -107,7 +106,7 @@ public final class TransactionPublish extends ServerCommand {
     try (var producer = new OttlaProducer(config)) {
       return producer.sendTransaction(records, idempotencyKey, TraceVariables.contextOf(console()));
     } catch (OttlaException e) {
-      if (!e.appended().equals(Optional.of(OttlaException.Appended.UNKNOWN))) {
+      if (!e.mayBeAppended()) {
         throw e;
       }
       throw CommandFailure.of(ExitCode.of(e), "the transaction may or may not be committed", e);

@@ -3,7 +3,6 @@ package io.ottla.client;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,14 +28,6 @@ public final class OttlaException extends RuntimeException {
    * The fields of the problem document (RFC 9457), received from the server or built by the client.
    */
   private final LinkedHashMap<String, Object> problem;
-
-  /** Whether the records of a failed send may have been appended anyway. */
-  public enum Appended {
-    /** The records were not appended and never will be. */
-    NO,
-    /** The records may have been appended. */
-    UNKNOWN
-  }
 
   private OttlaException(int status, Map<String, Object> problem, @Nullable Throwable cause) {
     super(messageOf(status, problem), cause);
@@ -103,12 +94,12 @@ public final class OttlaException extends RuntimeException {
   /**
    * Returns a copy of this exception with the given append status.
    *
-   * @param appended whether the records may have been appended
+   * @param mayBeAppended whether the records may have been appended
    * @return a new exception whose cause is this one
    */
-  public OttlaException with(Appended appended) {
+  public OttlaException withMayBeAppended(boolean mayBeAppended) {
     OttlaException e = new OttlaException(status, problem, this);
-    e.problem.put("appended", appended == Appended.NO ? false : "unknown");
+    e.problem.put("may_be_appended", mayBeAppended);
     return e;
   }
 
@@ -133,12 +124,11 @@ public final class OttlaException extends RuntimeException {
   }
 
   /**
-   * {@return whether the failed records may have been appended; empty if the call did not produce
-   * records}
+   * {@return whether the records of a failed send may have been appended, or may still be} It is
+   * false only if that has been ruled out, so it is true for an error that does not say.
    */
-  public Optional<Appended> appended() {
-    return Optional.ofNullable(problem.get("appended"))
-        .map(value -> value.equals(false) ? Appended.NO : Appended.UNKNOWN);
+  public boolean mayBeAppended() {
+    return !Boolean.FALSE.equals(problem.get("may_be_appended"));
   }
 
   /** {@return the fields of the problem document, as maps, lists, strings, numbers and booleans} */

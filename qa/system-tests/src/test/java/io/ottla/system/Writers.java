@@ -141,8 +141,8 @@ public final class Writers {
   }
 
   private void recordFailure(String value, JsonNode problem) {
-    JsonNode appended = problem.path("appended");
-    if (appended.isBoolean() && !appended.asBoolean()) {
+    JsonNode mayBeAppended = problem.path("may_be_appended");
+    if (mayBeAppended.isBoolean() && !mayBeAppended.asBoolean()) {
       history.recordRejected(value);
     } else {
       history.recordUnknown(value);

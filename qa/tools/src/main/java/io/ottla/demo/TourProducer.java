@@ -87,8 +87,8 @@ final class TourProducer {
     if (!problem.path("retriable").asBoolean(false)) {
       throw new IOException("publish failed with a non-retriable error: " + problem);
     }
-    JsonNode appended = problem.path("appended");
-    if (!appended.isBoolean() || appended.asBoolean()) {
+    JsonNode mayBeAppended = problem.path("may_be_appended");
+    if (!mayBeAppended.isBoolean() || mayBeAppended.asBoolean()) {
       batch.forEach(ledger::markInDoubt);
     }
     return batch;

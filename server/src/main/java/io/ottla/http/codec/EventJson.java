@@ -4,7 +4,6 @@ import io.ottla.http.json.Json;
 import io.ottla.http.json.JsonBuffer;
 import io.ottla.http.json.Utf8;
 import io.ottla.http.problem.Problem;
-import io.ottla.platform.result.Appended;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.service.fetch.reader.EventUids;
@@ -148,7 +147,7 @@ public final class EventJson {
   }
 
   static void writeFailed(JsonBuffer out, ServiceError error) {
-    boolean isNotAppended = error.appended().equals(Optional.of(Appended.NO));
+    boolean isNotAppended = error.mayBeAppended().equals(Optional.of(false));
     out.raw("{\"error\":{\"code\":\"").raw(Problem.nameOf(error.code()));
     out.raw(error.code().retriable() ? "\",\"retriable\":true" : "\",\"retriable\":false");
     for (ErrorDetail detail : error.attributes()) {
@@ -156,7 +155,7 @@ public final class EventJson {
         out.raw(",\"id\":").string(id);
       }
     }
-    out.raw(isNotAppended ? ",\"appended\":false}}" : ",\"appended\":\"unknown\"}}");
+    out.raw(isNotAppended ? ",\"may_be_appended\":false}}" : ",\"may_be_appended\":true}}");
   }
 
   private static void writeKey(JsonBuffer out, StoredRecord event) {

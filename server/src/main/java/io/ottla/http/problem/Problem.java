@@ -1,7 +1,6 @@
 package io.ottla.http.problem;
 
 import io.ottla.http.json.JsonBuffer;
-import io.ottla.platform.result.Appended;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
@@ -18,7 +17,7 @@ import java.util.Optional;
  * @param code a stable, machine-readable error code
  * @param retriable whether the same request may succeed later
  * @param detail a human-readable explanation
- * @param appended whether events may have been appended; empty to omit the member
+ * @param mayBeAppended whether events may have been appended; empty to omit the member
  * @param attributes additional members in output order: numbers, strings, booleans, and lists and
  *     maps of these
  */
@@ -27,21 +26,19 @@ public record Problem(
     String code,
     boolean retriable,
     String detail,
-    Optional<Appended> appended,
+    Optional<Boolean> mayBeAppended,
     Map<String, Object> attributes) {
   /** The error for requests received during shutdown. */
   public static final Problem STOPPING =
       new Problem(503, "not_ready", true, "The server is stopping.", Map.of());
 
-  private static final String NOT_APPENDED = ",\"appended\":false";
-  private static final String APPENDED_UNKNOWN = ",\"appended\":\"unknown\"";
   private static final String RETRY_AFTER = "retry_after_seconds";
   private static final long NON_RETRIABLE_RETRY_AFTER_SECONDS = 60;
 
   /** The key of the internal attribute that holds the forwarding target. It is never serialized. */
   private static final String FORWARD_TO = "";
 
-  /** Creates a problem without the {@code appended} member. */
+  /** Creates a problem without the {@code may_be_appended} member. */
   public Problem(
       int status, String code, boolean retriable, String detail, Map<String, Object> attributes) {
     this(status, code, retriable, detail, Optional.empty(), attributes);
@@ -61,7 +58,7 @@ public record Problem(
         nameOf(error.code()),
         error.code().retriable(),
         error.detail(),
-        error.appended(),
+        error.mayBeAppended(),
         members);
   }
 
@@ -97,14 +94,15 @@ public record Problem(
   public Problem with(String name, Object value) {
     Map<String, Object> copy = new LinkedHashMap<>(attributes);
     copy.put(name, value);
-    return new Problem(status, code, retriable, detail, appended, copy);
+    return new Problem(status, code, retriable, detail, mayBeAppended, copy);
   }
 
   /**
-   * Returns this problem with {@code appended} set to {@code outcome}, unless it is already set.
+   * Returns this problem with {@code may_be_appended} set to {@code outcome}, unless it is already
+   * set.
    */
-  public Problem withDefaultAppended(Appended outcome) {
-    return appended.isPresent()
+  public Problem withDefaultMayBeAppended(boolean outcome) {
+    return mayBeAppended.isPresent()
         ? this
         : new Problem(status, code, retriable, detail, Optional.of(outcome), attributes);
   }
@@ -137,8 +135,7 @@ public record Problem(
             writeValue(out, value);
           }
         });
-    appended.ifPresent(
-        outcome -> out.raw(outcome == Appended.NO ? NOT_APPENDED : APPENDED_UNKNOWN));
+    mayBeAppended.ifPresent(outcome -> out.raw(",\"may_be_appended\":" + outcome));
     return out.raw('}');
   }
 

@@ -1,6 +1,5 @@
 package io.ottla.http.problem;
 
-import io.ottla.platform.result.Appended;
 import java.util.Map;
 
 /** Thrown to fail a request with an error response. Has no stack trace. */
@@ -27,11 +26,11 @@ public final class ProblemException extends Exception {
   }
 
   /**
-   * Returns a copy which reports that no event was or will be appended, unless {@code appended} is
-   * already set.
+   * Returns a copy which reports that no event was or will be appended, unless {@code
+   * may_be_appended} is already set.
    */
   public ProblemException notAppended() {
-    return new ProblemException(problem.withDefaultAppended(Appended.NO));
+    return new ProblemException(problem.withDefaultMayBeAppended(false));
   }
 
   /** Returns the problem to send to the client. */

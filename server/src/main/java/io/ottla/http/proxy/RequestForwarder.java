@@ -12,7 +12,6 @@ import io.ottla.http.wire.head.RequestHead;
 import io.ottla.http.wire.response.ForwardedResponse;
 import io.ottla.http.wire.response.ReplyWriter;
 import io.ottla.platform.concurrent.RecurringTask;
-import io.ottla.platform.result.Appended;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;
@@ -257,9 +256,7 @@ public final class RequestForwarder implements AutoCloseable {
                 + " unknown.",
             Map.of());
     return new ProblemException(
-        client.isProduce()
-            ? problem.withDefaultAppended(sent ? Appended.UNKNOWN : Appended.NO)
-            : problem);
+        client.isProduce() ? problem.withDefaultMayBeAppended(sent) : problem);
   }
 
   private static boolean hasTimeLeft(long startNanos) {

@@ -7,7 +7,6 @@ import io.ottla.http.wire.connection.CloseConnectionException;
 import io.ottla.http.wire.head.RequestHead;
 import io.ottla.http.wire.head.RequestHeaders;
 import io.ottla.http.wire.response.Reply;
-import io.ottla.platform.result.Appended;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -21,8 +20,8 @@ final class RequestErrors {
   private RequestErrors() {}
 
   /**
-   * Returns the response for a problem. For a produce request, {@code appended} defaults to false
-   * if the handler had not started or rejected the request with a 4xx status, and to unknown
+   * Returns the response for a problem. For a produce request, {@code may_be_appended} defaults to
+   * false if the handler had not started or rejected the request with a 4xx status, and to unknown
    * otherwise.
    */
   static Reply.Buffered toReply(Problem problem, boolean isProduce, boolean handlerStarted) {
@@ -30,7 +29,7 @@ final class RequestErrors {
       return Reply.problem(problem);
     }
     boolean notAppended = !handlerStarted || problem.status() < 500;
-    return Reply.problem(problem.withDefaultAppended(notAppended ? Appended.NO : Appended.UNKNOWN));
+    return Reply.problem(problem.withDefaultMayBeAppended(!notAppended));
   }
 
   /**

@@ -10,12 +10,12 @@ import java.util.Optional;
  * @param code the stable, machine-readable code
  * @param detail one human-readable sentence with the relevant values; never contains a class name,
  *     a path outside the data directories or a stack trace
- * @param appended whether the events may have reached the log; empty unless the request appends
- *     events
+ * @param mayBeAppended whether the events may have reached the log; empty unless the request
+ *     appends events
  * @param attributes additional machine-readable attributes, in order; at most one of each type
  */
 public record ServiceError(
-    ErrorCode code, String detail, Optional<Appended> appended, List<ErrorDetail> attributes) {
+    ErrorCode code, String detail, Optional<Boolean> mayBeAppended, List<ErrorDetail> attributes) {
   /** Maximum length of client input that is echoed in a message. Every valid name fits. */
   private static final int MAX_ECHOED_CHARS = 250;
 
@@ -50,12 +50,12 @@ public record ServiceError(
     List<ErrorDetail> updated = new ArrayList<>(attributes);
     updated.removeIf(existing -> existing.getClass() == attribute.getClass());
     updated.add(attribute);
-    return new ServiceError(code, detail, appended, updated);
+    return new ServiceError(code, detail, mayBeAppended, updated);
   }
 
   /** Returns a copy whose detail first states what has failed as a result of this error. */
   public ServiceError withContext(String context) {
-    return new ServiceError(code, context + ": " + detail, appended, attributes);
+    return new ServiceError(code, context + ": " + detail, mayBeAppended, attributes);
   }
 
   /** Returns a copy that identifies the offending request field. */
@@ -104,12 +104,12 @@ public record ServiceError(
 
   /** Returns a copy that guarantees that nothing was or will be appended. */
   public ServiceError notAppended() {
-    return new ServiceError(code, detail, Optional.of(Appended.NO), attributes);
+    return new ServiceError(code, detail, Optional.of(false), attributes);
   }
 
   /** Returns a copy that indicates that the events may have been appended. */
   public ServiceError possiblyAppended() {
-    return new ServiceError(code, detail, Optional.of(Appended.UNKNOWN), attributes);
+    return new ServiceError(code, detail, Optional.of(true), attributes);
   }
 
   /** Returns whether the given request field caused the error. */
@@ -119,7 +119,7 @@ public record ServiceError(
 
   /** Returns whether the events may have been appended. */
   public boolean mayHaveAppended() {
-    return appended.equals(Optional.of(Appended.UNKNOWN));
+    return mayBeAppended.equals(Optional.of(true));
   }
 
   /** Returns whether the request must be forwarded to another node. */

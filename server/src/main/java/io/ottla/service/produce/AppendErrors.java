@@ -15,8 +15,8 @@ import io.ottla.state.metadata.Topic;
 /** Translates failed partition appends of one topic into service errors. Immutable. */
 record AppendErrors(ServingCluster cluster, Topic topic) {
   /**
-   * Returns the error for a failed append. Its {@code appended} field indicates whether the events
-   * may have been appended anyway.
+   * Returns the error for a failed append. Its {@code may_be_appended} field indicates whether the
+   * events may have been appended anyway.
    */
   ServiceError toError(CommandResult outcome, int partition) {
     String prefix = "partition " + partition + " of topic " + topic.name() + ": ";

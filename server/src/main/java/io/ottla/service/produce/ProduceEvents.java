@@ -79,7 +79,7 @@ public final class ProduceEvents {
    * Appends the events, and blocks until they are committed or the request times out.
    *
    * @return the result of each event, or an error if none is known to be committed. The error's
-   *     {@code appended} field indicates whether any event may have been appended
+   *     {@code may_be_appended} field indicates whether any event may have been appended
    */
   public ServiceResult<ProduceResult> produce(ProduceRequest request) {
     long deadlineNanos = System.nanoTime() + request.timeout().toNanos();

@@ -76,8 +76,8 @@ public interface ProduceStream {
    *
    * @param events one or more events from {@link #applySchemas}; up to about 1 MiB in total, or a
    *     single larger event
-   * @return empty on success, or an error that terminates the stream. Its {@code appended} field
-   *     indicates whether any unacknowledged event may have been appended
+   * @return empty on success, or an error that terminates the stream. Its {@code may_be_appended}
+   *     field indicates whether any unacknowledged event may have been appended
    */
   Optional<ServiceError> append(List<NumberedEvent> events);
 

@@ -21,7 +21,6 @@ import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.cluster.runtime.TestTime;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.memory.MemoryBudget;
-import io.ottla.platform.result.Appended;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
@@ -122,7 +121,7 @@ class StateLimitsEnforcementTest {
       accepted.remove(lastProducer);
       assertThat(accepted).hasSizeGreaterThan(3);
       assertThat(error.code()).isEqualTo(ErrorCode.TOO_MANY_PRODUCERS);
-      assertThat(error.appended()).contains(Appended.NO);
+      assertThat(error.mayBeAppended()).contains(false);
       assertThat(usage(deployment).exceedsHalf()).isTrue();
       for (long producer : accepted) {
         value(publish(deployment, producer, 2, "goes on"));
@@ -168,7 +167,7 @@ class StateLimitsEnforcementTest {
       assertThat(value(publish(deployment, idleProducer, 59, "v59"))).isEqualTo(newest);
       ServiceError error = error(publish(deployment, idleProducer, 3, "v3"));
       assertThat(error.code()).isEqualTo(ErrorCode.SEQUENCE_TOO_OLD);
-      assertThat(error.appended()).contains(Appended.UNKNOWN);
+      assertThat(error.mayBeAppended()).contains(true);
       value(publish(deployment, busyProducer, 0, "v"));
     }
   }

@@ -8,7 +8,6 @@ import static org.awaitility.Awaitility.await;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.append.Event;
 import io.ottla.platform.disk.SystemDisk;
-import io.ottla.platform.result.Appended;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.admin.Clusters;
@@ -111,7 +110,7 @@ class ClusterFaultsTest {
       publish(deployment, 30);
       awaitEqualReplicas(deployment);
 
-      assertThat(error.appended()).contains(Appended.NO);
+      assertThat(error.mayBeAppended()).contains(false);
       assertThat(error.code().retriable()).isTrue();
       assertThat(readable).hasSize(30);
       assertThat(readAll(deployment)).containsExactlyInAnyOrderEntriesOf(acked);

@@ -13,7 +13,6 @@ import io.ottla.cluster.runtime.FaultInjectingDisk.Operation;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.DiskSpace;
 import io.ottla.platform.disk.SystemDisk;
-import io.ottla.platform.result.Appended;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
@@ -88,7 +87,7 @@ class FullDiskTest {
       ServiceError error = error(tryPublish(deployment, "refused", HangTimeout.DURATION));
       assertThat(error.code()).isEqualTo(ErrorCode.DISK_FULL);
       assertThat(error.code().retriable()).isTrue();
-      assertThat(error.appended()).contains(Appended.NO);
+      assertThat(error.mayBeAppended()).contains(false);
       assertThat(error.attributes()).hasAtLeastOneElementOfType(ErrorDetail.RetryAfter.class);
       assertThat(error.detail()).contains("broker-", "90000000", "100000000");
       assertThat(error(new Topics(deployment.deployment()).create(topicRequest("new"))).code())

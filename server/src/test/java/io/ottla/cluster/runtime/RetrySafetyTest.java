@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.append.Event;
 import io.ottla.platform.disk.SystemDisk;
-import io.ottla.platform.result.Appended;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -83,7 +82,7 @@ class RetrySafetyTest {
       assertThat(eventCount(deployment)).isEqualTo(20);
       ServiceError error = error(publish(deployment, producer, 3, "something else"));
       assertThat(error.code()).isEqualTo(ErrorCode.SEQUENCE_REUSED);
-      assertThat(error.appended()).contains(Appended.NO);
+      assertThat(error.mayBeAppended()).contains(false);
       assertThat(register(deployment)).isGreaterThan(producer);
     }
   }
@@ -169,10 +168,10 @@ class RetrySafetyTest {
       for (String text : List.of("busy", "something else")) {
         ServiceError error = error(publish(deployment, busyProducer, 0, text));
         assertThat(error.code()).isEqualTo(ErrorCode.SEQUENCE_TOO_OLD);
-        assertThat(error.appended()).contains(Appended.UNKNOWN);
+        assertThat(error.mayBeAppended()).contains(true);
         ServiceError streamError = uploadError(deployment, busyProducer, text);
         assertThat(streamError.code()).isEqualTo(ErrorCode.SEQUENCE_TOO_OLD);
-        assertThat(streamError.appended()).contains(Appended.UNKNOWN);
+        assertThat(streamError.mayBeAppended()).contains(true);
       }
       assertThat(value(publish(deployment, quietProducer, 0, "calm"))).isEqualTo(quietResult);
       assertThat(eventCount(deployment)).isEqualTo(1026);
@@ -209,7 +208,7 @@ class RetrySafetyTest {
       for (long id : new long[] {producer + 1, foreignProducer, 0, -1, 1L << 40}) {
         ServiceError error = error(publish(deployment, id, 1, "x"));
         assertThat(error.code()).as("%d", id).isEqualTo(ErrorCode.UNKNOWN_PRODUCER);
-        assertThat(error.appended()).contains(Appended.NO);
+        assertThat(error.mayBeAppended()).contains(false);
       }
       assertThat(eventCount(deployment)).isZero();
     }
@@ -217,7 +216,7 @@ class RetrySafetyTest {
 
   private static boolean isExpiredError(ServiceResult<ProduceResult> result) {
     ServiceError error = error(result);
-    assertThat(error.appended()).contains(Appended.UNKNOWN);
+    assertThat(error.mayBeAppended()).contains(true);
     return error.code() == ErrorCode.PRODUCER_EXPIRED;
   }
 

@@ -199,7 +199,7 @@ class CloudEventsTest {
 
     JsonNode problem = postJson(BATCH, "[{$,'data':2}" + others + "]").problem(422, "id_reused");
 
-    assertThat(problem.get("appended").asString()).isEqualTo("unknown");
+    assertThat(problem.get("may_be_appended").asBoolean(false)).isTrue();
   }
 
   /** Compares the JSON format, because the SDK's classes for data are not equal to each other. */

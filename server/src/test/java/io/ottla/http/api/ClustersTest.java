@@ -371,7 +371,7 @@ class ClustersTest {
         api.post("/topic", "{\"name\":\"third\"}").problem(400, "cluster_required");
 
     assertThat(ambiguous.get("candidates").toString()).contains("c1", "c3");
-    assertThat(ambiguous.get("appended").asBoolean(true)).isFalse();
+    assertThat(ambiguous.get("may_be_appended").asBoolean(true)).isFalse();
     assertThat(noCluster.get("candidates")).hasSize(2);
     api.post("/events", "{\"topic\":\"twice\",\"cluster\":\"c3\",\"value\":1}").ok(201);
     api.get("/topic/twice").problem(400, "cluster_required");

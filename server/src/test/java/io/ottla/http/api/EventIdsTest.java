@@ -124,7 +124,7 @@ class EventIdsTest {
     publish("{'id':'a','partition':0,'value':1}").ok(201);
 
     assertThat(publish("{'id':'a','partition':0,'value':2}").problem(422, "id_reused").toString())
-        .endsWith(json("'retriable':false,'id':'a','appended':false}"));
+        .endsWith(json("'retriable':false,'id':'a','may_be_appended':false}"));
     publish("{'id':'a','partition':0,'key':'','value':1}", NDJSON).problem(422, "id_reused");
     publish("{'events':[{'id':'z','value':1},{'id':'z','value':2}]}").problem(422, "id_reused");
     JsonNode mixed =

@@ -140,7 +140,7 @@ class EventsTest {
     Response response = api.post("/events", body);
 
     assertThat(response.status()).as(response.text()).isEqualTo(status);
-    assertThat(response.json().get("appended").asBoolean(true)).isFalse();
+    assertThat(response.json().get("may_be_appended").asBoolean(true)).isFalse();
     assertThat(response.json().path("field").asString("")).isEqualTo(field);
     for (int partition = 0; partition < 3; partition++) {
       assertThat(
@@ -159,9 +159,9 @@ class EventsTest {
             .problem(422, "partition_out_of_range");
 
     assertThat(unknownField.get("index").asInt()).isEqualTo(1);
-    assertThat(unknownField.get("appended").asBoolean(true)).isFalse();
+    assertThat(unknownField.get("may_be_appended").asBoolean(true)).isFalse();
     assertThat(outOfRange.get("index").asInt()).isEqualTo(2);
-    assertThat(outOfRange.get("appended").asBoolean(true)).isFalse();
+    assertThat(outOfRange.get("may_be_appended").asBoolean(true)).isFalse();
     assertThat(api.get("/events?topic=bad&partition=0").ok(200).get("end_offset").asInt()).isZero();
   }
 
@@ -170,7 +170,7 @@ class EventsTest {
     assertThat(
             api.post("/events", "{\"topic\":\"nope\",\"value\":1}")
                 .problem(404, "topic_not_found")
-                .get("appended")
+                .get("may_be_appended")
                 .asBoolean(true))
         .isFalse();
     api.post("/events", "{\"topic\":\"__consumer_offsets\",\"value\":1}")
@@ -190,7 +190,7 @@ class EventsTest {
         api.post("/events", "{\"topic\":\"small\",\"value\":" + large + "}")
             .problem(413, "record_too_large");
 
-    assertThat(problem.get("appended").asBoolean(true)).isFalse();
+    assertThat(problem.get("may_be_appended").asBoolean(true)).isFalse();
   }
 
   @ParameterizedTest

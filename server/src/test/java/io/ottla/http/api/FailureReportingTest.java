@@ -45,8 +45,8 @@ class FailureReportingTest {
           api.post("/events", "{\"topic\":\"t\",\"value\":2}").problem(507, "disk_full");
 
       assertThat(problem.get("retriable").asBoolean()).isTrue();
-      assertThat(problem.get("appended").isBoolean()).isTrue();
-      assertThat(problem.get("appended").asBoolean()).isFalse();
+      assertThat(problem.get("may_be_appended").isBoolean()).isTrue();
+      assertThat(problem.get("may_be_appended").asBoolean()).isFalse();
       assertThat(problem.get("retry_after_seconds").asInt()).isPositive();
       assertThat(problem.get("detail").asString()).contains("broker-", "bytes are free");
       api.post("/topic", "{\"name\":\"new\"}").problem(507, "disk_full");

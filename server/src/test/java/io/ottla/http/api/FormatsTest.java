@@ -110,7 +110,7 @@ class FormatsTest {
             contentType);
 
     assertThat(response.invalid(field).get("detail").asString()).contains(expectedHint);
-    assertThat(response.json().get("appended").asBoolean()).isFalse();
+    assertThat(response.json().get("may_be_appended").asBoolean()).isFalse();
   }
 
   @ParameterizedTest

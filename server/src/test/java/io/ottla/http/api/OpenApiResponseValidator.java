@@ -111,7 +111,7 @@ final class OpenApiResponseValidator {
 
   /**
    * Checks the rules for a problem document that its schema does not express: the status, the
-   * allowed codes and the presence of {@code appended}.
+   * allowed codes and the presence of {@code may_be_appended}.
    */
   private static List<String> validateProblem(
       Operation operation, JsonNode content, RawResponse response) {
@@ -123,8 +123,8 @@ final class OpenApiResponseValidator {
     if (!content.path("x-codes").valueStream().toList().contains(problem.path("code"))) {
       violations.add("undocumented error code");
     }
-    if (operation.id().equals("publish") && !problem.has("appended")) {
-      violations.add("missing field: appended");
+    if (operation.id().equals("publish") && !problem.has("may_be_appended")) {
+      violations.add("missing field: may_be_appended");
     }
     return violations;
   }

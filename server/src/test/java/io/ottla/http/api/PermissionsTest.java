@@ -372,7 +372,7 @@ class PermissionsTest {
     assertThat(send("w", "GET /events?topic=orders").body())
         .contains("\"code\":\"forbidden\"", "consume");
     assertThat(send("s", "POST /events {\"topic\":\"orders\",\"value\":1}").body())
-        .contains("produce topic orders", "\"appended\":false");
+        .contains("produce topic orders", "\"may_be_appended\":false");
   }
 
   @Test

@@ -96,8 +96,8 @@ class ProducingRulesTest {
   }
 
   private static void assertNothingAppended(JsonNode problem) {
-    assertThat(problem.get("appended").isBoolean()).isTrue();
-    assertThat(problem.get("appended").asBoolean()).isFalse();
+    assertThat(problem.get("may_be_appended").isBoolean()).isTrue();
+    assertThat(problem.get("may_be_appended").asBoolean()).isFalse();
   }
 
   private static long eventCount(String topic) {

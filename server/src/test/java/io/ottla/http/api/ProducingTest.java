@@ -118,12 +118,12 @@ class ProducingTest {
     JsonNode problem =
         api.post("/events", event.replace("\"value\":1", "\"value\":2"))
             .problem(409, "sequence_reused");
-    assertThat(problem.get("appended").asBoolean(true)).isFalse();
+    assertThat(problem.get("may_be_appended").asBoolean(true)).isFalse();
     JsonNode unknown =
         api.post(
                 "/events", "{\"value\":1,\"topic\":\"single\",\"producer_id\":4711,\"sequence\":7}")
             .problem(409, "unknown_producer");
-    assertThat(unknown.get("appended").asBoolean(true)).isFalse();
+    assertThat(unknown.get("may_be_appended").asBoolean(true)).isFalse();
   }
 
   @Test
@@ -250,7 +250,7 @@ class ProducingTest {
 
     assertThat(response.status()).as(response.text()).isEqualTo(status);
     assertThat(response.json().get("field").asString()).isEqualTo(field);
-    assertThat(response.json().get("appended").asBoolean(true)).isFalse();
+    assertThat(response.json().get("may_be_appended").asBoolean(true)).isFalse();
   }
 
   @Test
@@ -269,7 +269,7 @@ class ProducingTest {
         assertThat(response)
             .startsWith("HTTP/1.1 400")
             .contains("\"field\":\"" + header.substring(0, header.indexOf(':')) + "\"")
-            .contains("\"appended\":false");
+            .contains("\"may_be_appended\":false");
       }
     }
     assertThat(eventCount("bad")).isZero();
@@ -297,7 +297,7 @@ class ProducingTest {
     byte[] changed = body.toString().replace("\"n\"", "\"m\"").getBytes(UTF_8);
     JsonNode problem =
         api.post(path, changed, CONTENT_TYPE, NDJSON).problem(409, "sequence_reused");
-    assertThat(problem.get("appended").asBoolean(true)).isFalse();
+    assertThat(problem.get("may_be_appended").asBoolean(true)).isFalse();
     assertThat(eventCount("lines")).isEqualTo(5_000);
   }
 
@@ -318,7 +318,7 @@ class ProducingTest {
 
     assertThat(tooLarge.get("line").asInt()).isEqualTo(2);
     assertThat(tooLarge.get("count").asInt()).isEqualTo(1);
-    assertThat(tooLarge.get("appended").asBoolean(true)).isFalse();
+    assertThat(tooLarge.get("may_be_appended").asBoolean(true)).isFalse();
     assertThat(keyless.get("line").asInt()).isEqualTo(1);
   }
 
@@ -335,7 +335,7 @@ class ProducingTest {
     assertThat(eventCount("zipped")).isEqualTo(4);
     JsonNode problem =
         api.post("/events", gzip("{}"), encoding, "br").problem(415, "unsupported_encoding");
-    assertThat(problem.get("appended").asBoolean(true)).isFalse();
+    assertThat(problem.get("may_be_appended").asBoolean(true)).isFalse();
   }
 
   @Test
@@ -349,8 +349,8 @@ class ProducingTest {
 
     assertThat(events.get("detail").asString())
         .contains("application/json or application/x-ndjson or application/octet-stream");
-    assertThat(events.get("appended").asBoolean(true)).isFalse();
+    assertThat(events.get("may_be_appended").asBoolean(true)).isFalse();
     assertThat(topic.get("detail").asString()).contains("must be application/json, but");
-    assertThat(topic.has("appended")).isFalse();
+    assertThat(topic.has("may_be_appended")).isFalse();
   }
 }

@@ -40,12 +40,14 @@ class RetriesOnFullDiskTest {
       publishInEveryWay(1).forEach(response -> response.ok(201));
       publishInEveryWay(2)
           .forEach(
-              response -> assertThat(response.text()).contains("disk_full", "\"appended\":false"));
+              response ->
+                  assertThat(response.text()).contains("disk_full", "\"may_be_appended\":false"));
       assertThat(post(withInput.getFirst(), TRANSACTION).text())
-          .contains("disk_full", "\"appended\":\"unknown\"");
+          .contains("disk_full", "\"may_be_appended\":true");
       post(withInput.getLast(), TRANSACTION).problem(409, "already_committed");
       for (String path : withInput) {
-        assertThat(post(path, TRANSACTION.replace('1', '2')).text()).contains("\"appended\":false");
+        assertThat(post(path, TRANSACTION.replace('1', '2')).text())
+            .contains("\"may_be_appended\":false");
       }
       JsonNode mixed =
           post("/events?topic=t", "{'events':[{'id':'1','key':'k'},{'id':'2','key':'k'}]}").ok(207);

@@ -108,7 +108,7 @@ class TopicSchemasTest {
     assertThat(postAs(type, path, body.formatted(VALUE)).status()).isIn(200, 201);
 
     assertThat(problem.get("pointer").asString()).isEqualTo("/cents");
-    assertThat(problem.get("appended")).hasToString("false");
+    assertThat(problem.get("may_be_appended")).hasToString("false");
     assertThat(problem.path("index").asInt(0)).isEqualTo(index);
     assertThat(events(READ + "&wait_ms=50000"))
         .hasSize(index + 1)

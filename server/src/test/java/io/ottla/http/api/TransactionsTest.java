@@ -301,7 +301,8 @@ class TransactionsTest {
             "leases")
         .forEach(
             (request, expectedText) ->
-                assertThat(transact(request).text()).contains(expectedText, "\"appended\":false"));
+                assertThat(transact(request).text())
+                    .contains(expectedText, "\"may_be_appended\":false"));
     assertThat(get("/offset?group=#").findValuesAsString("lag")).containsOnly("2");
     assertThat(transact(poll(true) + "," + EVENTS).text()).contains("auto_commit=false");
     assertThat(publishedValues()).isEmpty();

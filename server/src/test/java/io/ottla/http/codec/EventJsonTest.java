@@ -130,8 +130,8 @@ class EventJsonTest {
     assertThat(out.toString())
         .isEqualTo(
             "{\"topic\":\"t\",\"committed\":false,\"events\":[{\"partition\":1,\"offset\":18},"
-                + "{\"error\":{\"code\":\"not_committed\",\"retriable\":true,\"appended\":\"unknown\"}},"
-                + "{\"error\":{\"code\":\"no_leader\",\"retriable\":true,\"appended\":false}}]}");
+                + "{\"error\":{\"code\":\"not_committed\",\"retriable\":true,\"may_be_appended\":true}},"
+                + "{\"error\":{\"code\":\"no_leader\",\"retriable\":true,\"may_be_appended\":false}}]}");
   }
 
   @Test
@@ -157,7 +157,7 @@ class EventJsonTest {
         .isEqualTo(
             "{\"topic\":\"t\",\"committed\":false,\"count\":3,\"partitions\":{"
                 + "\"0\":{\"first\":7,\"last\":7,\"count\":1},"
-                + "\"2\":{\"error\":{\"code\":\"no_leader\",\"retriable\":true,\"appended\":false}},"
+                + "\"2\":{\"error\":{\"code\":\"no_leader\",\"retriable\":true,\"may_be_appended\":false}},"
                 + "\"10\":{\"first\":18,\"last\":19,\"count\":2}}}");
     assertThat(complete.toString()).contains("\"committed\":true,\"count\":1,");
   }

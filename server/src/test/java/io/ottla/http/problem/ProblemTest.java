@@ -50,7 +50,7 @@ class ProblemTest {
         .endsWith(
             ",\"field\":\"offset\",\"index\":3,\"candidates\":[\"a\",\"b\"],\"partition\":2,"
                 + "\"start_offset\":17,\"end_offset\":1099511627776,\"retry_after_seconds\":60,"
-                + "\"appended\":false}");
+                + "\"may_be_appended\":false}");
   }
 
   @Test

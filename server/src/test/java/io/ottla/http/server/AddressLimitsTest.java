@@ -159,7 +159,7 @@ class AddressLimitsTest {
 
       assertThat(rejected.status()).isEqualTo(429);
       assertThat(rejected.header("Retry-After")).isNotNull();
-      assertThat(rejected.body()).contains("too_many_connections", "\"appended\":false");
+      assertThat(rejected.body()).contains("too_many_connections", "\"may_be_appended\":false");
       assertThat(get(server, OTHER_CLIENT, "/one").status()).isEqualTo(200);
     } finally {
       server.stop();

@@ -196,7 +196,7 @@ class Http2Test {
       assertThat(large.body()).isEqualTo("900000\n");
       assertThat(post(client, 0).body()).isEqualTo("0\n");
       assertThat(tooLarge.statusCode()).isEqualTo(413);
-      assertThat(tooLarge.body()).contains("body_too_large", "\"appended\":false");
+      assertThat(tooLarge.body()).contains("body_too_large", "\"may_be_appended\":false");
       await().until(() -> server.reservedRequestBytes() == 0);
     }
   }
@@ -513,7 +513,8 @@ class Http2Test {
       await().until(() -> server.requestsInFlight() == 1);
       advanceUntilIdle();
 
-      assertThat(http.read(DATA, 1).text()).contains("request_timeout", "\"appended\":false");
+      assertThat(http.read(DATA, 1).text())
+          .contains("request_timeout", "\"may_be_appended\":false");
     }
   }
 

@@ -193,7 +193,7 @@ class HttpEdgeCasesTest {
                 + "\r\nExpect: 100-continue\r\n\r\n");
 
     assertProblem(exchange.only(), 413);
-    assertThat(exchange.only().body()).contains("\"appended\":false");
+    assertThat(exchange.only().body()).contains("\"may_be_appended\":false");
     assertThat(exchange.closed()).isTrue();
   }
 
@@ -231,7 +231,7 @@ class HttpEdgeCasesTest {
       Exchange exchange = http.readUntilClosed();
 
       assertProblem(exchange.only(), 400);
-      assertThat(exchange.only().body()).contains("body_incomplete", "\"appended\":false");
+      assertThat(exchange.only().body()).contains("body_incomplete", "\"may_be_appended\":false");
       assertThat(exchange.closed()).isTrue();
       assertThat(HANDLED).hasValue(handledBefore);
     }
@@ -254,7 +254,7 @@ class HttpEdgeCasesTest {
         RawHttp.exchange(server.port(), line + "\r\nHost: " + host + "\r\n\r\n").only();
 
     assertProblem(response, status);
-    assertThat(response.body()).contains("\"appended\":false");
+    assertThat(response.body()).contains("\"may_be_appended\":false");
   }
 
   @Test
@@ -282,7 +282,7 @@ class HttpEdgeCasesTest {
     assertThat(postGzip(maxSize).status()).isEqualTo(200);
     assertProblem(postGzip(bomb), 413);
     assertThat(postGzip(Arrays.copyOf(small, small.length - 9)).body())
-        .contains("body_incomplete", "\"appended\":false");
+        .contains("body_incomplete", "\"may_be_appended\":false");
     await().until(() -> server.reservedRequestBytes() == 0);
   }
 
@@ -377,7 +377,7 @@ class HttpEdgeCasesTest {
       assertProblem(response, 415);
       assertThat(response.body())
           .contains(
-              "\"appended\":false",
+              "\"may_be_appended\":false",
               type.contains("latin1") ? "Unsupported charset" : "Content-Type must be",
               type.contains("latin1") ? "latin1" : type.replaceAll(";.*", ""));
     }
@@ -413,7 +413,7 @@ class HttpEdgeCasesTest {
     assertThat(response.body()).contains(expectedText);
     if (status != 200) {
       assertProblem(response, status);
-      assertThat(response.body()).contains("\"appended\":false");
+      assertThat(response.body()).contains("\"may_be_appended\":false");
     }
   }
 
@@ -545,7 +545,7 @@ class HttpEdgeCasesTest {
       assertThat(exchange.closed()).isTrue();
       Response response = exchange.responses().getFirst();
       assertProblem(response, partialRequest.contains("nope") ? 404 : 408);
-      assertThat(response.body().contains("\"appended\":false"))
+      assertThat(response.body().contains("\"may_be_appended\":false"))
           .isEqualTo(partialRequest.contains("/events"));
     } finally {
       shortTimeoutServer.stop();

@@ -121,7 +121,7 @@ class JsonArrayPublishTest {
 
     assertThat(stream.chunkSizes).containsExactly(2, 2);
     assertThat(reply.status()).isEqualTo(503);
-    assertThat(reply.body().toString()).contains("\"appended\":\"unknown\"", "\"count\":4");
+    assertThat(reply.body().toString()).contains("\"may_be_appended\":true", "\"count\":4");
   }
 
   @Test

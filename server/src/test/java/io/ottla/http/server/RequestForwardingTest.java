@@ -415,7 +415,7 @@ class RequestForwardingTest {
             .only();
 
     assertThat(response.status()).isEqualTo(503);
-    assertThat(response.body()).contains("\"appended\":\"unknown\"");
+    assertThat(response.body()).contains("\"may_be_appended\":true");
     assertThat(handledBy).containsExactly(controller);
   }
 

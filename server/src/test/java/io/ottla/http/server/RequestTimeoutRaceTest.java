@@ -126,7 +126,7 @@ class RequestTimeoutRaceTest {
         assertThat(response.split("HTTP/1.1 ", -1).length - 1)
             .as("seed=%d iteration=%d response=%s", seed, iteration, response)
             .isLessThanOrEqualTo(1);
-        if (response.contains("\"appended\":false")) {
+        if (response.contains("\"may_be_appended\":false")) {
           reportedNotAppended.add(id);
         }
       }

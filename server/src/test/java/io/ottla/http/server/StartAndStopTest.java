@@ -76,7 +76,7 @@ class StartAndStopTest {
       assertThat(publish.status()).isEqualTo(503);
       assertThat(publish.header("Retry-After")).isEqualTo("1");
       assertThat(publish.body())
-          .contains("\"code\":\"not_ready\"", "\"retriable\":true", "\"appended\":false");
+          .contains("\"code\":\"not_ready\"", "\"retriable\":true", "\"may_be_appended\":false");
       // A browser's EventSource stops permanently on an error status, but reconnects after a closed
       // connection.
       assertThat(browser.responses()).isEmpty();
@@ -109,7 +109,8 @@ class StartAndStopTest {
       assertThat(stream.readUntilClosed().only().status()).isEqualTo(200);
       Response response = slow.readUntilClosed().only();
       assertThat(response.status()).isEqualTo(503);
-      assertThat(response.body()).contains("stopping", "\"retriable\":true", "\"appended\":false");
+      assertThat(response.body())
+          .contains("stopping", "\"retriable\":true", "\"may_be_appended\":false");
     }
   }
 

@@ -223,7 +223,7 @@ class UploadTest {
 
     assertThat(exchange.only().status()).isEqualTo(400);
     assertThat(exchange.only().body())
-        .contains("\"field\":\"" + field + "\"", "\"appended\":false");
+        .contains("\"field\":\"" + field + "\"", "\"may_be_appended\":false");
     assertThat(stream.request).isNull();
   }
 
@@ -261,7 +261,7 @@ class UploadTest {
             requestHead("/events?topic=none", "Content-Length: 9\r\nExpect: 100-continue\r\n"));
 
     assertThat(exchange.only().status()).isEqualTo(404);
-    assertThat(exchange.only().body()).contains("topic_not_found", "\"appended\":false");
+    assertThat(exchange.only().body()).contains("topic_not_found", "\"may_be_appended\":false");
   }
 
   @ParameterizedTest
@@ -281,7 +281,7 @@ class UploadTest {
 
     assertThat(response.status()).isBetween(400, 413);
     assertThat(response.body())
-        .contains("\"code\":\"" + code, "\"line\":4", "\"count\":2", "\"appended\":false")
+        .contains("\"code\":\"" + code, "\"line\":4", "\"count\":2", "\"may_be_appended\":false")
         .contains("\"partitions\":{\"0\":{\"first\":0,\"last\":0,\"count\":1},\"2\":");
     assertThat(stream.values).containsExactly("1", "2");
   }
@@ -424,7 +424,7 @@ class UploadTest {
 
         assertThat(exchange.only().status()).isEqualTo(400);
         assertThat(exchange.only().body())
-            .contains("body_incomplete", "\"count\":2", "\"appended\":false");
+            .contains("body_incomplete", "\"count\":2", "\"may_be_appended\":false");
         assertThat(exchange.closed()).isTrue();
       }
       assertThat(stream.values).containsExactly("1", "2");
@@ -445,7 +445,7 @@ class UploadTest {
 
     assertThat(truncated.body()).contains("body_incomplete", "\"count\":3", "\"status\":400");
     assertThat(corrupt.body()).contains("invalid_gzip", "\"count\":6", "\"status\":400");
-    assertThat(notGzip.body()).contains("invalid_gzip", "\"appended\":false");
+    assertThat(notGzip.body()).contains("invalid_gzip", "\"may_be_appended\":false");
   }
 
   @Test
@@ -470,7 +470,8 @@ class UploadTest {
     Response response = post(VALUES_PATH, "Content-Encoding: gzip\r\n", bomb).only();
 
     assertThat(response.status()).isEqualTo(413);
-    assertThat(response.body()).contains("body_too_large", "\"appended\":false", "\"count\":");
+    assertThat(response.body())
+        .contains("body_too_large", "\"may_be_appended\":false", "\"count\":");
     assertThat(stream.count).isBetween(60L, 200L);
   }
 
@@ -506,7 +507,8 @@ class UploadTest {
     assertThat(atLimit.status()).as(atLimit.body()).isEqualTo(201);
     assertThat(committedCount).isEqualTo(3);
     assertThat(tooLong.status()).isEqualTo(413);
-    assertThat(tooLong.body()).contains("record_too_large", "\"line\":2", "\"appended\":false");
+    assertThat(tooLong.body())
+        .contains("record_too_large", "\"line\":2", "\"may_be_appended\":false");
     await().until(() -> server.reservedRequestBytes() == 0);
   }
 
@@ -527,7 +529,7 @@ class UploadTest {
       assertThat(exchange.only().status()).isEqualTo(503);
       assertThat(exchange.only().header("Retry-After")).isEqualTo("1");
       assertThat(exchange.only().body())
-          .contains("not_committed", "\"appended\":\"unknown\"", "\"count\":0,\"partitions\":{}");
+          .contains("not_committed", "\"may_be_appended\":true", "\"count\":0,\"partitions\":{}");
       assertThat(exchange.closed()).isTrue();
     }
     await().until(() -> server.requestsInFlight() == 0);
@@ -547,7 +549,7 @@ class UploadTest {
 
       assertThat(exchange.only().status()).isEqualTo(408);
       assertThat(exchange.only().body())
-          .contains("request_timeout", "\"count\":2", "\"appended\":false");
+          .contains("request_timeout", "\"count\":2", "\"may_be_appended\":false");
     }
     await().until(() -> server.requestsInFlight() == 0);
   }
@@ -562,7 +564,8 @@ class UploadTest {
       Exchange exchange = http.readUntilIdle();
 
       assertThat(exchange.only().status()).isEqualTo(503);
-      assertThat(exchange.only().body()).contains("not_ready", "\"count\":2", "\"appended\":false");
+      assertThat(exchange.only().body())
+          .contains("not_ready", "\"count\":2", "\"may_be_appended\":false");
     }
     stopThread.join();
   }
@@ -606,7 +609,7 @@ class UploadTest {
           findClientWithResponse(stalled).orElseThrow().readUntilIdle().responses().getFirst();
       assertThat(rejected.status()).isEqualTo(503);
       assertThat(rejected.header("Retry-After")).isEqualTo("1");
-      assertThat(rejected.body()).contains("overloaded", "\"count\":", "\"appended\":false");
+      assertThat(rejected.body()).contains("overloaded", "\"count\":", "\"may_be_appended\":false");
     } finally {
       for (RawHttp http : stalled) {
         http.close();

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.append.Event;
 import io.ottla.cluster.append.ScriptedGroup;
-import io.ottla.platform.result.Appended;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
@@ -153,7 +152,7 @@ class ProduceEventsTest {
   private void assertRejected(ProduceRequest request, ErrorCode code, Integer eventIndex) {
     ServiceError error = error(produceAsync(request));
     assertThat(error.code()).isEqualTo(code);
-    assertThat(error.appended()).contains(Appended.NO);
+    assertThat(error.mayBeAppended()).contains(false);
     assertThat(error.attributes().stream().filter(ErrorDetail.Index.class::isInstance).toList())
         .isEqualTo(eventIndex == null ? List.of() : List.of(new ErrorDetail.Index(eventIndex)));
   }
@@ -177,7 +176,7 @@ class ProduceEventsTest {
     ServiceError error = error(produceAsync(request("wide", List.of(small, large, large))));
 
     assertThat(error.code()).isEqualTo(ErrorCode.BATCH_TOO_LARGE);
-    assertThat(error.appended()).contains(Appended.NO);
+    assertThat(error.mayBeAppended()).contains(false);
     assertThat(cluster.first.isIdle() && cluster.second.isIdle()).isTrue();
   }
 
@@ -234,7 +233,7 @@ class ProduceEventsTest {
     inFlight.succeed();
 
     assertThat(error.code()).isEqualTo(ErrorCode.NOT_COMMITTED);
-    assertThat(error.appended()).contains(Appended.UNKNOWN);
+    assertThat(error.mayBeAppended()).contains(true);
     assertThat(error.attributes()).contains(new ErrorDetail.RetryAfter(1));
     assertThat(loggedValues(0)).containsExactly("a");
   }
@@ -256,7 +255,7 @@ class ProduceEventsTest {
     for (int i : new int[] {0, 2}) {
       ServiceError error = ((Failed) results.get(i)).error();
       assertThat(error.code()).isEqualTo(ErrorCode.NOT_COMMITTED);
-      assertThat(error.appended()).contains(Appended.UNKNOWN);
+      assertThat(error.mayBeAppended()).contains(true);
     }
   }
 
@@ -278,7 +277,7 @@ class ProduceEventsTest {
     ServiceError error = error(future);
 
     assertThat(error.code()).isEqualTo(ErrorCode.NOT_COMMITTED);
-    assertThat(error.appended()).contains(Appended.UNKNOWN);
+    assertThat(error.mayBeAppended()).contains(true);
   }
 
   @Test
@@ -309,7 +308,7 @@ class ProduceEventsTest {
                     Optional.empty())));
 
     assertThat(error.code()).isEqualTo(ErrorCode.NO_LEADER);
-    assertThat(error.appended()).contains(Appended.NO);
+    assertThat(error.mayBeAppended()).contains(false);
     assertThat(error.attributes()).contains(new ErrorDetail.RetryAfter(1));
     assertThat(cluster.first.isIdle()).isTrue();
   }
@@ -325,7 +324,7 @@ class ProduceEventsTest {
 
     ServiceError error = error(future);
     assertThat(error.code()).isEqualTo(ErrorCode.TOPIC_NOT_FOUND);
-    assertThat(error.appended()).contains(Appended.NO);
+    assertThat(error.mayBeAppended()).contains(false);
   }
 
   @Test

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.append.Event;
 import io.ottla.cluster.append.ScriptedGroup;
-import io.ottla.platform.result.Appended;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.security.authorization.Owner;
@@ -180,7 +179,7 @@ class ProduceStreamTest {
       ProduceStream stream = open(Optional.of(sequence));
       ServiceError error = stream.append(otherBody).orElseThrow();
       assertThat(error.code()).isEqualTo(ErrorCode.SEQUENCE_REUSED);
-      assertThat(error.appended()).contains(Appended.NO);
+      assertThat(error.mayBeAppended()).contains(false);
       assertThat(stream.progress().count()).isLessThan(40);
     }
     assertThat(totalEvents()).isEqualTo(countBefore);
@@ -250,7 +249,7 @@ class ProduceStreamTest {
                     Optional.of(new ProducerSequence(producerId + 1, 0)))));
 
     assertThat(error.code()).isEqualTo(ErrorCode.UNKNOWN_PRODUCER);
-    assertThat(error.appended()).contains(Appended.NO);
+    assertThat(error.mayBeAppended()).contains(false);
   }
 
   @Test

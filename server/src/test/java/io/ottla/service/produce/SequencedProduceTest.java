@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.append.Event;
 import io.ottla.cluster.append.ScriptedGroup;
-import io.ottla.platform.result.Appended;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -146,8 +145,8 @@ class SequencedProduceTest {
     cluster.first.next().succeed();
 
     assertThat(retryError.code()).isEqualTo(ErrorCode.SEQUENCE_REUSED);
-    assertThat(retryError.appended()).contains(Appended.UNKNOWN);
-    assertThat(error(differentEvents.join()).appended()).contains(Appended.NO);
+    assertThat(retryError.mayBeAppended()).contains(true);
+    assertThat(error(differentEvents.join()).mayBeAppended()).contains(false);
     assertThat(loggedValues(0)).containsExactly("a", "between", "b");
   }
 
@@ -176,7 +175,7 @@ class SequencedProduceTest {
     ServiceError error = error(future.join());
 
     assertThat(error.code()).isEqualTo(ErrorCode.NOT_COMMITTED);
-    assertThat(error.appended()).contains(Appended.UNKNOWN);
+    assertThat(error.mayBeAppended()).contains(true);
   }
 
   @Test
@@ -202,7 +201,7 @@ class SequencedProduceTest {
 
       ServiceError error = error(retry.join());
       assertThat(error.code()).isEqualTo(ErrorCode.SEQUENCE_REUSED);
-      assertThat(error.appended()).contains(Appended.NO);
+      assertThat(error.mayBeAppended()).contains(false);
     }
     assertThat(loggedValues(0)).containsExactly("a", "b");
   }
@@ -286,7 +285,7 @@ class SequencedProduceTest {
                 Optional.of(new ProducerSequence(producerId + 1, 0))));
 
     assertThat(error(result).code()).isEqualTo(ErrorCode.UNKNOWN_PRODUCER);
-    assertThat(error(result).appended()).contains(Appended.NO);
+    assertThat(error(result).mayBeAppended()).contains(false);
     assertThat(cluster.first.isIdle()).isTrue();
   }
 

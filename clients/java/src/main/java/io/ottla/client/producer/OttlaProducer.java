@@ -1,7 +1,6 @@
 package io.ottla.client.producer;
 
 import io.ottla.client.OttlaException;
-import io.ottla.client.OttlaException.Appended;
 import io.ottla.client.producer.TopicQueue.Lane;
 import io.ottla.client.wire.Request;
 import io.ottla.client.wire.Transactions;
@@ -23,9 +22,9 @@ import org.jspecify.annotations.Nullable;
  * single instance.
  *
  * <p>Records are appended to each partition without duplicates and in {@link #send} order, even
- * across retries. If a send fails, {@link OttlaException#appended()} indicates whether the record
- * may have been appended. With a backlog, up to five requests per topic are in flight, but at most
- * one per partition. A leaderless partition can delay its entire topic.
+ * across retries. If a send fails, {@link OttlaException#mayBeAppended()} indicates whether the
+ * record may have been appended. With a backlog, up to five requests per topic are in flight, but
+ * at most one per partition. A leaderless partition can delay its entire topic.
  *
  * <p>The producer uses daemon threads. If the JVM exits without {@link #close}, buffered records
  * may be lost, and a warning is printed to standard error.
@@ -94,9 +93,9 @@ public final class OttlaProducer implements AutoCloseable {
     try {
       buffer.add(record.topic(), new PendingRecord(record, completion));
     } catch (InterruptedException e) {
-      completion.onCompletion(null, Transport.interrupted(e).with(Appended.NO));
+      completion.onCompletion(null, Transport.interrupted(e).withMayBeAppended(false));
     } catch (OttlaException e) {
-      completion.onCompletion(null, e.with(Appended.NO));
+      completion.onCompletion(null, e.withMayBeAppended(false));
     }
     return future;
   }
@@ -110,8 +109,8 @@ public final class OttlaProducer implements AutoCloseable {
    * @param id an idempotency key of 1 to 256 printable ASCII characters, which also prevents
    *     duplicates across restarts; null for a random one
    * @return whether an earlier request had already committed the transaction
-   * @throws OttlaException whose {@link OttlaException#appended()} indicates whether it may have
-   *     been committed
+   * @throws OttlaException whose {@link OttlaException#mayBeAppended()} indicates whether it may
+   *     have been committed
    * @throws IllegalArgumentException if the id is malformed
    */
   public boolean sendTransaction(List<ProducerRecord> records, @Nullable String id) {

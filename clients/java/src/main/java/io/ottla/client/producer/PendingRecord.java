@@ -1,7 +1,6 @@
 package io.ottla.client.producer;
 
 import io.ottla.client.OttlaException;
-import io.ottla.client.OttlaException.Appended;
 import io.ottla.client.wire.Utf8;
 import org.jspecify.annotations.Nullable;
 
@@ -41,7 +40,7 @@ final class PendingRecord {
   /** The partition by which its lane was chosen; see {@link TopicQueue}. */
   int expectedPartition;
 
-  boolean maybeAppended;
+  boolean mayBeAppended;
   boolean done;
 
   PendingRecord(ProducerRecord record, Callback callback) {
@@ -67,7 +66,7 @@ final class PendingRecord {
   }
 
   void fail(OttlaException failure) {
-    finish(null, failure.with(maybeAppended ? Appended.UNKNOWN : Appended.NO));
+    finish(null, failure.withMayBeAppended(mayBeAppended));
   }
 
   private void finish(@Nullable RecordMetadata metadata, @Nullable OttlaException failure) {

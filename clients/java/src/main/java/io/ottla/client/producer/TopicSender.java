@@ -3,7 +3,6 @@ package io.ottla.client.producer;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import io.ottla.client.OttlaException;
-import io.ottla.client.OttlaException.Appended;
 import io.ottla.client.wire.Backoff;
 import io.ottla.client.wire.Fields;
 import io.ottla.client.wire.Request;
@@ -94,7 +93,7 @@ final class TopicSender {
       new Delivery(batch).run();
     } catch (RuntimeException | Error e) {
       for (PendingRecord record : batch) {
-        record.maybeAppended = true;
+        record.mayBeAppended = true;
         record.fail(OttlaException.of("producer_failed", "The producer failed: " + e + ".", e));
       }
     }
@@ -146,7 +145,7 @@ final class TopicSender {
     }
 
     private boolean mustResendUnchanged() {
-      return sequenced && incomplete().stream().anyMatch(record -> record.maybeAppended);
+      return sequenced && incomplete().stream().anyMatch(record -> record.mayBeAppended);
     }
 
     private void expire() {
@@ -157,7 +156,7 @@ final class TopicSender {
               OttlaException.of(
                   "closed", "The producer was closed before the record was acknowledged."));
         } else if (remainingNanos(record) <= 0) {
-          record.maybeAppended |= willBeResent;
+          record.mayBeAppended |= willBeResent;
           String message = "Not delivered within " + config.deliveryTimeout + "." + lastFailure;
           record.fail(OttlaException.of("delivery_timeout", message));
         }
@@ -310,7 +309,7 @@ final class TopicSender {
         // With a new producer id, the server cannot deduplicate what an earlier attempt appended.
         producerId = null;
         incomplete().stream()
-            .filter(record -> record.maybeAppended)
+            .filter(record -> record.mayBeAppended)
             .forEach(record -> record.fail(failure));
       } else if (failure.attributes().get("index") instanceof Long index
           && !isTransient(failure)
@@ -325,7 +324,7 @@ final class TopicSender {
     private void handleError(List<PendingRecord> rejected, OttlaException failure) {
       Object reusedId = failure.code().equals("id_reused") ? failure.attributes().get("id") : null;
       for (PendingRecord record : rejected) {
-        record.maybeAppended |= !appendedNothing(failure);
+        record.mayBeAppended |= !appendedNothing(failure);
         if (reusedId == null || reusedId.equals(record.id)) {
           failUnlessRetriable(record, failure);
         }
@@ -335,7 +334,7 @@ final class TopicSender {
     /** Fails the record, unless the error is transient and a retry cannot create a duplicate. */
     private void failUnlessRetriable(PendingRecord record, OttlaException failure) {
       lastFailure = " Last error: " + failure.getMessage();
-      boolean safeToRetry = hasIds || sequenced || !record.maybeAppended;
+      boolean safeToRetry = hasIds || sequenced || !record.mayBeAppended;
       if (!safeToRetry || !isTransient(failure)) {
         record.fail(failure);
       }
@@ -352,11 +351,12 @@ final class TopicSender {
     return failure.retriable()
         || failure.status() == 408
         || failure.status() == 429
-        || (failure.status() >= 500 && failure.appended().orElse(null) == Appended.UNKNOWN);
+        || (failure.status() >= 500
+            && Boolean.TRUE.equals(failure.attributes().get("may_be_appended")));
   }
 
   private static boolean appendedNothing(OttlaException failure) {
-    return failure.appended().orElse(null) == Appended.NO
+    return !failure.mayBeAppended()
         || failure.getCause() instanceof ConnectException
         || failure.getCause() instanceof SSLHandshakeException
         || failure.getCause() instanceof HttpConnectTimeoutException;

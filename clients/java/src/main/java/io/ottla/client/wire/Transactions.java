@@ -47,11 +47,11 @@ public final class Transactions {
    * Sends a request that has an idempotency key or a lease, with retries.
    *
    * @return whether an earlier request had committed the transaction
-   * @throws OttlaException whose {@code appended} covers all attempts
+   * @throws OttlaException whose {@code mayBeAppended} covers all attempts
    */
   public static boolean commit(Transport transport, Request request, Duration timeout) {
     long startNanos = System.nanoTime();
-    OttlaException.Appended appended = OttlaException.Appended.NO;
+    boolean mayBeAppended = false;
     for (int failures = 1; ; failures++) {
       try {
         return Fields.of(transport.send(request).orThrow()).isTrue("repeated");
@@ -60,17 +60,17 @@ public final class Transactions {
           return true;
         }
         if (e.status() == 0 || e.status() >= 500) {
-          appended = OttlaException.Appended.UNKNOWN;
+          mayBeAppended = true;
         }
         if (!e.retriable()
             || System.nanoTime() - startNanos >= TimeUnit.NANOSECONDS.convert(timeout)) {
-          throw e.with(appended);
+          throw e.withMayBeAppended(mayBeAppended);
         }
       }
       try {
         TimeUnit.NANOSECONDS.sleep(Backoff.DEFAULT.delayNanos(failures));
       } catch (InterruptedException e) {
-        throw Transport.interrupted(e).with(appended);
+        throw Transport.interrupted(e).withMayBeAppended(mayBeAppended);
       }
     }
   }

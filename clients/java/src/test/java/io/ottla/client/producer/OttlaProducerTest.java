@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.client.OttlaException;
-import io.ottla.client.OttlaException.Appended;
 import io.ottla.client.wire.InMemoryServer;
 import io.ottla.client.wire.InMemoryServer.RecordedRequest;
 import io.ottla.client.wire.InMemoryServer.Reply;
@@ -87,10 +86,11 @@ class OttlaProducerTest {
   }
 
   private static void assertFailed(
-      CompletableFuture<RecordMetadata> future, String code, Appended appended) throws Exception {
+      CompletableFuture<RecordMetadata> future, String code, boolean mayBeAppended)
+      throws Exception {
     OttlaException failure = awaitFailure(future);
     assertThat(failure.code()).as(failure.toString()).isEqualTo(code);
-    assertThat(failure.appended()).contains(appended);
+    assertThat(failure.mayBeAppended()).isEqualTo(mayBeAppended);
   }
 
   @Test
@@ -165,7 +165,7 @@ class OttlaProducerTest {
                 server.append(request);
                 yield Reply.disconnect();
               }
-              case 3 -> Reply.problem(503, "not_committed", true, "unknown");
+              case 3 -> Reply.problem(503, "not_committed", true, true);
               case 4 -> Reply.problem(429, "overloaded", true, false);
               case 5 -> Reply.of(502, Map.of());
               case 6 -> Reply.of(201, "not json {".getBytes(StandardCharsets.UTF_8));
@@ -265,7 +265,7 @@ class OttlaProducerTest {
     CompletableFuture<RecordMetadata> first = send(0, value);
     CompletableFuture<RecordMetadata> second = send(0, value);
 
-    assertFailed(second, "buffer_full", Appended.NO);
+    assertFailed(second, "buffer_full", false);
     release.countDown();
     await(first);
     assertThat(await(send(0, value)).offset()).isEqualTo(1);
@@ -289,7 +289,7 @@ class OttlaProducerTest {
 
     CompletableFuture<RecordMetadata> future = send(0, "\"" + "x".repeat(10_000) + "\"");
 
-    assertFailed(future, "record_too_large", Appended.NO);
+    assertFailed(future, "record_too_large", false);
   }
 
   @Test
@@ -316,8 +316,7 @@ class OttlaProducerTest {
           server.append(request, 0, results);
           results.put("1", Map.of("error", InMemoryServer.error("batch_too_large", false, false)));
           if (number == 1) {
-            results.put(
-                "2", Map.of("error", InMemoryServer.error("not_committed", true, "unknown")));
+            results.put("2", Map.of("error", InMemoryServer.error("not_committed", true, true)));
           } else {
             server.append(request, 2, results);
           }
@@ -331,7 +330,7 @@ class OttlaProducerTest {
     producer.flush();
 
     assertThat(await(appended).offset()).isZero();
-    assertFailed(rejected, "batch_too_large", Appended.NO);
+    assertFailed(rejected, "batch_too_large", false);
     assertThat(await(retried).offset()).isZero();
     assertThat(server.received(POST_EVENTS)).hasSize(2);
     assertThat(server.received(POST_EVENTS).get(1).rawBody())
@@ -370,7 +369,7 @@ class OttlaProducerTest {
     producer.flush();
 
     assertThat(await(first).offset()).isZero();
-    assertFailed(second, "record_too_large", Appended.NO);
+    assertFailed(second, "record_too_large", false);
     assertThat(await(third).offset()).isEqualTo(1);
     assertThat(server.readField(0, "value")).containsExactly(1L, 3L);
   }
@@ -378,7 +377,7 @@ class OttlaProducerTest {
   @Test
   void callbackReceivesErrorCodeAndAppendStatus() throws Exception {
     server.stub(
-        POST_EVENTS, (request, number) -> Reply.problem(409, "sequence_too_old", false, "unknown"));
+        POST_EVENTS, (request, number) -> Reply.problem(409, "sequence_too_old", false, true));
     openProducer(config());
     List<OttlaException> failures = new CopyOnWriteArrayList<>();
 
@@ -386,10 +385,10 @@ class OttlaProducerTest {
         producer.send(
             ProducerRecord.ofJson("t", "k", "1"), (metadata, failure) -> failures.add(failure));
 
-    assertFailed(future, "sequence_too_old", Appended.UNKNOWN);
+    assertFailed(future, "sequence_too_old", true);
     assertThat(failures).hasSize(1);
     assertThat(failures.get(0).status()).isEqualTo(409);
-    assertThat(failures.get(0).appended()).contains(Appended.UNKNOWN);
+    assertThat(failures.get(0).mayBeAppended()).isTrue();
     assertThat(failures.get(0)).hasMessage("Injected error: sequence_too_old.");
   }
 
@@ -445,7 +444,7 @@ class OttlaProducerTest {
 
     CompletableFuture<RecordMetadata> future = send(0, "1");
 
-    assertFailed(future, "delivery_timeout", Appended.NO);
+    assertFailed(future, "delivery_timeout", false);
   }
 
   @Test
@@ -463,7 +462,7 @@ class OttlaProducerTest {
 
     CompletableFuture<RecordMetadata> future = send(0, "1");
 
-    assertFailed(future, "delivery_timeout", Appended.UNKNOWN);
+    assertFailed(future, "delivery_timeout", true);
   }
 
   @Test
@@ -486,7 +485,7 @@ class OttlaProducerTest {
 
     CompletableFuture<RecordMetadata> future = send(0, "1");
 
-    assertFailed(future, "delivery_timeout", Appended.UNKNOWN);
+    assertFailed(future, "delivery_timeout", true);
     release.countDown();
   }
 
@@ -510,7 +509,7 @@ class OttlaProducerTest {
     openProducer(config().deliveryTimeout(Duration.ofMillis(200)));
     server.close();
 
-    assertFailed(send(0, "1"), "delivery_timeout", Appended.NO);
+    assertFailed(send(0, "1"), "delivery_timeout", false);
   }
 
   @Test
@@ -519,7 +518,7 @@ class OttlaProducerTest {
         POST_EVENTS,
         (request, number) ->
             number == 2
-                ? Reply.problem(409, "producer_expired", false, "unknown")
+                ? Reply.problem(409, "producer_expired", false, true)
                 : server.append(request));
     openProducer(config());
     await(send(0, "1"));
@@ -546,7 +545,7 @@ class OttlaProducerTest {
     openProducer(config());
 
     CompletableFuture<RecordMetadata> first = send(0, "1");
-    assertFailed(first, "unknown_producer", Appended.UNKNOWN);
+    assertFailed(first, "unknown_producer", true);
     RecordMetadata second = await(send(0, "2"));
 
     assertThat(second.offset()).isZero();
@@ -577,7 +576,7 @@ class OttlaProducerTest {
                 : server.registerProducer());
     openProducer(config());
 
-    assertFailed(send(0, "1"), "invalid_request", Appended.NO);
+    assertFailed(send(0, "1"), "invalid_request", false);
 
     assertThat(await(send(0, "2")).offset()).isZero();
   }
@@ -590,7 +589,7 @@ class OttlaProducerTest {
             switch (number) {
               case 1 -> Reply.problem(503, "no_leader", true, false);
               case 2 -> server.append(request);
-              default -> Reply.problem(503, "not_committed", true, "unknown");
+              default -> Reply.problem(503, "not_committed", true, true);
             });
     openProducer(config().enableIdempotence(false));
 
@@ -598,7 +597,7 @@ class OttlaProducerTest {
     CompletableFuture<RecordMetadata> second = send(0, "2");
 
     assertThat(first.offset()).isZero();
-    assertFailed(second, "not_committed", Appended.UNKNOWN);
+    assertFailed(second, "not_committed", true);
     assertThat(server.received(POST_EVENTS)).hasSize(3);
     assertThat(server.received(POST_EVENTS).get(0).json())
         .doesNotContainKeys("producer_id", "sequence");
@@ -639,7 +638,7 @@ class OttlaProducerTest {
     producer.close();
 
     assertThat(future).isCompletedWithValueMatching(metadata -> metadata.offset() == 0);
-    assertFailed(send(0, "2"), "closed", Appended.NO);
+    assertFailed(send(0, "2"), "closed", false);
   }
 
   @Test
@@ -649,7 +648,7 @@ class OttlaProducerTest {
     await(producer.send(ProducerRecord.ofJson("t", "k", "1"), (metadata, e) -> producer.close()));
 
     producer.close();
-    assertFailed(send(0, "2"), "closed", Appended.NO);
+    assertFailed(send(0, "2"), "closed", false);
   }
 
   @Test
@@ -693,9 +692,9 @@ class OttlaProducerTest {
     producer.close(Duration.ofMillis(10));
 
     assertThat(inFlight).isDone();
-    assertFailed(inFlight, "closed", Appended.UNKNOWN);
+    assertFailed(inFlight, "closed", true);
     assertThat(queued).isDone();
-    assertFailed(queued, "closed", Appended.NO);
+    assertFailed(queued, "closed", false);
     release.countDown();
   }
 
@@ -716,7 +715,7 @@ class OttlaProducerTest {
     boolean interrupted = Thread.interrupted();
 
     assertThat(interrupted).isTrue();
-    assertFailed(future, "interrupted", Appended.NO);
+    assertFailed(future, "interrupted", false);
     release.countDown();
   }
 
@@ -727,7 +726,7 @@ class OttlaProducerTest {
     CompletableFuture<RecordMetadata> future =
         producer.send(ProducerRecord.ofJson("missing", "k", "1"));
 
-    assertFailed(future, "topic_not_found", Appended.NO);
+    assertFailed(future, "topic_not_found", false);
     assertThat(awaitFailure(future).status()).isEqualTo(404);
   }
 
@@ -741,7 +740,7 @@ class OttlaProducerTest {
     CompletableFuture<RecordMetadata> rejected = send(4, "3");
 
     assertThat(metadata.partition()).isEqualTo(3);
-    assertFailed(rejected, "partition_out_of_range", Appended.NO);
+    assertFailed(rejected, "partition_out_of_range", false);
   }
 
   @Test
@@ -860,8 +859,7 @@ class OttlaProducerTest {
     server.topics.put("t", 0);
     openProducer(config());
 
-    assertFailed(
-        producer.send(ProducerRecord.ofJson("t", "k", "1")), "producer_failed", Appended.UNKNOWN);
+    assertFailed(producer.send(ProducerRecord.ofJson("t", "k", "1")), "producer_failed", true);
     server.topics.put("t", 1);
 
     assertThat(await(send(0, "2")).offset()).isZero();
@@ -876,7 +874,7 @@ class OttlaProducerTest {
         (request, number) -> number == 1 ? Reply.of(422, problem) : server.append(request));
     openProducer(config());
 
-    assertFailed(send(2, "1"), "partition_out_of_range", Appended.NO);
+    assertFailed(send(2, "1"), "partition_out_of_range", false);
     await(send(0, "2"));
 
     assertThat(server.received("GET /topic/t")).hasSize(2);

@@ -87,7 +87,7 @@ class ProducerFailuresTest {
       case 2 -> Reply.problem(503, "no_leader", true, false);
       case 3 -> {
         server.append(request);
-        yield Reply.problem(503, "not_committed", true, "unknown");
+        yield Reply.problem(503, "not_committed", true, true);
       }
       case 4, 5 -> partialFailure(server, request, successfulPartitions);
       default -> server.append(request);
@@ -107,8 +107,7 @@ class ProducerFailuresTest {
       } else if (partition % 2 == 0) {
         server.append(request, partition, new LinkedHashMap<>());
         results.put(
-            "" + partition,
-            Map.of("error", InMemoryServer.error("not_committed", true, "unknown")));
+            "" + partition, Map.of("error", InMemoryServer.error("not_committed", true, true)));
       } else {
         results.put(
             "" + partition, Map.of("error", InMemoryServer.error("no_leader", true, false)));

@@ -81,18 +81,18 @@ public final class InMemoryServer implements AutoCloseable {
       return of(0, null);
     }
 
-    public static Reply problem(int status, String code, Boolean retriable, Object appended) {
-      return of(status, error(code, retriable, appended));
+    public static Reply problem(int status, String code, Boolean retriable, Boolean mayBeAppended) {
+      return of(status, error(code, retriable, mayBeAppended));
     }
   }
 
-  public static Map<String, Object> error(String code, Boolean retriable, Object appended) {
+  public static Map<String, Object> error(String code, Boolean retriable, Boolean mayBeAppended) {
     Map<String, Object> error = new LinkedHashMap<>();
     error.put("code", code);
     error.put("detail", "Injected error: " + code + ".");
     error.put("retriable", retriable);
-    if (appended != null) {
-      error.put("appended", appended);
+    if (mayBeAppended != null) {
+      error.put("may_be_appended", mayBeAppended);
     }
     return error;
   }

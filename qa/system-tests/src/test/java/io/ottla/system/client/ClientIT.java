@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.client.Header;
 import io.ottla.client.OttlaException;
-import io.ottla.client.OttlaException.Appended;
 import io.ottla.client.ServerAddress;
 import io.ottla.client.TopicPartition;
 import io.ottla.client.admin.OttlaAdmin;
@@ -220,7 +219,7 @@ class ClientIT {
               OttlaException.class,
               e -> {
                 assertThat(e.code()).isEqualTo("record_too_large");
-                assertThat(e.appended()).contains(Appended.NO);
+                assertThat(e.mayBeAppended()).isFalse();
               });
     }
   }

@@ -15,19 +15,19 @@ enum PublishOutcome {
   UNKNOWN;
 
   /**
-   * Returns the outcome given by the {@code appended} field of an error response. Records an
+   * Returns the outcome given by the {@code may_be_appended} field of an error response. Records an
    * anomaly if a 4xx response does not state one.
    */
   static PublishOutcome of(JsonNode problem, int status, Findings findings) {
-    JsonNode appended = problem.path("appended");
-    if (appended.isBoolean() && !appended.asBoolean()) {
+    JsonNode mayBeAppended = problem.path("may_be_appended");
+    if (mayBeAppended.isBoolean() && !mayBeAppended.asBoolean()) {
       return FAIL;
     }
-    boolean unspecified = !appended.isString() || !appended.asString().equals("unknown");
+    boolean unspecified = !mayBeAppended.isBoolean();
     if (unspecified && status / 100 == 4) {
       findings.add(
           Anomaly.UNEXPECTED_RESPONSE,
-          status + " response without a valid appended field: " + problem);
+          status + " response without a valid may_be_appended field: " + problem);
     }
     return UNKNOWN;
   }

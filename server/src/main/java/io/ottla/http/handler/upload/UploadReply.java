@@ -4,7 +4,6 @@ import io.ottla.http.codec.PartitionsJson;
 import io.ottla.http.json.JsonBuffer;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.wire.response.Reply;
-import io.ottla.platform.result.Appended;
 import io.ottla.service.produce.ProduceStream.CommittedRange;
 import io.ottla.service.produce.ProduceStream.Progress;
 import java.util.LinkedHashMap;
@@ -25,7 +24,7 @@ final class UploadReply {
    * Returns the error response for a failed upload, including the offsets of the events that were
    * committed.
    *
-   * @param problem the error; its {@code appended} field refers to the remaining events
+   * @param problem the error; its {@code may_be_appended} field refers to the remaining events
    */
   static Reply failed(Problem problem, Progress progress) {
     Map<String, Object> partitions = new LinkedHashMap<>();
@@ -36,7 +35,7 @@ final class UploadReply {
         problem
             .with("count", progress.count())
             .with("partitions", partitions)
-            .withDefaultAppended(Appended.NO));
+            .withDefaultMayBeAppended(false));
   }
 
   private static Map<String, Object> toFields(CommittedRange range) {

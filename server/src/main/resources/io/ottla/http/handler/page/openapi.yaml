@@ -1329,7 +1329,7 @@ paths:
         - CloudEvents 1.0: `application/cloudevents+json`, `application/cloudevents-batch+json`, or any type with a `ce-specversion` header.
           `topic` is in the query. The data becomes the value, and the attributes become `ce_` headers.
 
-        Every error response includes `appended`: `false` if this request appends nothing, and `"unknown"` if events may have been
+        Every error response includes `may_be_appended`: `false` if this request appends nothing, and `true` if events may have been
         appended. To retry safely, give each event an `id`, or the request an `Idempotency-Key`. Each partition deduplicates ids for 24
         hours, unless the id cache is full, and returns the original result for a duplicate. Alternatively, an idempotent producer can send
         `producer_id` and `sequence`.
@@ -1483,7 +1483,7 @@ paths:
                 line: 2
                 count: 1
                 partitions: {'1': {first: 4, last: 4, count: 1}}
-                appended: false
+                may_be_appended: false
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/TopicNotFound'}
@@ -1529,7 +1529,7 @@ paths:
                 code: partition_out_of_range
                 retriable: false
                 field: partition
-                appended: false
+                may_be_appended: false
         '429': {$ref: '#/components/responses/TooManyProducers'}
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -5772,10 +5772,7 @@ components:
         detail: {description: 'A human-readable message, which may change between versions', type: string}
         code: {description: 'A stable, machine-readable error code', type: string}
         retriable: {description: Whether the same request may succeed later, type: boolean}
-        appended:
-          description: |
-            Present for every failed publish. `false`: this request appends nothing. `"unknown"`: events may have been appended.
-          $ref: '#/components/schemas/Appended'
+        may_be_appended: {$ref: '#/components/schemas/MayBeAppended'}
         error_code: {description: Confluent's code for an error of the schema registry, type: integer}
         message: {description: 'A copy of `detail`, for clients of the schema registry', type: string}
         field: {description: The field that caused the error, type: string}
@@ -5800,8 +5797,11 @@ components:
           type: object
           additionalProperties: {$ref: '#/components/schemas/OffsetRange'}
 
-    Appended:
-      oneOf: [{type: boolean, const: false}, {type: string, enum: [unknown]}]
+    MayBeAppended:
+      description: |
+        Present for every failed publish. `false`: this request appends nothing. `true`: events may have been appended, or may still be.
+        Treat an error without this field, such as a gateway's, as `true`.
+      type: boolean
 
     ClusterName: {type: string, pattern: '^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$'}
     TopicName:
@@ -6567,11 +6567,11 @@ components:
     PublishError:
       description: The error for one partition of a partially successful request
       type: object
-      required: [code, retriable, appended]
+      required: [code, retriable, may_be_appended]
       properties:
         code: {type: string}
         retriable: {type: boolean}
-        appended: {$ref: '#/components/schemas/Appended'}
+        may_be_appended: {$ref: '#/components/schemas/MayBeAppended'}
         id: {description: 'With `id_reused`: the conflicting id. The other events can be retried.', type: string}
 
     EventId:

@@ -95,7 +95,7 @@ class PostEventsTest {
   void partiallyFailedBatchReturns207() throws Exception {
     String batch = "{\"topic\":\"t\",\"events\":[{\"value\":1},{\"value\":2}]}";
     String error =
-        "{\"error\":{\"code\":\"not_committed\",\"retriable\":true,\"appended\":\"unknown\"}}";
+        "{\"error\":{\"code\":\"not_committed\",\"retriable\":true,\"may_be_appended\":true}}";
 
     Reply byEvent = jsonHandler(partiallyCommitted()).handle(request(Map.of(), batch));
     Reply byPartition =
@@ -128,7 +128,7 @@ class PostEventsTest {
       assertThat(reply.headers()).containsEntry("Retry-After", "1");
       assertThat(text(reply))
           .contains("\"code\":\"not_committed\"", "\"retriable\":true")
-          .contains("\"appended\":\"unknown\"");
+          .contains("\"may_be_appended\":true");
     }
   }
 
@@ -146,7 +146,7 @@ class PostEventsTest {
 
     assertThat(requests).isEmpty();
     assertThat(text(Reply.problem(problem.problem())))
-        .contains("\"code\":\"overloaded\"", "\"retriable\":true", "\"appended\":false");
+        .contains("\"code\":\"overloaded\"", "\"retriable\":true", "\"may_be_appended\":false");
     assertThat(smallPool.tryReserve(99_000)).as("reservation of nearly all the rest").isTrue();
     assertThat(jsonHandler(committed()).handle(request(smallBatch, smallPool)).status())
         .isEqualTo(201);

@@ -114,7 +114,8 @@ final class PostIngest implements RequestHandler {
           "An event with the same id but a different key or value is already stored. Check"
               + " id_from.";
       throw new ProblemException(
-          Problem.of(new ServiceError(error.code(), detail, error.appended(), error.attributes())));
+          Problem.of(
+              new ServiceError(error.code(), detail, error.mayBeAppended(), error.attributes())));
     }
     int repeated =
         (int)
