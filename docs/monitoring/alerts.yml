@@ -256,7 +256,7 @@ groups:
           description: Check for other processes that write to the same disk. If there are none, move the data directory to a faster disk.
 
       - alert: OttlaSlowPublish
-        expr: histogram_quantile(0.99, sum by (le, instance) (rate(ottla_produce_duration_seconds_bucket[5m]))) > 1
+        expr: histogram_quantile(0.99, sum by (le, instance) (rate(ottla_publish_duration_seconds_bucket[5m]))) > 1
         for: 10m
         labels:
           severity: warning
@@ -358,7 +358,9 @@ groups:
 
       - alert: OttlaStateNearLimit
         # A single holder is rejected at 89%. The excluded kinds evict old state, and are often full.
-        expr: ottla_state_used{kind!~"event_ids|transactional_ids|transaction_fences|idempotency_keys|webhook_attempts"} / ottla_state_limit > 0.75
+        expr: >-
+          ottla_state_used_bytes{kind!~"event_ids|transactional_ids|transaction_fences|idempotency_keys|webhook_attempts"} / ottla_state_limit_bytes > 0.75
+          or ottla_state_used_entries / ottla_state_limit_entries > 0.75
         for: 5m
         labels:
           severity: warning
@@ -404,7 +406,7 @@ groups:
           description: Check the failure reasons (GET /queue/{{ $labels.queue }}/dead). Redrive or discard the events before retention deletes them.
 
       - alert: OttlaQueueStalled
-        expr: ottla_queue_stalled > 0
+        expr: ottla_queue_stalled_partitions > 0
         for: 2m
         labels:
           severity: critical

@@ -136,6 +136,6 @@ class StateBudgetTest {
             .collect(Collectors.joining("|"));
 
     assertThat(Files.readString(DOCS.resolve("monitoring/alerts.yml")))
-        .contains("ottla_state_used{kind!~\"" + excluded + "\"}");
+        .contains("ottla_state_used_bytes{kind!~\"" + excluded + "\"}");
   }
 }

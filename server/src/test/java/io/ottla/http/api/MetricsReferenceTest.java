@@ -136,6 +136,16 @@ class MetricsReferenceTest {
   }
 
   @Test
+  void labelsHaveOneNameAndOneMeaning() {
+    for (MetricsPage.Family family : page.families().values()) {
+      assertThat(family.labels()).as(family.name()).doesNotContain("result", "verdict");
+      if (family.labels().contains("group")) {
+        assertThat(family.name()).startsWith("ottla_consumer_group_");
+      }
+    }
+  }
+
+  @Test
   void documentationMentionsOnlyExistingMetrics() throws IOException {
     String text = Files.readString(docs().resolve("metrics.md"));
 

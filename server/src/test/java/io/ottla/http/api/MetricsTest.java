@@ -157,7 +157,7 @@ class MetricsTest {
     api.get("/events?topic=timed").ok(200);
 
     MetricsPage after = MetricsPage.read(api);
-    assertThat(increase(before, after, "ottla_produce_duration_seconds_count")).isPositive();
+    assertThat(increase(before, after, "ottla_publish_duration_seconds_count")).isPositive();
     assertThat(increase(before, after, "ottla_poll_duration_seconds_count")).isPositive();
   }
 
@@ -200,7 +200,7 @@ class MetricsTest {
     assertThat(openMetrics.contentType()).startsWith("application/openmetrics-text; version=1.0.0");
     assertThat(openMetrics.text())
         .endsWith("# EOF\n")
-        .contains("# UNIT ottla_produce_duration_seconds");
+        .contains("# UNIT ottla_publish_duration_seconds");
     assertThat(text.contentType()).startsWith("text/plain; version=0.0.4");
     assertThat(text.text()).doesNotContain("# EOF");
   }

@@ -147,7 +147,7 @@ class TieredStorageTest {
     api.get("/topic/idle/volume?since=0&until=4000").ok(200);
     assertThat(api.get("/cluster/c1/check").ok(200).required("equal").asBoolean()).isTrue();
 
-    assertThat(MetricsPage.read(api).value("ottla_tiering_cache_reads_total", "result", "miss"))
+    assertThat(MetricsPage.read(api).value("ottla_tiering_cache_reads_total", "outcome", "miss"))
         .isEqualTo((double) missesBefore);
   }
 

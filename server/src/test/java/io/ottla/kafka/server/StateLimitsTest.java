@@ -51,7 +51,7 @@ class StateLimitsTest {
     assertThat(holdersOf(StateKind.QUEUE_PARTITIONS)).containsExactly("token:ada");
     assertThat(server.http("root", "GET /metrics").body())
         .containsPattern("ottla_state_rejections_total\\S*queue_partitions\\S* 1")
-        .containsPattern("ottla_state_used\\S*queue_partitions\\S* " + queues);
+        .containsPattern("ottla_state_used_entries\\S*queue_partitions\\S* " + queues);
   }
 
   @Test

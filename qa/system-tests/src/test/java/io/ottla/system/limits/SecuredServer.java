@@ -173,8 +173,9 @@ final class SecuredServer implements AutoCloseable {
 
   private List<Usage> scrapeGauges(StateKind kind) throws Exception {
     String metrics = admin.text("/metrics");
-    long[] used = samples(metrics, "ottla_state_used", kind).toArray();
-    long[] limits = samples(metrics, "ottla_state_limit", kind).toArray();
+    String unit = kind.unit() == StateKind.Unit.BYTES ? "bytes" : "entries";
+    long[] used = samples(metrics, "ottla_state_used_" + unit, kind).toArray();
+    long[] limits = samples(metrics, "ottla_state_limit_" + unit, kind).toArray();
     return IntStream.range(0, used.length).mapToObj(i -> new Usage(used[i], limits[i])).toList();
   }
 

@@ -13,6 +13,7 @@ import io.ottla.service.monitoring.ClusterStats.ReplicaStats;
 import io.ottla.service.monitoring.ClusterStats.TopicStats;
 import io.ottla.service.monitoring.DeploymentStatsCollector;
 import io.ottla.service.monitoring.DescribeLimits;
+import io.ottla.state.limit.StateKind;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -100,8 +101,11 @@ final class DeploymentMetrics {
     for (DescribeLimits.GroupUsage entry : limits.usage()) {
       String group = Integer.toString(entry.group());
       String kind = entry.usage().kind().publicName();
-      scrape.add(Metric.STATE_USED, entry.usage().used(), cluster, group, kind);
-      scrape.add(Metric.STATE_LIMIT, entry.usage().limit(), cluster, group, kind);
+      boolean isBytes = entry.usage().kind().unit() == StateKind.Unit.BYTES;
+      Metric used = isBytes ? Metric.STATE_USED_BYTES : Metric.STATE_USED_ENTRIES;
+      Metric limit = isBytes ? Metric.STATE_LIMIT_BYTES : Metric.STATE_LIMIT_ENTRIES;
+      scrape.add(used, entry.usage().used(), cluster, group, kind);
+      scrape.add(limit, entry.usage().limit(), cluster, group, kind);
     }
     limits
         .rejections()

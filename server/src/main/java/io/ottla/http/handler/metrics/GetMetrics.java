@@ -143,8 +143,8 @@ public final class GetMetrics implements RequestHandler {
     addKafka(scrape, services.kafkaMetrics());
     services.statsCollector().nodes().ifPresent(nodes -> addNodes(scrape, nodes));
     scrape.set(
-        Metric.PRODUCE_TIME, services.produceEvents(Permissions.ALL).metrics().latencyNanos());
-    scrape.set(Metric.COMMIT_TIME, services.commitOffsets(Permissions.ALL).latencyNanos());
+        Metric.PUBLISH_TIME, services.produceEvents(Permissions.ALL).metrics().latencyNanos());
+    scrape.set(Metric.OFFSET_COMMIT_TIME, services.commitOffsets(Permissions.ALL).latencyNanos());
     scrape.set(Metric.POLL_TIME, services.pollEvents(Permissions.ALL).latencyNanos());
     for (Verdict verdict : Verdict.values()) {
       scrape.add(

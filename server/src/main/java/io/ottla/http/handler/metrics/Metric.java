@@ -8,7 +8,7 @@ import java.util.List;
 
 /**
  * All Ottla-specific metrics. Names follow Prometheus conventions: base units, and a {@code _total}
- * suffix for counters.
+ * suffix for counters. A metric has one unit, and a label has one meaning.
  */
 enum Metric {
   FEATURE_LEVEL(GAUGE, "ottla_feature_level", "The feature level of the deployment."),
@@ -103,7 +103,7 @@ enum Metric {
       "queue"),
   QUEUE_STALLED(
       GAUGE,
-      "ottla_queue_stalled",
+      "ottla_queue_stalled_partitions",
       "Partitions in which undeliverable events prevent a queue from scanning further events.",
       "cluster",
       "queue"),
@@ -154,19 +154,33 @@ enum Metric {
       "Age of the oldest write of a committed transaction not yet confirmed as applied to its"
           + " partition.",
       "cluster"),
-  STATE_USED(
+  STATE_USED_BYTES(
       GAUGE,
-      "ottla_state_used",
-      "Replicated state of one kind: a count in group 0, and bytes per replica in data groups.",
+      "ottla_state_used_bytes",
+      "Replicated state per replica, for the kinds that are limited by size.",
       "cluster",
-      "group",
+      "raft_group",
       "kind"),
-  STATE_LIMIT(
+  STATE_LIMIT_BYTES(
       GAUGE,
-      "ottla_state_limit",
-      "Limit on one kind of replicated state, in the same unit as its usage.",
+      "ottla_state_limit_bytes",
+      "Limit on the size of one kind of replicated state.",
       "cluster",
-      "group",
+      "raft_group",
+      "kind"),
+  STATE_USED_ENTRIES(
+      GAUGE,
+      "ottla_state_used_entries",
+      "Replicated state, for the kinds that are limited by number.",
+      "cluster",
+      "raft_group",
+      "kind"),
+  STATE_LIMIT_ENTRIES(
+      GAUGE,
+      "ottla_state_limit_entries",
+      "Limit on the number of entries of one kind of replicated state.",
+      "cluster",
+      "raft_group",
       "kind"),
   STATE_REJECTIONS(
       COUNTER,
@@ -181,11 +195,12 @@ enum Metric {
       "cluster",
       "topic"),
 
-  PRODUCE_TIME(
+  PUBLISH_TIME(
       HISTOGRAM,
-      "ottla_produce_duration_seconds",
+      "ottla_publish_duration_seconds",
       "Publish latency. Each chunk of an upload is a separate sample."),
-  COMMIT_TIME(HISTOGRAM, "ottla_commit_duration_seconds", "Latency of explicit offset commits."),
+  OFFSET_COMMIT_TIME(
+      HISTOGRAM, "ottla_offset_commit_duration_seconds", "Latency of explicit offset commits."),
   POLL_TIME(
       HISTOGRAM,
       "ottla_poll_duration_seconds",
@@ -194,7 +209,7 @@ enum Metric {
       COUNTER,
       "ottla_filter_evaluations_total",
       "Events that the filters of reads, streams and searches have evaluated.",
-      "verdict"),
+      "outcome"),
 
   KAFKA_TIME(
       HISTOGRAM,
@@ -524,7 +539,7 @@ enum Metric {
       COUNTER,
       "ottla_tiering_cache_reads_total",
       "Reads of offloaded data that found it in the cache (hit), or started a download (miss).",
-      "result"),
+      "outcome"),
   TIERING_DOWNLOADED(
       COUNTER,
       "ottla_tiering_downloaded_bytes_total",
