@@ -36,7 +36,7 @@ export interface DeliverySettings {
   /** A CEL expression that selects events. See docs/filters.md. */
   filter?: string | null;
   /** With `'key'`, an unfinished event holds up only later events of its key. With `true`, it holds up its partition. */
-  ordered?: boolean | 'key';
+  order?: 'none' | 'partition' | 'key';
   max_deliveries?: number;
   retry_backoff_ms?: number;
   retry_backoff_max_ms?: number;
@@ -63,7 +63,7 @@ export interface Queue extends Required<QueueChanges> {
   cluster: string;
   webhook: boolean;
   status: QueueStatus;
-  new: number;
+  ready: number;
   scheduled: number;
   in_flight: number;
   retrying: number;

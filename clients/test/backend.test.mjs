@@ -56,7 +56,7 @@ test('the Node client in a backend', async (suite) => {
   await it('manages each kind of resource', async ({ ottla, name, proxy }) => {
     const kinds = [
       [ottla.topics, {}, 'retention_hours', 24],
-      [ottla.queues, { topics: [name], ordered: 'key' }, 'filter', 'key == "a"'],
+      [ottla.queues, { topics: [name], order: 'key' }, 'filter', 'key == "a"'],
       [ottla.webhooks, { topics: [name], url: 'http://127.0.0.1:9/' }, 'paused', true],
       [ottla.incomingWebhooks, { topic: name, verification: 'github', secret: 's'.repeat(20) }, 'key_from', '/user'],
     ];
@@ -110,14 +110,14 @@ test('the Node client in a backend', async (suite) => {
   await it('backfills the jobs that an earlier filter skipped', async ({ ottla, name }) => {
     await ottla.queues.create(name, { topics: [name], filter: 'value > 9' });
     await fill(name, [0, 1, 2, 10]);
-    await until(async () => (await ottla.queues.describe(name)).new === 1);
+    await until(async () => (await ottla.queues.describe(name)).ready === 1);
     await ottla.queues.alter(name, { filter: 'value > 0' });
 
     assert.deepEqual([await ottla.jobs.backfill(name), await ottla.jobs.backfill(name)], [2, 0]);
   });
 
   await it('keeps the order of each key with concurrent handlers, while one key fails', async ({ ottla, name, stop }) => {
-    await ottla.queues.create(name, { topics: [name], ordered: 'key', retry_backoff_ms: 3_600_000 });
+    await ottla.queues.create(name, { topics: [name], order: 'key', retry_backoff_ms: 3_600_000 });
     for (const key of ['bad', 'a', 'b']) await fill(name, range(10), { key });
     const seen = { a: [], b: [] };
     const working = ottla.work(name, (job) => seen[job.key].push(job.value), { concurrency: 4, signal: stop.signal });

@@ -44,7 +44,7 @@ test('the Node client', async (suite) => {
   });
 
   await it('processes a queue despite a lost response, and renews its lease', async ({ ottla, topic, proxy }) => {
-    await server.request('/queue', { name: topic, topics: [topic], lease_ms: 3000, ordered: true });
+    await server.request('/queue', { name: topic, topics: [topic], lease_ms: 3000, order: 'partition' });
     await fill(topic, ['bad', 'flaky', 'slow']);
     proxy.dropResponse(/"reject"/);
     const stop = new AbortController();

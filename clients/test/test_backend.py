@@ -161,13 +161,13 @@ class BackendTest(unittest.IsolatedAsyncioTestCase):
     async def test_backfills_the_jobs_that_an_earlier_filter_skipped(self):
         await self.ottla.queues.create(self.name, [self.name], filter="value > 9")
         await self.fill([0, 1, 2, 10])
-        await until(lambda: server.client.queues.describe(self.name)["new"] == 1)
+        await until(lambda: server.client.queues.describe(self.name)["ready"] == 1)
         await self.ottla.queues.alter(self.name, filter="value > 0")
 
         self.assertEqual([await self.ottla.jobs.backfill(self.name) for _ in range(2)], [2, 0])
 
     async def test_clears_a_key_and_redrives_it(self):
-        await self.ottla.queues.create(self.name, [self.name], ordered="key")
+        await self.ottla.queues.create(self.name, [self.name], order="key")
         await self.fill(range(3), key=b"\xff")
         await until(lambda: server.client.queues.describe(self.name)["blocked"] == 2)
 
@@ -259,7 +259,7 @@ class BackendTest(unittest.IsolatedAsyncioTestCase):
         self.assertEqual(traces, {n: trace_of(n) for n in range(3)})
 
     async def test_does_not_start_a_job_that_timed_out_while_the_event_loop_was_blocked(self):
-        await self.ottla.queues.create(self.name, [self.name], ordered="key", time_limit_ms=1000, max_deliveries=1)
+        await self.ottla.queues.create(self.name, [self.name], order="key", time_limit_ms=1000, max_deliveries=1)
         await self.fill(range(3), key="k")
         started = []
 

@@ -156,7 +156,7 @@ class ClientTest(unittest.TestCase):
         self.assertEqual({name: getattr(caught.exception, name) for name in expected}, expected)
 
     def test_worker_acknowledges_each_event_despite_a_lost_response_and_renews_its_lease(self):
-        server.request("/queue", name="q", topics=[self.topic], lease_ms=3000, ordered=True)
+        server.request("/queue", name="q", topics=[self.topic], lease_ms=3000, order="partition")
         self.fill(3)
         self.ottla.publish(self.topic, 3, key="k", delay=3600)
         self.drop_response('"reject"')

@@ -20,7 +20,7 @@ queues:
   - name: bookkeeping
     topics: [payments]
     filter: value.type == "invoice.paid"
-    ordered: key
+    order: key
     time_limit_ms: 60000
   - name: reminder-mails
     topics: [reminders]

@@ -67,7 +67,7 @@ class DeliverySettings(TypedDict, total=False):
     #: A CEL expression that selects events. See docs/filters.md.
     filter: str | None
     #: With "key", an unfinished event holds up only later events of its key. With True, it holds up its partition.
-    ordered: bool | Literal["key"]
+    order: Literal["none", "partition", "key"]
     max_deliveries: int
     retry_backoff_ms: int
     retry_backoff_max_ms: int
@@ -128,7 +128,7 @@ class Queue(QueueChanges):
         "retrying",
         "ok",
     ]
-    new: int
+    ready: int
     scheduled: int
     in_flight: int
     retrying: int

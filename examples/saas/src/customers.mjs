@@ -60,7 +60,7 @@ export class Customers {
 
   /** Creates the customer's webhook or changes its URL, and returns the signing secret. Ottla rejects internal addresses. */
   async setWebhook(id, url) {
-    const settings = { topics: ['activity'], filter: filterOf(id), ordered: 'key', url };
+    const settings = { topics: ['activity'], filter: filterOf(id), order: 'key', url };
     const webhook = await this.#ottla.webhooks.create(webhookOf(id), settings, { ifNotExists: true });
     if (webhook.url !== url || webhook.paused) await this.#ottla.webhooks.alter(webhook.name, { url, paused: false });
     return webhook.secret;

@@ -196,7 +196,7 @@ var ProblemDocument;
 var Lists;
 
 /**
- * @typedef {{new: number, in_flight: number, scheduled: number, retrying: number, blocked: number, unscanned: number, dead: number,
+ * @typedef {{ready: number, in_flight: number, scheduled: number, retrying: number, blocked: number, unscanned: number, dead: number,
  *   accepted: number, cancelled: number, discarded: number, filtered: number, expired: number, dropped: number,
  *   filter_errors: number, stalled: boolean, oldest_at: ?string}}
  */
@@ -206,7 +206,7 @@ var QueueCounts;
  * A queue, which also has the fields of `QueueCounts`.
  *
  * @typedef {{name: string, cluster: string, topics: !Array<string>, paused: boolean, webhook: boolean, status: string, filter: ?string,
- *   ordered: (boolean|string), lease_ms: number, time_limit_ms: number, max_deliveries: number, retry_backoff_ms: number,
+ *   order: string, lease_ms: number, time_limit_ms: number, max_deliveries: number, retry_backoff_ms: number,
  *   retry_backoff_max_ms: number, last_worker_at: ?string, by_topic: !Object<string, QueueCounts>,
  *   blocked_keys: !Array<{blocked: number}>, blocked_by: !Array<{deliveries: number, due_at: ?string}>,
  *   recent_failures: !Array<{at: string, reason: string}>, last_filter_error: ?{at: string, reason: string}}}

@@ -84,7 +84,7 @@ class JobsAndWebhooksIT {
 
   @Test
   void blockedKeyIsShownAndCleared() throws IOException {
-    createQueue("keyed", "--ordered-by-key --filter value>0");
+    createQueue("keyed", "--order key --filter value>0");
     pipe("ada:1\nada:2\nada:0\n", "produce keyed -k : --delay-ms 86400000");
     awaitOutput("queue describe keyed", "ada 1 keyed 0 0");
 

@@ -54,7 +54,6 @@ class QueueCommandsTest {
   @ValueSource(
       strings = {
         "queue alter q",
-        "queue create q t --ordered --ordered-by-key",
         "queue clear-key q ! --base64",
         "job cancel q",
         "job cancel q id --topic t --partition 0 --offset 0",

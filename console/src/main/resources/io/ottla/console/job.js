@@ -10,21 +10,20 @@ import { h } from './preact.js';
 import { link, updateQuery } from './route.js';
 import { Badge, Dialog, Loaded, Notice, PropertyList } from './ui.js';
 
-/** The states of a job by their API names. Those that can be listed have a `counter`, a field of the queue's description. */
+/** The states of a job by their API names. Those with a text for an `empty` list can be listed, and the queue has a counter for them. */
 export const JOB_STATES = [
-  { name: 'ready', text: 'Ready', tone: 'active', counter: 'new', empty: 'Nothing is waiting for its first attempt.' },
-  { name: 'scheduled', text: 'Scheduled', tone: 'active', counter: 'scheduled', empty: 'Nothing is scheduled for later.' },
-  { name: 'in_flight', text: 'In flight', tone: 'active', counter: 'in_flight', empty: 'Nothing is being processed.' },
-  { name: 'retrying', text: 'Retrying', tone: 'warning', counter: 'retrying', empty: 'Nothing is waiting for a retry.' },
-  { name: 'blocked', text: 'Blocked', tone: 'warning', counter: 'blocked', empty: 'Nothing is waiting for an earlier event of its key.' },
+  { name: 'ready', text: 'Ready', tone: 'active', empty: 'Nothing is waiting for its first attempt.' },
+  { name: 'scheduled', text: 'Scheduled', tone: 'active', empty: 'Nothing is scheduled for later.' },
+  { name: 'in_flight', text: 'In flight', tone: 'active', empty: 'Nothing is being processed.' },
+  { name: 'retrying', text: 'Retrying', tone: 'warning', empty: 'Nothing is waiting for a retry.' },
+  { name: 'blocked', text: 'Blocked', tone: 'warning', empty: 'Nothing is waiting for an earlier event of its key.' },
   {
     name: 'unscanned',
     text: 'Unscanned',
     tone: 'active',
-    counter: 'unscanned',
     empty: 'The key and filter of every event have been examined.',
   },
-  { name: 'dead', text: 'Dead', tone: 'error', counter: 'dead', empty: 'No dead letters.' },
+  { name: 'dead', text: 'Dead', tone: 'error', empty: 'No dead letters.' },
   { name: 'cancelled', text: 'Cancelled', tone: 'idle' },
   { name: 'finished', text: 'Finished', tone: 'idle' },
 ];

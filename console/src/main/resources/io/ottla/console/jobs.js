@@ -90,7 +90,7 @@ export function Jobs({ queue, state, onChange }) {
       columns: columnsOf(queue, state.name, commands),
       keyOf: jobRef,
       empty: state.empty,
-      revision: `${commandCount} ${queue[state.counter]}`,
+      revision: `${commandCount} ${queue[state.name]}`,
       load: (cursor, signal) => fetchPage(queue, state.name, cursor, signal),
     }),
   ];

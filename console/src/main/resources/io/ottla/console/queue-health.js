@@ -128,7 +128,7 @@ export function conditionOf(queue) {
 
 /** Returns the number of unfinished events, not counting scheduled events and dead letters. */
 export function backlogOf(counts) {
-  return counts.new + counts.in_flight + counts.retrying + counts.blocked + counts.unscanned;
+  return counts.ready + counts.in_flight + counts.retrying + counts.blocked + counts.unscanned;
 }
 
 /** Returns a rank by which the queues that need attention sort first. */

@@ -12,9 +12,9 @@ import { link, navigate } from './route.js';
 import { PropertyCard, Section } from './ui.js';
 
 const ORDERINGS = [
-  { value: 'false', label: 'None' },
+  { value: 'none', label: 'None' },
   { value: 'key', label: 'By key' },
-  { value: 'true', label: 'By partition' },
+  { value: 'partition', label: 'By partition' },
 ];
 const STARTS = [
   { value: 'earliest', label: 'The oldest stored event' },
@@ -100,7 +100,7 @@ function advancedFields(resource, isNew) {
 /** Returns the inputs for the settings of `queue`, or of a new queue if it is null. */
 function settingFields(resource, queue) {
   // Order by key can be chosen only at creation.
-  const orderings = ORDERINGS.filter(({ value }) => !queue || (value === 'key') === (queue.ordered === 'key'));
+  const orderings = ORDERINGS.filter(({ value }) => !queue || (value === 'key') === (queue.order === 'key'));
   const topicsHint = queue ? 'Separated by commas. Removing a topic discards its unfinished events here.' : 'Separated by commas.';
   return [
     resource === 'webhook' && {
@@ -119,10 +119,9 @@ function settingFields(resource, queue) {
       },
     },
     {
-      name: 'ordered',
+      name: 'order',
       label: 'Order',
       isHalfWidth: true,
-      parse: (text) => (text === 'key' ? text : text === 'true'),
       input: { options: orderings, disabled: orderings.length === 1, hint: 'Order by key is fixed at creation.' },
     },
     !queue && { name: 'from', label: 'Start at', isHalfWidth: true, input: { options: STARTS } },
@@ -146,7 +145,7 @@ export function createCommand(resource, nameFields) {
     title: `Create a ${resource}`,
     submitLabel: 'Create',
     fields: [...nameFields, ...settingFields(resource, null)],
-    values: { ordered: false, restricted: false, from: resource === 'webhook' ? 'latest' : 'earliest' }, // the server's defaults
+    values: { order: 'none', restricted: false, from: resource === 'webhook' ? 'latest' : 'earliest' }, // the server's defaults
     perform: async (settings) => {
       const created = await sendJson('POST', pathOf(resource), settings);
       navigate([resource, created.cluster, created.name]);
@@ -182,7 +181,7 @@ export function sourceProperties(queue) {
   return [
     ['Topics', topics.length > 0 ? topics : 'None'],
     ['Filter', queue.filter ? h('code', null, queue.filter) : 'None'],
-    ['Order', labelOf(ORDERINGS, String(queue.ordered))],
+    ['Order', labelOf(ORDERINGS, queue.order)],
   ];
 }
 

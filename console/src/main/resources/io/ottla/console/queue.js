@@ -88,15 +88,15 @@ function FilterError({ error }) {
 /** A tab for each job state and for the settings, after `firstTabs`, whose content is `children`. */
 export function QueueTabs({ queue, tab, firstTabs = [], onChange, children }) {
   const { query } = useRoute();
-  const isShownIfEmpty = { blocked: queue.ordered === 'key', unscanned: false };
+  const isShownIfEmpty = { blocked: queue.order === 'key', unscanned: false };
   const states = JOB_STATES.filter(
-    ({ name, counter }) => counter && ((isShownIfEmpty[name] ?? true) || queue[counter] > 0 || name === tab),
+    ({ name, empty }) => empty && ((isShownIfEmpty[name] ?? true) || queue[name] > 0 || name === tab),
   );
   const state = states.find(({ name }) => name === tab);
-  const titleOf = ({ text, counter, tone }) => [
+  const titleOf = ({ name, text, tone }) => [
     text,
     ' ',
-    h(Badge, { tone: queue[counter] > 0 ? tone : 'idle', text: number(queue[counter]) }),
+    h(Badge, { tone: queue[name] > 0 ? tone : 'idle', text: number(queue[name]) }),
   ];
   const tabs = [...firstTabs, ...states.map((each) => [each.name, titleOf(each)]), ['settings', 'Settings']];
   return [

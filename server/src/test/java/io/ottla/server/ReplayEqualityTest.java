@@ -92,7 +92,7 @@ class ReplayEqualityTest {
     post("/topic", "{'name':'%s','partitions':3,'schema_validation':'plain'}".formatted(name));
     post(
         "/queue",
-        "{'name':'%s','topics':['%1$s'],'ordered':'key','filter':'has(value.n)','lease_ms':3600000}"
+        "{'name':'%s','topics':['%1$s'],'order':'key','filter':'has(value.n)','lease_ms':3600000}"
             .formatted(name));
     post(
         "/webhook",

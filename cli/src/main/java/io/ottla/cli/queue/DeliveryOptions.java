@@ -1,6 +1,5 @@
 package io.ottla.cli.queue;
 
-import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
 import io.ottla.client.admin.Settings;
 import java.util.List;
@@ -21,7 +20,7 @@ abstract class DeliveryOptions {
       paramLabel = "N",
       description =
           "Number of failed deliveries after which an event is dead-lettered. Default: 40, or 10"
-              + " with --ordered.")
+              + " with --order partition.")
   private @Nullable Integer maxDeliveries;
 
   @Option(
@@ -34,14 +33,17 @@ abstract class DeliveryOptions {
   @Option(
       names = "--retry-backoff-max-ms",
       paramLabel = "MS",
-      description = "Longest delay before a retry. Default: 3600000, or 60000 with --ordered.")
+      description =
+          "Longest delay before a retry. Default: 3600000, or 60000 with --order partition.")
   private @Nullable Integer retryBackoffMaxMs;
 
   @Option(
-      names = "--ordered",
-      negatable = true,
-      description = "Deliver each partition's events in order, to one worker at a time.")
-  private @Nullable Boolean ordered;
+      names = "--order",
+      paramLabel = "ORDER",
+      description =
+          "Which events are delivered in order: none, partition or key. It cannot be changed to or"
+              + " from key. Default: none.")
+  private @Nullable String order;
 
   /** Returns the options that were given. */
   Settings settings() {
@@ -50,7 +52,7 @@ abstract class DeliveryOptions {
         .with("max_deliveries", maxDeliveries)
         .with("retry_backoff_ms", retryBackoffMs)
         .with("retry_backoff_max_ms", retryBackoffMaxMs)
-        .with("ordered", ordered);
+        .with("order", order);
   }
 
   /** The options of {@code create}. */
@@ -63,20 +65,9 @@ abstract class DeliveryOptions {
                 + " a webhook.")
     private @Nullable String from;
 
-    @Option(
-        names = "--ordered-by-key",
-        description =
-            "Deliver each key's events in order, independently of other keys. Cannot be changed"
-                + " later.")
-    private boolean orderedByKey;
-
     @Override
     Settings settings() {
-      if (orderedByKey && super.ordered != null) {
-        throw CommandFailure.usage("--ordered and --ordered-by-key are mutually exclusive");
-      }
-      Settings settings = super.settings().with("from", from);
-      return orderedByKey ? settings.with("ordered", "key") : settings;
+      return super.settings().with("from", from);
     }
   }
 

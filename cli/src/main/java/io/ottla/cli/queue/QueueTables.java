@@ -35,7 +35,7 @@ final class QueueTables {
           queue.name(),
           queue.cluster(),
           queue.status(),
-          queue.newEvents(),
+          queue.ready(),
           queue.inFlight(),
           queue.scheduled(),
           queue.retrying(),
@@ -68,11 +68,7 @@ final class QueueTables {
       QueueDescription queue = webhook.queue();
       Double rate = webhook.successRate();
       long pending =
-          queue.newEvents()
-              + queue.inFlight()
-              + queue.scheduled()
-              + queue.retrying()
-              + queue.blocked();
+          queue.ready() + queue.inFlight() + queue.scheduled() + queue.retrying() + queue.blocked();
       table.addRow(
           queue.name(),
           queue.cluster(),
@@ -166,7 +162,7 @@ final class QueueTables {
     return new Table("SETTING", "VALUE")
         .addRow("owner", queue.owner())
         .addRow("filter", queue.filter())
-        .addRow("ordered", queue.ordered())
+        .addRow("order", queue.order())
         .addRow("max deliveries", queue.maxDeliveries())
         .addRow("backoff ms", queue.retryBackoffMs() + "-" + queue.retryBackoffMaxMs());
   }

@@ -83,7 +83,7 @@ class AppearanceIT {
     console.api().get("/events?topic=quakes&group=readers&max_events=900").expect(200);
     console.api().post("/producer", Api.object().put("name", "web-1")).expect(201);
     QueuePageIT.createWithDeadLetters(console.api(), "mappers", "no such place");
-    console.post("/queue", "{'name':'by-network','topics':['quakes'],'ordered':'key'}", 201);
+    console.post("/queue", "{'name':'by-network','topics':['quakes'],'order':'key'}", 201);
     console.post("/queue/by-network/take", "{'wait_ms':20000}", 200);
     console.post(
         "/webhook", "{'name':'alarms','topics':['quakes'],'url':'http://127.0.0.1:1'}", 201);

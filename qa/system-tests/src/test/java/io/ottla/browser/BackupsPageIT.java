@@ -60,7 +60,7 @@ class BackupsPageIT {
 
     assertThat(console.text("have their progress back: billing.")).isVisible();
     assertThat(console.button("Restore orders")).hasCount(0);
-    assertThat(console.api().get("/queue/billing").expect(200).required("new").asInt()).isOne();
+    assertThat(console.api().get("/queue/billing").expect(200).required("ready").asInt()).isOne();
   }
 
   @Test

@@ -101,7 +101,7 @@ class QueuePageIT {
 
     assertThat(console.text("The settings were saved.")).isVisible();
     JsonNode queue = console.api().get("/queue/strong").expect(200);
-    assertThat(queue.required("ordered").asString()).isEqualTo("key");
+    assertThat(queue.required("order").asString()).isEqualTo("key");
     assertThat(queue.required("filter").isNull()).isTrue();
     assertThat(queue.required("time_limit_ms").asInt()).isEqualTo(90_000);
     console.link("Settings").click();
@@ -144,7 +144,7 @@ class QueuePageIT {
     console.createTopic("syncs");
     console.post(
         "/queue",
-        "{'name':'sync','topics':['syncs'],'ordered':'key','retry_backoff_ms':3600000}",
+        "{'name':'sync','topics':['syncs'],'order':'key','retry_backoff_ms':3600000}",
         201);
     console.post("/events?topic=syncs", "[{'key':'acme','value':1},{'key':'acme','value':2}]", 201);
     String lease =

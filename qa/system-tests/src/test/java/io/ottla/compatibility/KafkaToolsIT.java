@@ -222,7 +222,7 @@ class KafkaToolsIT {
     assertThat(curl.run(queueUrl + "/ack", "-d", "{\"accept\":" + leasedJob.get("lease") + "}"))
         .contains("\"lost\":[]");
     assertThat(curl.run(queueUrl))
-        .contains("\"new\":0,", "\"in_flight\":0,", "\"scheduled\":0,", "\"retrying\":0,")
+        .contains("\"ready\":0,", "\"in_flight\":0,", "\"scheduled\":0,", "\"retrying\":0,")
         .contains("\"blocked\":0,", "\"unscanned\":0,", "\"dead\":0,", "\"accepted\":300,");
     assertShareGroupToolWorks(release, name);
   }
@@ -243,7 +243,7 @@ class KafkaToolsIT {
         name,
         "--topic",
         name);
-    assertThat(cluster.api().text("/queue/" + name)).contains("\"new\":300");
+    assertThat(cluster.api().text("/queue/" + name)).contains("\"ready\":300");
     run(release, shareGroupTool, "--delete", "--group", name);
     assertThat(cluster.api().get("/queue/" + name).status()).isEqualTo(404);
   }

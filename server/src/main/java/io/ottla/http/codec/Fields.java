@@ -1,5 +1,7 @@
 package io.ottla.http.codec;
 
+import static java.util.stream.Collectors.joining;
+
 import io.ottla.content.filter.Filter;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.IsoTime;
@@ -11,6 +13,7 @@ import io.ottla.state.group.model.StartFrom;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -20,6 +23,7 @@ import java.util.OptionalDouble;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -253,16 +257,20 @@ public final class Fields {
     };
   }
 
-  /** Returns a field that is a boolean or the given keyword, as text, or empty if it is absent. */
-  public Optional<String> booleanOr(String name, String keyword) throws InvalidJsonException {
-    return switch (values.get(name)) {
-      case null -> Optional.empty();
-      case Boolean value -> Optional.of(value.toString());
-      case String text when text.equals(keyword) -> Optional.of(text);
-      case QueryText(String text) when Set.of("true", "false", keyword).contains(text) ->
-          Optional.of(text);
-      default -> throw invalid(name, "must be true, false or \"" + keyword + "\"");
-    };
+  /** Returns the constant that a string names, or empty if the field is absent. */
+  public <T> Optional<T> oneOf(String name, T[] allowed, Function<T, String> toText)
+      throws InvalidJsonException {
+    Optional<String> value = text(name);
+    if (value.isEmpty()) {
+      return Optional.empty();
+    }
+    for (T candidate : allowed) {
+      if (toText.apply(candidate).equals(value.get())) {
+        return Optional.of(candidate);
+      }
+    }
+    throw invalid(
+        name, "must be " + Arrays.stream(allowed).map(toText).sorted().collect(joining(" or ")));
   }
 
   /**

@@ -1,7 +1,5 @@
 package io.ottla.http.handler;
 
-import static java.util.stream.Collectors.joining;
-
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.json.InvalidJsonException;
@@ -14,7 +12,6 @@ import io.ottla.state.metadata.TimestampType;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.storage.record.Compression;
-import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalDouble;
@@ -22,7 +19,6 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /**
@@ -94,7 +90,7 @@ final class TopicFields {
     OptionalInt maxRecordBytes = maxRecordBytes(fields);
     Optional<TimestampType> timestampType = timestampType(fields);
     Optional<SchemaValidation> validation =
-        oneOf(fields, "schema_validation", SchemaValidation.values(), SchemaValidation::text);
+        fields.oneOf("schema_validation", SchemaValidation.values(), SchemaValidation::text);
     OptionalInt replicas = fields.integer("replication_factor", 1, ClusterLayout.MAX_REPLICAS);
     return config ->
         config
@@ -161,32 +157,16 @@ final class TopicFields {
   }
 
   private static Optional<Compression> compression(Fields fields) throws InvalidJsonException {
-    return oneOf(fields, "compression", Compression.values(), Compression::configName);
+    return fields.oneOf("compression", Compression.values(), Compression::configName);
   }
 
   private static Optional<TimestampType> timestampType(Fields fields) throws InvalidJsonException {
-    return oneOf(fields, "timestamp_type", TimestampType.values(), TimestampType::text);
+    return fields.oneOf("timestamp_type", TimestampType.values(), TimestampType::text);
   }
 
   private static Optional<CleanupPolicy> cleanupPolicy(Fields fields) throws InvalidJsonException {
     return fields.text("cleanup_policy").equals(Optional.of(DELETE_AND_COMPACT))
         ? Optional.of(CleanupPolicy.COMPACT_AND_DELETE)
-        : oneOf(fields, "cleanup_policy", CleanupPolicy.values(), CleanupPolicy::text);
-  }
-
-  private static <T> Optional<T> oneOf(
-      Fields fields, String name, T[] allowed, Function<T, String> toText)
-      throws InvalidJsonException {
-    Optional<String> value = fields.text(name);
-    if (value.isEmpty()) {
-      return Optional.empty();
-    }
-    for (T candidate : allowed) {
-      if (toText.apply(candidate).equals(value.get())) {
-        return Optional.of(candidate);
-      }
-    }
-    throw fields.invalid(
-        name, "must be " + Arrays.stream(allowed).map(toText).sorted().collect(joining(" or ")));
+        : fields.oneOf("cleanup_policy", CleanupPolicy.values(), CleanupPolicy::text);
   }
 }

@@ -103,7 +103,7 @@ public final class ManifestFields {
       fields.put("time_limit_ms", settings.timeLimitMs());
     }
     fields.put("filter", settings.filter().orElse(""));
-    fields.put("ordered", settings.orderedValue());
+    fields.put("order", settings.order().text());
     fields.put("max_deliveries", settings.retry().maxDeliveries());
     fields.put("retry_backoff_ms", settings.retry().backoffMs());
     fields.put("retry_backoff_max_ms", settings.retry().backoffMaxMs());

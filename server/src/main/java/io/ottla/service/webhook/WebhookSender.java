@@ -141,7 +141,7 @@ final class WebhookSender {
     if (freeSlots == 0) {
       return OnDemandTask.IDLE; // The end of a request wakes the sender.
     }
-    int maxEvents = queue.queue().settings().ordered() ? 1 : freeSlots;
+    int maxEvents = queue.queue().settings().orderedByPartition() ? 1 : freeSlots;
     return Permissions.backgroundClaimant(queue.queue().owner()).call(() -> send(maxEvents));
   }
 

@@ -13,6 +13,7 @@ import io.ottla.state.metadata.MetadataStateMachine;
 import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Queue.QueueSettings;
 import io.ottla.state.metadata.Queue.QueueSource;
+import io.ottla.state.metadata.QueueOrder;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.queue.QueueCommand;
 import io.ottla.state.queue.QueueTable;
@@ -71,7 +72,8 @@ class QueueReconcilerTest {
   private void changeQueue(String name) throws IOException {
     Optional<Queue> before = metadata.view().queue(name);
     Optional<String> filter = Optional.of("value > " + random.nextInt(3));
-    var settings = new QueueSettings(0, 1000, RetryPolicy.DEFAULT, false, false, filter, false, 0);
+    var settings =
+        new QueueSettings(0, 1000, RetryPolicy.DEFAULT, QueueOrder.NONE, false, filter, 0);
     var sources = List.of(new QueueSource(index, "t", TOPIC, List.of()));
     var created =
         new Queue(

@@ -241,7 +241,7 @@ class CloudEventsTest {
     try {
       create(
           "/webhook",
-          "'topics':['$'],'from':'earliest','ordered':true,'url':'http://127.0.0.1:%s'"
+          "'topics':['$'],'from':'earliest','order':'partition','url':'http://127.0.0.1:%s'"
               .formatted(endpoint.getAddress().getPort()));
       Map<String, CloudEvent> byMessageId = new LinkedHashMap<>();
       while (byMessageId.size() < EVENTS.size()) {

@@ -115,7 +115,7 @@ class FailingFiltersTest {
 
     assertThat(backfill()).isOne();
 
-    queue.awaitFields("new=0 scheduled=1");
+    queue.awaitFields("ready=0 scheduled=1");
     assertThat(backfill()).isZero();
   }
 
@@ -142,7 +142,7 @@ class FailingFiltersTest {
 
     assertThat(backfill()).isEqualTo(2);
 
-    queue.awaitFields("new=1 scheduled=1");
+    queue.awaitFields("ready=1 scheduled=1");
   }
 
   @Test
@@ -190,7 +190,7 @@ class FailingFiltersTest {
     assertThat(queue.settleNext("accept").asInt()).isOne();
     assertThat(queue.settleNext("accept").asInt()).isEqualTo(2);
     assertThat(backfill()).isZero();
-    queue.awaitFields("accepted=2 new=0 unscanned=0");
+    queue.awaitFields("accepted=2 ready=0 unscanned=0");
   }
 
   @Test

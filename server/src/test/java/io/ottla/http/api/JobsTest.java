@@ -32,7 +32,7 @@ class JobsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"", ",'ordered':true", ",'ordered':'key'", ",'filter':'value != 0'"})
+  @ValueSource(strings = {"", ",'order':'partition'", ",'order':'key'", ",'filter':'value != 0'"})
   void remindersCanBeCancelledRescheduledAndRunById(String settings) {
     create(settings);
     for (String id : List.of("cancel", "run", "move")) {
@@ -247,7 +247,7 @@ class JobsTest {
 
   @Test
   void aBlockedJobHasADueTimeOnlyWhileItIsDelayed() {
-    create(",'ordered':'key'");
+    create(",'order':'key'");
     publish("a", IN_AN_HOUR);
     send("POST", "/events?topic=$", "{'id':'b','key':'a','value':'b','partition':0}").ok(201);
     await().until(() -> list("blocked").equals(List.of("b")));
@@ -259,7 +259,7 @@ class JobsTest {
 
   @Test
   void clearingAKeyAppearsInTheHistoryOfItsFailingJob() {
-    create(",'ordered':'key'");
+    create(",'order':'key'");
     publish("a", "");
     post("ack", "'release':" + take("a") + IN_AN_HOUR).ok(200);
 

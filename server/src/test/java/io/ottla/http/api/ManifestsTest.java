@@ -183,7 +183,7 @@ class ManifestsTest {
         .ok(200);
 
     assertThat(API.get("/queue/jobs").text())
-        .contains("[\"a1\",\"a2\"]", "\"new\":1", "\"paused\":true", "\"lease_ms\":5000");
+        .contains("[\"a1\",\"a2\"]", "\"ready\":1", "\"paused\":true", "\"lease_ms\":5000");
   }
 
   @Test
@@ -280,8 +280,8 @@ class ManifestsTest {
             random.nextInt(3),
             oneOf(
                 random,
-                "ordered: true",
-                "ordered: false",
+                "order: partition",
+                "order: none",
                 "paused: true",
                 "retry_backoff_ms: 100000",
                 "max_deliveries: 40"));

@@ -79,7 +79,7 @@ class MetricsReferenceTest {
     api.post("/topic", "{\"name\":\"liked\"}").ok(201);
     api.post("/events", "{\"topic\":\"liked\",\"value\":1}").ok(201);
     api.get("/events?topic=liked&group=g").ok(200);
-    api.post("/queue", "{\"name\":\"q\",\"ordered\":\"key\",\"topics\":[\"liked\"]}").ok(201);
+    api.post("/queue", "{\"name\":\"q\",\"order\":\"key\",\"topics\":[\"liked\"]}").ok(201);
     api.post("/webhook", "{\"name\":\"w\",\"topics\":[\"liked\"],\"url\":\"http://127.0.0.1:1\"}")
         .ok(201);
     api.post(

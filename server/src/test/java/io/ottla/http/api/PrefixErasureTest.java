@@ -295,7 +295,7 @@ class PrefixErasureTest {
               }
               assertThat(values)
                   .containsExactlyInAnyOrderElementsOf(remaining(Batch.FIRST, Batch.SECOND));
-              assertThat(count(queue, "new")).isZero();
+              assertThat(count(queue, "ready")).isZero();
             });
     assertThat(count(queue, "scheduled")).isEqualTo(remaining(Batch.SCHEDULED).size());
   }

@@ -71,7 +71,7 @@ class QueuesTest {
     createQueue(1, "");
     publish("[{'value':0},{'value':1},{'value':2},{'value':3}]");
     JsonNode unordered = take("'max_events':2,'concurrent':true");
-    send("PATCH", path, "{'ordered':true}").ok(200);
+    send("PATCH", path, "{'order':'partition'}").ok(200);
 
     JsonNode ordered = take("'max_events':2,'concurrent':true,'accept':" + unordered.get("lease"));
 
@@ -141,13 +141,13 @@ class QueuesTest {
 
     assertThat(ack("'return':" + take("").get("lease"))).isEmpty();
 
-    assertThat(counts()).isEqualTo("new=1");
+    assertThat(counts()).isEqualTo("ready=1");
     assertThat(take("").at("/events/0/delivery").asInt()).isOne();
   }
 
   @Test
   void descriptionShowsFailureReasonAndBlockingEventsCanBeDiscarded() {
-    createQueue(1, ",'ordered':true");
+    createQueue(1, ",'order':'partition'");
     publish("[{'value':0},{'value':1,'delay_ms':3600000},{'value':2}]");
     ack("'reason':'typo','delay_ms':3600000,'release':" + take("").get("lease"));
 
@@ -182,7 +182,7 @@ class QueuesTest {
     publish(
         "{'events':[{'value':0,'delay_ms':3600000},{'value':1},{'value':2,'delay_ms':3600000,'id':'a'}]}");
     publish("{'value':2,'delay_ms':3600000,'id':'a'}");
-    assertThat(counts()).isEqualTo("new=1 scheduled=2");
+    assertThat(counts()).isEqualTo("ready=1 scheduled=2");
     JsonNode job = take("'max_events':9");
     long beforeMs = deployment.clusterTimeMs();
     publish("{'value':3,'delay_ms':300}");
@@ -219,7 +219,7 @@ class QueuesTest {
               .toList();
       await().until(() -> deployment.inFlightRequests() == 30);
       IntStream.range(0, 15).forEach(i -> publish("{'value':" + i + "}"));
-      assertThat(counts()).isEqualTo("new=15");
+      assertThat(counts()).isEqualTo("ready=15");
 
       send("PATCH", path, "{'paused':false}").ok(200);
       IntStream.range(15, 30).forEach(i -> publish("{'value':" + i + "}"));
@@ -264,7 +264,7 @@ class QueuesTest {
     assertThat(job.get("lost")).hasSize(1);
     assertThat(api.delete(path).status()).isEqualTo(204);
     send("POST", path + "/take", "{}").problem(404, "queue_not_found");
-    assertThat(send("POST", "/queue", "{'name':'$','topics':['$']}").ok(201).get("new").asInt())
+    assertThat(send("POST", "/queue", "{'name':'$','topics':['$']}").ok(201).get("ready").asInt())
         .isOne();
   }
 
@@ -324,7 +324,7 @@ class QueuesTest {
       int leader = api.get("/topic/" + name).ok(200).findValue("leader").asInt();
       send("POST", "/cluster/main/brokers/" + leader + "/stop", "{'mode':'crash'}").ok(200);
       await().until(() -> api.get(path).status() == 200);
-      assertThat(counts()).isEqualTo("new=1 in_flight=1 scheduled=1 dead=1");
+      assertThat(counts()).isEqualTo("ready=1 in_flight=1 scheduled=1 dead=1");
     }
     try (EmbeddedDeployment dedicated = EmbeddedDeployment.open(directory)) {
       api = dedicated.api();
@@ -357,7 +357,7 @@ class QueuesTest {
   /** Returns the queue's non-zero counts as space-separated {@code name=count} pairs. */
   private String counts() {
     JsonNode queue = api.get(path).ok(200);
-    return Stream.of("new", "in_flight", "scheduled", "retrying", "dead", "accepted", "expired")
+    return Stream.of("ready", "in_flight", "scheduled", "retrying", "dead", "accepted", "expired")
         .filter(count -> queue.get(count).asLong() != 0)
         .map(count -> count + "=" + queue.get(count))
         .collect(Collectors.joining(" "));

@@ -527,7 +527,7 @@ class RestoreTest {
 
       post(api, "/restore", "{'topics':'t'}").ok(201);
 
-      eventually(() -> assertThat(api.get("/queue/q").ok(200).get("new").asInt()).isEqualTo(3));
+      eventually(() -> assertThat(api.get("/queue/q").ok(200).get("ready").asInt()).isEqualTo(3));
       eventually(
           () ->
               assertThat(terms(controller))

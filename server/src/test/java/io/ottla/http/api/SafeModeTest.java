@@ -80,7 +80,7 @@ class SafeModeTest {
       Api api = normal.api();
       await().until(() -> api.get("/health/ready").status() == 200);
       await().until(() -> !api.get("/webhook/good/attempts").ok(200).get("attempts").isEmpty());
-      await().until(() -> api.get("/queue/filtered").ok(200).get("new").asInt() == 1);
+      await().until(() -> api.get("/queue/filtered").ok(200).get("ready").asInt() == 1);
       await().until(() -> api.get("/backup").text().contains("\"active\""));
     }
   }

@@ -37,7 +37,7 @@ class ScannedQueuesTest {
 
   @Test
   void filterCanBeAddedChangedAndRemoved() {
-    createQueue("'ordered':true").ok(201);
+    createQueue("'order':'partition'").ok(201);
 
     send("PATCH", path, "{'filter':'value > 1'}").ok(200);
     publish("{'value':1},{'value':2}");
@@ -53,7 +53,7 @@ class ScannedQueuesTest {
 
   @Test
   void takeWithoutAWaitFindsAnEarlierPublishOrWaitsForItsScan() {
-    createQueue("'ordered':'key'").ok(201);
+    createQueue("'order':'key'").ok(201);
 
     for (int i = 0; i < 20; i++) {
       publish("{'value':1}");
@@ -66,7 +66,7 @@ class ScannedQueuesTest {
 
   @Test
   void failingOrDelayedEventHoldsUpOnlyItsKey() {
-    assertThat(createQueue("'ordered':'key'").ok(201).get("ordered").asString()).isEqualTo("key");
+    assertThat(createQueue("'order':'key'").ok(201).get("order").asString()).isEqualTo("key");
     publish("{'key':'failing','value':1},{'key':'late','value':2,'delay_ms':3600000}");
     send("POST", path + "/ack", "{'release':%s,'delay_ms':3600000}".formatted(take(1))).ok(200);
 
@@ -81,10 +81,10 @@ class ScannedQueuesTest {
 
   @Test
   void backlogOfAKeyIsNamedClearedAndRedrivenInOrder() {
-    createQueue("'ordered':'key'").ok(201);
+    createQueue("'order':'key'").ok(201);
     publish("{'key':'hot','value':1},{'key':'hot','value':2},{'key':'hot','value':3}");
     publish("{'key_base64':'/w==','value':4,'delay_ms':3600000},{'key_base64':'/w==','value':5}");
-    awaitCounts("new=1 scheduled=1 blocked=3");
+    awaitCounts("ready=1 scheduled=1 blocked=3");
 
     JsonNode keys = api.get(path).ok(200).get("blocked_keys");
     JsonNode cleared = send("POST", path + "/clear-key", "{'key':'hot'}").ok(200);
@@ -111,12 +111,12 @@ class ScannedQueuesTest {
 
   @Test
   void manifestAppliesAndExportsBothSettings() {
-    String manifest = "{'yaml':'queues: [{name: $, topics: [$], filter: %s, ordered: %s}]'}";
+    String manifest = "{'yaml':'queues: [{name: $, topics: [$], filter: %s, order: %s}]'}";
 
     send("POST", "/manifest", manifest.formatted("value > 17", "key")).ok(200);
 
     assertThat(api.get("/manifest").ok(200).get("yaml").asString())
-        .containsPattern("filter: .?value > 17.?\\s+ordered: .?key");
+        .containsPattern("filter: .?value > 17.?\\s+order: .?key");
     assertThat(send("POST", "/manifest?dry_run=true", manifest.formatted("value >", "key")).text())
         .contains("invalid_filter");
     assertThat(send("POST", "/manifest?dry_run=true", manifest.formatted("value > 1", true)).text())
@@ -146,10 +146,10 @@ class ScannedQueuesTest {
     Api.Response badFilter = createQueue("'filter':'value >'");
     assertThat(badFilter.status()).isEqualTo(422);
     assertThat(badFilter.text()).contains("invalid_filter", "\"column\":8");
-    createQueue("'ordered':'value'").invalid("ordered");
+    createQueue("'order':'value'").invalid("order");
 
-    createQueue("'ordered':false").ok(201);
-    send("PATCH", path, "{'ordered':'key'}").invalid("ordered");
+    createQueue("'order':'none'").ok(201);
+    send("PATCH", path, "{'order':'key'}").invalid("order");
     send("POST", path + "/clear-key", "{'key':'a'}").invalid("key");
     send("POST", path + "/clear-key", "{'key_base64':'!'}").invalid("key_base64");
     send("POST", path + "/clear-key", "{'key':'a','topic':'other'}").invalid("topic");
@@ -183,7 +183,8 @@ class ScannedQueuesTest {
 
   private String counts() {
     JsonNode queue = api.get(path).ok(200);
-    return Stream.of("new", "scheduled", "retrying", "blocked", "unscanned", "accepted", "filtered")
+    return Stream.of(
+            "ready", "scheduled", "retrying", "blocked", "unscanned", "accepted", "filtered")
         .filter(count -> queue.get(count).asLong() != 0)
         .map(count -> count + "=" + queue.get(count))
         .collect(Collectors.joining(" "));

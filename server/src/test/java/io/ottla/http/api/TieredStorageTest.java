@@ -94,7 +94,7 @@ class TieredStorageTest {
   @Test
   void shortResponsesAreReportedAsAnOutageAndMakeNoDeadLetters() {
     TieredTopic topic = TieredTopic.create(api, "outage").awaitOffloaded();
-    createQueue("outage", ",\"ordered\":true");
+    createQueue("outage", ",\"order\":\"partition\"");
 
     inject(Fault.SHORT_BODY, topic);
 

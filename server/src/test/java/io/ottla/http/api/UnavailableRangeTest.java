@@ -106,7 +106,7 @@ class UnavailableRangeTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"", ",\"ordered\":true", ",\"filter\":\"value >= 0\""})
+  @ValueSource(strings = {"", ",\"order\":\"partition\"", ",\"filter\":\"value >= 0\""})
   void queueThatCannotReadItsJobsSaysSo(String moreSettings) {
     bucket.store.inject(Fault.UNAVAILABLE);
 
@@ -191,7 +191,7 @@ class UnavailableRangeTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"", ",\"ordered\":\"key\"", ",\"filter\":\"value >= 0\""})
+  @ValueSource(strings = {"", ",\"order\":\"key\"", ",\"filter\":\"value >= 0\""})
   void jobsThatAreGivenUpCountAsLost(String moreSettings) throws IOException {
     makeUnavailable(10);
     createQueue(moreSettings);

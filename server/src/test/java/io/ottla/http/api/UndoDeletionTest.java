@@ -136,7 +136,7 @@ class UndoDeletionTest {
 
   @Test
   void queueThatIsOrderedByKeyKeepsItsOrderAndGetsItsCurrentFilter() {
-    post("/queue", "{'name':'$','topics':['$'],'ordered':'key','filter':'value != 0'}").ok(201);
+    post("/queue", "{'name':'$','topics':['$'],'order':'key','filter':'value != 0'}").ok(201);
     publish("[{'key':'k','value':1},{'key':'k','value':0},{'key':'k','value':2}]");
     await().until(() -> get("/queue/$").get("blocked").asInt() == 1);
     backUp();

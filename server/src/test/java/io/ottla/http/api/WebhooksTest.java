@@ -124,7 +124,7 @@ class WebhooksTest {
     respond(nextRequest(), 410);
 
     awaitField("state", "paused");
-    awaitField("new", "1");
+    awaitField("ready", "1");
     send("PATCH", "/webhook/$", "{'paused':false}").ok(200);
     respond(nextRequest(), 200);
     awaitField("accepted", "1");
@@ -142,7 +142,7 @@ class WebhooksTest {
           .ok(201);
       send("POST", "/webhook", "{'name':'refuses','topics':['$'],'url':'http://127.0.0.1:1'}")
           .ok(201);
-      createWebhook(",'ordered':true");
+      createWebhook(",'order':'partition'");
 
       publish(60);
 
@@ -157,7 +157,7 @@ class WebhooksTest {
       for (String webhook : List.of("hangs", "refuses")) {
         JsonNode counts = api.get("/webhook/" + webhook).ok(200);
         assertThat(counts.get("in_flight").asInt()).isLessThanOrEqualTo(10);
-        assertThat(counts.get("new").asInt())
+        assertThat(counts.get("ready").asInt())
             .isGreaterThan(20)
             .isEqualTo(60 - counts.get("in_flight").asInt() - counts.get("retrying").asInt());
       }
@@ -203,7 +203,7 @@ class WebhooksTest {
     assertThat(field("state")).isEqualTo("throttled");
     assertThat(api.get("/metrics").text()).contains(name + "\",state=\"throttled\"} 1");
     publish(3);
-    awaitField("new", "4");
+    awaitField("ready", "4");
     passTestMessage();
     acceptFirstDeliveries(4);
   }
@@ -262,11 +262,11 @@ class WebhooksTest {
 
       throttleForAnHour(nextRequest());
 
-      awaitField("new", "1");
+      awaitField("ready", "1");
       for (int partition = 0; partition < 6; partition++) {
         send("POST", "/events", "{'topic':'$','value':1,'partition':" + partition + "}").ok(201);
       }
-      awaitField("new", "7");
+      awaitField("ready", "7");
       passTestMessage();
       acceptFirstDeliveries(7);
     }
@@ -330,14 +330,15 @@ class WebhooksTest {
   @ParameterizedTest
   @ValueSource(strings = {"/queue/$", "/webhook/$"})
   void defaultRetryPolicyFollowsOrderingAndCustomPolicyStays(String path) {
-    assertThat(retryPolicy(createWebhook(",'ordered':true"))).containsExactly(10, 1000, 60_000);
-    assertThat(retryPolicy(send("PATCH", path, "{'ordered':false}").ok(200)))
+    assertThat(retryPolicy(createWebhook(",'order':'partition'")))
+        .containsExactly(10, 1000, 60_000);
+    assertThat(retryPolicy(send("PATCH", path, "{'order':'none'}").ok(200)))
         .containsExactly(40, 1000, 3_600_000);
 
     send("PATCH", path, "{'retry_backoff_ms':5,'retry_backoff_max_ms':7}").ok(200);
     send("PATCH", path, "{'retry_backoff_ms':8}").invalid("retry_backoff_ms");
 
-    assertThat(retryPolicy(send("PATCH", path, "{'ordered':true}").ok(200)))
+    assertThat(retryPolicy(send("PATCH", path, "{'order':'partition'}").ok(200)))
         .containsExactly(40, 5, 7);
   }
 
@@ -455,9 +456,9 @@ class WebhooksTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"false", "true", "'key'"})
-  void finishedEventIsResentOnceWithTheSameId(String ordered) throws Exception {
-    createWebhook(",'max_deliveries':1,'ordered':" + ordered);
+  @ValueSource(strings = {"'none'", "'partition'", "'key'"})
+  void finishedEventIsResentOnceWithTheSameId(String order) throws Exception {
+    createWebhook(",'max_deliveries':1,'order':" + order);
     publish(1);
     HttpExchange first = nextRequest();
     assertThat(resend("'offset':0")).containsExactly(0, 1);
@@ -488,7 +489,7 @@ class WebhooksTest {
               "{'topic':'$','key':'k','value':%s,'timestamp':%s}".formatted(time, baseMs + time))
           .ok(201);
     }
-    createWebhook(",'filter':'value != 2','ordered':'key'");
+    createWebhook(",'filter':'value != 2','order':'key'");
 
     send("POST", "/webhook/$/resend", "{'offset':3}").invalid("offset");
     assertThat(resend("'since':%s,'until':%s".formatted(baseMs + 1, baseMs + 4)))
@@ -511,7 +512,7 @@ class WebhooksTest {
 
     assertThat(resend("'since':'earliest'")).containsExactly(2500, 0);
 
-    assertThat(field("new")).isEqualTo("2500");
+    assertThat(field("ready")).isEqualTo("2500");
     send("POST", "/webhook/$/resend", "{'since':0,'after':'1-1'}").invalid("after");
   }
 
@@ -539,7 +540,7 @@ class WebhooksTest {
 
   @Test
   void deletingABlockingEventWakesTheSender() throws Exception {
-    createWebhook(",'ordered':true");
+    createWebhook(",'order':'partition'");
     send("POST", "/events?topic=$", "[{'value':0,'delay_ms':600000},{'value':1}]").ok(201);
 
     api.delete("/topic/" + name + "/events?partition=0&before=1").ok(200);

@@ -200,7 +200,7 @@ public final class JsonFuzzTargets {
             f -> f.longInteger("a", Long.MIN_VALUE, Long.MAX_VALUE),
             f -> f.number("a"),
             f -> f.bool("a"),
-            f -> f.booleanOr("a", "all"),
+            f -> f.oneOf("a", new String[] {"all"}, text -> text),
             f -> f.startFrom("a"),
             f -> f.oneOrMoreTexts("a"),
             f -> f.ids("a"),

@@ -81,8 +81,8 @@ class AuditedOperationsTest {
       POST /topic?name=jobs&partitions=1
         changed topic.create c1/jobs partitions=1 retention_hours=168
       POST /events {'topic':'jobs','key':'s3cr3t','value':'s3cr3t'}
-      POST /queue?name=q&ordered=key {'topics':['jobs']}
-        changed queue.create c1/q topics=[jobs] from=earliest owner=token:root * ordered=key *
+      POST /queue?name=q&order=key {'topics':['jobs']}
+        changed queue.create c1/q topics=[jobs] from=earliest owner=token:root * order=key *
       PATCH /queue/q?paused=true&owner=token:thief
         changed queue.alter c1/q owner=token:thief paused=true
       PATCH /queue/q?paused=true

@@ -191,7 +191,7 @@ class OwnershipTest {
   @Test
   void blockedKeyIsShownOnlyToThoseWhoMayConsumeIt() throws Exception {
     server.ok("root", "POST /topic {'name':'keyed','partitions':1}");
-    server.ok("root", "POST /queue {'name':'keyed','topics':['keyed'],'ordered':'key'}");
+    server.ok("root", "POST /queue {'name':'keyed','topics':['keyed'],'order':'key'}");
     server.ok("root", "POST /events?topic=keyed [{'key':'k','value':1},{'key':'k','value':2}]");
     await().until(() -> server.ok("reader", "GET /queue/keyed").at("/blocked_keys/0").has("key"));
 
@@ -235,10 +235,10 @@ class OwnershipTest {
         .isEqualTo(404);
     assertThat(server.http("ada", "PATCH /queue/team-topics {'topics':[]}").statusCode())
         .isEqualTo(400);
-    assertThat(server.ok("ada", "GET /queue/team-topics").get("new").asInt()).isEqualTo(2);
+    assertThat(server.ok("ada", "GET /queue/team-topics").get("ready").asInt()).isEqualTo(2);
     server.ok("ada", "PATCH /queue/team-topics {'topics':['extra']}");
 
-    assertThat(server.ok("ada", "GET /queue/team-topics").get("new").asInt()).isEqualTo(1);
+    assertThat(server.ok("ada", "GET /queue/team-topics").get("ready").asInt()).isEqualTo(1);
     assertThat(server.ok("ada", "POST /queue/team-topics/take").at("/events/0/value").asInt())
         .isEqualTo(2);
   }

@@ -22,6 +22,7 @@ import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.service.queue.TakeEvents.TakeRequest;
 import io.ottla.state.datagroup.DataCommand;
 import io.ottla.state.metadata.Queue.QueueSettings;
+import io.ottla.state.metadata.QueueOrder;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.TakeMode;
@@ -202,7 +203,12 @@ class TakeEventsTest {
 
   static ServedQueue createQueue(Services services, boolean ordered) {
     var settings =
-        new QueueSettings(QueueSettings.EARLIEST, 3_600_000, RetryPolicy.DEFAULT, ordered, false);
+        new QueueSettings(
+            QueueSettings.EARLIEST,
+            3_600_000,
+            RetryPolicy.DEFAULT,
+            ordered ? QueueOrder.PARTITION : QueueOrder.NONE,
+            false);
     return value(
         services
             .queues(Permissions.ALL, Action.OPERATE)

@@ -59,7 +59,8 @@ class MetadataUsageTest {
     Queue queue = metadata.view().queues().iterator().next();
     Optional<String> filter = Optional.of("value in [" + "1,".repeat(500) + "1]");
     var settings =
-        new Queue.QueueSettings(0, 1000, queue.settings().retry(), false, false, filter, false, 0);
+        new Queue.QueueSettings(
+            0, 1000, queue.settings().retry(), QueueOrder.NONE, false, filter, 0);
 
     assertRejected(
         kind,

@@ -15,13 +15,13 @@ import org.jspecify.annotations.Nullable;
  * @param status the queue's health, such as {@code ok}, {@code failing} or {@code no_workers}; see
  *     {@code docs/queues.md}
  * @param filter the CEL expression that selects the queue's events; null for all
- * @param ordered {@code false}, {@code true} for order by partition, or {@code key}
+ * @param order {@code none}, {@code partition} or {@code key}
  * @param timeLimitMs the longest duration of one delivery, in milliseconds; 0 for no limit
  * @param leaseMs how long an event is leased to a worker, in milliseconds
  * @param maxDeliveries the number of failed deliveries after which an event is dead-lettered
  * @param retryBackoffMs the delay before an event's first retry, which doubles with each retry
  * @param retryBackoffMaxMs the longest delay before a retry
- * @param newEvents the number of events that are due for their first delivery
+ * @param ready the number of events that are due for their first delivery
  * @param inFlight the number of events that are leased to workers
  * @param scheduled the number of events that are not yet due
  * @param retrying the number of events that have failed and await redelivery
@@ -45,13 +45,13 @@ public record QueueDescription(
     List<String> topics,
     String status,
     @Nullable String filter,
-    String ordered,
+    String order,
     long timeLimitMs,
     long leaseMs,
     int maxDeliveries,
     long retryBackoffMs,
     long retryBackoffMaxMs,
-    long newEvents,
+    long ready,
     long inFlight,
     long scheduled,
     long retrying,
@@ -144,15 +144,13 @@ public record QueueDescription(
         fields.texts("topics"),
         fields.text("status"),
         fields.optionalText("filter"),
-        fields.members().get("ordered") instanceof Boolean ordered
-            ? ordered.toString()
-            : fields.text("ordered"),
+        fields.text("order"),
         fields.number("time_limit_ms"),
         fields.number("lease_ms"),
         fields.integer("max_deliveries"),
         fields.number("retry_backoff_ms"),
         fields.number("retry_backoff_max_ms"),
-        fields.number("new"),
+        fields.number("ready"),
         fields.number("in_flight"),
         fields.number("scheduled"),
         fields.number("retrying"),

@@ -74,7 +74,7 @@ class BackendClientIT {
   @Test
   void jobsAreListedRescheduledAndCleared() {
     var jobs = admin.jobs("c1");
-    admin.createQueue(null, name, List.of(name), Settings.NONE.with("ordered", "key"));
+    admin.createQueue(null, name, List.of(name), Settings.NONE.with("order", "key"));
     publish("0", "1.10", "2");
     await().until(() -> admin.describeQueue(null, name).blocked() == 2);
 

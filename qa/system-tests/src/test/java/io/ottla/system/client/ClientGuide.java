@@ -67,7 +67,7 @@ final class ClientGuide {
     try (var admin = new OttlaAdmin(url);
         var producer = new OttlaProducer(ProducerConfig.builder(url).build())) {
       admin.createTopic(null, "renewals", Settings.NONE);
-      var byKey = Settings.NONE.with("ordered", "key");
+      var byKey = Settings.NONE.with("order", "key");
       admin.createQueue(null, "renewal-mails", List.of("renewals"), byKey);
       var reminder = ProducerRecord.ofJson("renewals", "u42", "{}").withId("renewal-u42");
       producer.send(reminder.withDelay(Duration.ofDays(3))).join();

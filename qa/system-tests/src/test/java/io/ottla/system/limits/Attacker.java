@@ -109,7 +109,7 @@ final class Attacker implements AutoCloseable {
     var attacker =
         new Attacker(server, server.createToken("attacker"), AttemptLogFiller.create(server));
     attacker.post("/queue", subscription(JOBS).put("name", JOBS));
-    attacker.post("/queue", subscription(KEYED_JOBS).put("name", KEYED_JOBS).put("ordered", "key"));
+    attacker.post("/queue", subscription(KEYED_JOBS).put("name", KEYED_JOBS).put("order", "key"));
     attacker.stallKeyedQueue();
     return attacker;
   }

@@ -56,7 +56,7 @@ final class Bystander implements AutoCloseable {
     queue.putArray("topics").add(TOPIC);
     api.post("/queue", queue).expect(201);
     String scanned = name + "-scanned";
-    api.post("/queue", queue.put("name", scanned).put("ordered", "key")).expect(201);
+    api.post("/queue", queue.put("name", scanned).put("order", "key")).expect(201);
 
     api.post(
             "/registry/main/subjects/" + name + "-value/versions",

@@ -52,7 +52,7 @@ final class QueueFeature extends Feature {
   }
 
   private void finishesEvents() throws Exception {
-    queue.assertCounts(Map.of("accepted", 1, "in_flight", 1, "retrying", 1, "new", 1));
+    queue.assertCounts(Map.of("accepted", 1, "in_flight", 1, "retrying", 1, "ready", 1));
     queue.assertDelivers("retrying", "new");
     queue.accept(lease);
     queue.assertCounts(Map.of("accepted", 4));
@@ -89,7 +89,7 @@ final class QueueFeature extends Feature {
     assertThat(response.required("restored_queues").toString()).contains(queue.name());
     assertThat(response.path("missing_queues")).isEmpty();
     assertThat(topic.read()).containsExactly("accepted", "leased", "retrying", "new");
-    queue.assertCounts(Map.of("accepted", 1, "retrying", 1, "new", 2));
+    queue.assertCounts(Map.of("accepted", 1, "retrying", 1, "ready", 2));
     queue.assertDelivers("leased", "retrying", "new");
   }
 

@@ -19,7 +19,7 @@ final class ScannedQueueFeature extends Feature {
   @Override
   void arrange() throws Exception {
     admin.ok(
-        "POST /queue {'name':'%s','topics':['%s'],'lease_ms':%s,'ordered':'key','filter':'size(value) > 1'}"
+        "POST /queue {'name':'%s','topics':['%s'],'lease_ms':%s,'order':'key','filter':'size(value) > 1'}"
             .formatted(queue.name(), topic.name(), MatrixServer.LONGER_THAN_TEST_MS));
     topic.publish("x", "leased", "second", "third");
     lease = queue.take("leased");

@@ -29,7 +29,7 @@ final class ScheduledEventFeature extends Feature {
     topic.publish("immediate");
     queue.assertDelivers("immediate");
     topic.publish(topic.event("due").put("delay_ms", 50));
-    eventually(() -> queue.assertCounts(Map.of("scheduled", 1, "accepted", 1, "new", 1)));
+    eventually(() -> queue.assertCounts(Map.of("scheduled", 1, "accepted", 1, "ready", 1)));
   }
 
   @Override

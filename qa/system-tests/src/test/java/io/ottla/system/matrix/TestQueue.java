@@ -15,7 +15,7 @@ import tools.jackson.databind.node.ObjectNode;
 record TestQueue(Caller caller, String name) {
   private static final List<String> COUNTERS =
       List.of(
-          "new",
+          "ready",
           "in_flight",
           "scheduled",
           "retrying",

@@ -69,14 +69,14 @@ final class WebhookFeature extends Feature {
   }
 
   private void postsPendingEvent() throws Exception {
-    queue.assertCounts(Map.of("accepted", 1, "new", 1));
+    queue.assertCounts(Map.of("accepted", 1, "ready", 1));
     assertThat(loggedOffsets()).containsExactly("1");
     setPaused(false);
     assertHasPosted("delivered", "pending");
   }
 
   private void postsPendingEventWithoutItsLog() throws Exception {
-    queue.assertCounts(Map.of("accepted", 1, "new", 1));
+    queue.assertCounts(Map.of("accepted", 1, "ready", 1));
     assertThat(loggedOffsets()).isEmpty();
     setPaused(false);
     assertHasPosted("delivered", "pending");
@@ -139,7 +139,8 @@ final class WebhookFeature extends Feature {
 
   /** Waits until the webhook has nothing left to send, and checks all that it has sent. */
   private void assertHasPosted(String... expected) {
-    eventually(() -> assertThat(queue.counts()).doesNotContainKeys("new", "in_flight", "retrying"));
+    eventually(
+        () -> assertThat(queue.counts()).doesNotContainKeys("ready", "in_flight", "retrying"));
     assertThat(deliveries).extracting(Delivery::value).containsExactlyInAnyOrder(expected);
     assertThat(deliveries).extracting(Delivery::webhookId).doesNotHaveDuplicates();
   }

@@ -147,7 +147,7 @@ class CustomerIsolationIT {
   }
 
   private static ObjectNode orderedByKey(String name) {
-    ObjectNode settings = Api.object().put("name", name).put("ordered", "key");
+    ObjectNode settings = Api.object().put("name", name).put("order", "key");
     settings.putArray("topics").add("orders");
     return settings;
   }

@@ -176,7 +176,7 @@ class QueueChaosIT {
               .until(
                   () -> sendWithRetries(urls, "/queue/q", null),
                   status ->
-                      Stream.of("new", "in_flight", "scheduled", "retrying")
+                      Stream.of("ready", "in_flight", "scheduled", "retrying")
                           .allMatch(field -> status.get(field).asInt() == 0));
       isStopped = true;
       for (Future<?> worker : workers) {

@@ -41,7 +41,7 @@ class WorkerIT {
           null,
           "workers",
           List.of("worked"),
-          Settings.NONE.with("lease_ms", 15_000).with("ordered", true));
+          Settings.NONE.with("lease_ms", 15_000).with("order", "partition"));
       for (int n = 0; n < 3; n++) {
         producer
             .send(ProducerRecord.ofJson("worked", "k", "" + n).withDelay(Duration.ofHours(n / 2)))

@@ -114,7 +114,7 @@ final class CombinedWorkload implements AutoCloseable {
         Api.object()
             .put("name", queue.id())
             .put("from", "earliest")
-            .put("ordered", queue == Subscriber.ORDERED_QUEUE)
+            .put("order", queue == Subscriber.ORDERED_QUEUE ? "partition" : "none")
             .put("max_deliveries", Subscriber.MAX_DELIVERIES)
             .put("retry_backoff_ms", 50)
             .put("retry_backoff_max_ms", queue == Subscriber.ORDERED_QUEUE ? 100 : 1000);
@@ -126,7 +126,7 @@ final class CombinedWorkload implements AutoCloseable {
     ObjectNode settings = settings(queue).put("lease_ms", QueueWorker.LEASE.toMillis());
     if (queue == Subscriber.KEYED_QUEUE) {
       settings
-          .put("ordered", "key")
+          .put("order", "key")
           .put("filter", "key.startsWith('key-')")
           .put("retry_backoff_max_ms", 100);
     }

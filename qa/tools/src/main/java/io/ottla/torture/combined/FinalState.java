@@ -77,7 +77,7 @@ record FinalState(List<Observation> log, Map<Subscriber, QueueState> queues) {
     }
     return new QueueState(
         sum(status, "accepted"),
-        sum(status, "new", "in_flight", "scheduled", "retrying", "blocked", "unscanned"),
+        sum(status, "ready", "in_flight", "scheduled", "retrying", "blocked", "unscanned"),
         sum(status, "expired", "dropped"),
         deadLetters);
   }

@@ -90,7 +90,7 @@ enum Metric {
   QUEUE_EVENTS(
       GAUGE,
       "ottla_queue_events",
-      "Events of a queue or webhook that are new, in_flight, scheduled, retrying, blocked,"
+      "Events of a queue or webhook that are ready, in_flight, scheduled, retrying, blocked,"
           + " unscanned or dead.",
       "cluster",
       "queue",

@@ -106,7 +106,7 @@ final class QueueMetrics {
   }
 
   private void addGauges(ServedQueue queue, String label, QueueCounts counts) {
-    addEvents(label, "new", counts.ready());
+    addEvents(label, "ready", counts.ready());
     addEvents(label, "in_flight", counts.inFlight());
     addEvents(label, "scheduled", counts.scheduled());
     addEvents(label, "retrying", counts.retrying());

@@ -6,7 +6,6 @@ import static io.ottla.security.authorization.Action.MANAGE_QUEUE;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
-import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.ottla.http.codec.Fields;
@@ -26,6 +25,7 @@ import io.ottla.service.queue.ServedQueue;
 import io.ottla.state.group.model.StartFrom;
 import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Queue.QueueSettings;
+import io.ottla.state.metadata.QueueOrder;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.metadata.Webhook;
 import io.ottla.state.queue.QueueActivity.LastSeen;
@@ -72,7 +72,7 @@ public final class QueueRoutes {
       int retryBackoffMs,
       int retryBackoffMaxMs,
       Optional<String> filter,
-      Object ordered,
+      QueueOrder order,
       boolean paused,
       boolean webhook,
       String owner,
@@ -101,7 +101,7 @@ public final class QueueRoutes {
           settings.retry().backoffMs(),
           settings.retry().backoffMaxMs(),
           settings.filter(),
-          settings.orderedValue(),
+          settings.order(),
           settings.paused(),
           queue.webhook().isPresent(),
           queue.owner().id(),
@@ -127,7 +127,7 @@ public final class QueueRoutes {
   }
 
   record CountsJson(
-      @JsonProperty("new") long fresh,
+      long ready,
       long inFlight,
       long scheduled,
       long retrying,
@@ -181,7 +181,7 @@ public final class QueueRoutes {
                 "lease_ms",
                 "time_limit_ms",
                 "filter",
-                "ordered"));
+                "order"));
     QueueSettings defaults = QueueSettings.defaults(QueueSettings.EARLIEST);
     return Reply.json(
         201,
@@ -207,7 +207,7 @@ public final class QueueRoutes {
 
   /**
    * Returns a function that applies the settings in the request and leaves the others unchanged.
-   * The exception is a default retry policy, which follows a change of {@code ordered}.
+   * The exception is a default retry policy, which follows a change of {@code order}.
    */
   public static UnaryOperator<QueueSettings> parseSettingsUpdate(Fields fields)
       throws InvalidJsonException {
@@ -221,13 +221,17 @@ public final class QueueRoutes {
     var maxDeliveries = fields.integer("max_deliveries", 1, RetryPolicy.MAX_DELIVERIES_LIMIT);
     var backoffMs = fields.integer("retry_backoff_ms", 0, RetryPolicy.BACKOFF_LIMIT_MS);
     var backoffMaxMs = fields.integer("retry_backoff_max_ms", 0, RetryPolicy.BACKOFF_LIMIT_MS);
-    Optional<String> ordered = fields.booleanOr("ordered", QueueSettings.ORDERED_BY_KEY);
+    Optional<QueueOrder> order = fields.oneOf("order", QueueOrder.values(), QueueOrder::text);
     Optional<String> filter = fields.isNull("filter") ? Optional.of("") : fields.text("filter");
     Optional<Boolean> paused = fields.bool("paused");
     return current -> {
-      boolean isOrdered = ordered.map(Boolean::parseBoolean).orElse(current.ordered());
-      boolean hasDefaultRetry = current.retry().equals(RetryPolicy.defaults(current.ordered()));
-      RetryPolicy retry = hasDefaultRetry ? RetryPolicy.defaults(isOrdered) : current.retry();
+      QueueOrder newOrder = order.orElse(current.order());
+      boolean hasDefaultRetry =
+          current.retry().equals(RetryPolicy.defaults(current.orderedByPartition()));
+      RetryPolicy retry =
+          hasDefaultRetry
+              ? RetryPolicy.defaults(newOrder == QueueOrder.PARTITION)
+              : current.retry();
       return new QueueSettings(
           fromMs.orElse(current.fromMs()),
           leaseMs.orElse(current.leaseMs()),
@@ -235,10 +239,9 @@ public final class QueueRoutes {
               maxDeliveries.orElse(retry.maxDeliveries()),
               backoffMs.orElse(retry.backoffMs()),
               backoffMaxMs.orElse(retry.backoffMaxMs())),
-          isOrdered,
+          newOrder,
           paused.orElse(current.paused()),
           filter.or(current::filter).filter(text -> !text.isEmpty()),
-          ordered.map(QueueSettings.ORDERED_BY_KEY::equals).orElse(current.orderedByKey()),
           timeLimitMs.orElse(current.timeLimitMs()));
     };
   }
@@ -319,7 +322,7 @@ public final class QueueRoutes {
                 "lease_ms",
                 "time_limit_ms",
                 "filter",
-                "ordered",
+                "order",
                 "paused",
                 "topics",
                 "owner"));

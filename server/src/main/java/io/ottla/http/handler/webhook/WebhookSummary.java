@@ -97,7 +97,7 @@ final class WebhookSummary {
   private static QueueHealth healthOf(ServedQueue webhook, QueueCounts counts)
       throws ProblemException {
     boolean isBlocked =
-        webhook.queue().settings().ordered()
+        webhook.queue().settings().orderedByPartition()
             && counts.unfinished() > 0
             && !FailuresJson.of(webhook).blockedBy().isEmpty();
     boolean dependsOnActivity = counts.unfinished() + counts.expired() + counts.dropped() > 0;

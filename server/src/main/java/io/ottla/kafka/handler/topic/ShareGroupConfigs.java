@@ -137,10 +137,9 @@ final class ShareGroupConfigs {
         fromMs,
         leaseMs,
         retry,
-        current.ordered(),
+        current.order(),
         current.paused(),
         current.filter(),
-        current.orderedByKey(),
         current.timeLimitMs());
   }
 

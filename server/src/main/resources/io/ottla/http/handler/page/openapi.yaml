@@ -2726,10 +2726,10 @@ paths:
                 value: {name: senders, topics: [liked]}
               keyed:
                 summary: A queue for new events, in order by key
-                value: {name: mailers, topics: [liked], ordered: key, from: latest}
+                value: {name: mailers, topics: [liked], order: key, from: latest}
       responses:
         '201':
-          description: The queue. `new` is its initial backlog.
+          description: The queue. `ready` is its initial backlog.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Queue'}
@@ -7255,7 +7255,7 @@ components:
         retry_backoff_ms: {$ref: '#/components/schemas/RetryBackoffMs'}
         retry_backoff_max_ms: {$ref: '#/components/schemas/RetryBackoffMaxMs'}
         filter: {$ref: '#/components/schemas/QueueFilter'}
-        ordered: {$ref: '#/components/schemas/QueueOrder'}
+        order: {$ref: '#/components/schemas/QueueOrder'}
 
     Owner:
       description: 'The identity that an object belongs to: `token:NAME`, `certificate:SUBJECT`, `provider:SUBJECT` or `anonymous`'
@@ -7263,7 +7263,7 @@ components:
       maxLength: 128
 
     MaxDeliveries:
-      description: 'The number of failed deliveries after which an event is dead-lettered. Default: 40, or 10 if `ordered`.'
+      description: 'The number of failed deliveries after which an event is dead-lettered. Default: 40, or 10 if `order` is `partition`.'
       type: integer
       minimum: 1
       maximum: 1000
@@ -7277,7 +7277,7 @@ components:
       maximum: 86400000
 
     RetryBackoffMaxMs:
-      description: 'The longest delay between two deliveries, in milliseconds. Default: 3600000, or 60000 if `ordered`.'
+      description: 'The longest delay between two deliveries, in milliseconds. Default: 3600000, or 60000 if `order` is `partition`.'
       type: integer
       minimum: 0
       maximum: 86400000
@@ -7296,7 +7296,7 @@ components:
         retry_backoff_ms: {$ref: '#/components/schemas/RetryBackoffMs'}
         retry_backoff_max_ms: {$ref: '#/components/schemas/RetryBackoffMaxMs'}
         filter: {$ref: '#/components/schemas/QueueFilter'}
-        ordered: {$ref: '#/components/schemas/QueueOrder'}
+        order: {$ref: '#/components/schemas/QueueOrder'}
         paused: {description: Whether delivery is paused. Acknowledgements are still accepted., type: boolean}
         topics:
           description: |
@@ -7311,7 +7311,7 @@ components:
     Queue:
       type: object
       required: [name, cluster, owner, topics, lease_ms, max_deliveries, retry_backoff_ms, retry_backoff_max_ms,
-        ordered, paused, webhook, new, in_flight, scheduled, retrying, dead, accepted, expired, aborted, dropped,
+        order, paused, webhook, ready, in_flight, scheduled, retrying, dead, accepted, expired, aborted, dropped,
         filter, blocked, unscanned, filtered, stalled, blocked_keys,
         oldest_at, recent_failures, blocked_by]
       properties:
@@ -7324,10 +7324,10 @@ components:
         retry_backoff_ms: {type: integer}
         retry_backoff_max_ms: {type: integer}
         filter: {$ref: '#/components/schemas/QueueFilter'}
-        ordered: {$ref: '#/components/schemas/QueueOrder'}
+        order: {$ref: '#/components/schemas/QueueOrder'}
         paused: {type: boolean}
         webhook: {type: boolean}
-        new: {description: Events that are due for their first delivery, type: integer, format: int64}
+        ready: {description: Events that are due for their first delivery, type: integer, format: int64}
         in_flight: {description: Events that are currently leased to a worker, type: integer, format: int64}
         scheduled: {description: Events that are not yet due, type: integer, format: int64}
         retrying: {description: Events that have failed and await redelivery, type: integer, format: int64}
@@ -7361,10 +7361,10 @@ components:
 
     QueueCounts:
       type: object
-      required: [new, in_flight, scheduled, retrying, dead, accepted, expired, aborted, dropped, oldest_at,
+      required: [ready, in_flight, scheduled, retrying, dead, accepted, expired, aborted, dropped, oldest_at,
         blocked, unscanned, filtered, stalled]
       properties:
-        new: {description: Events that are due for their first delivery, type: integer, format: int64}
+        ready: {description: Events that are due for their first delivery, type: integer, format: int64}
         in_flight: {description: Events that are currently leased to a worker, type: integer, format: int64}
         scheduled: {description: Events that are not yet due, type: integer, format: int64}
         retrying: {description: Events that have failed and await redelivery, type: integer, format: int64}
@@ -7391,11 +7391,11 @@ components:
 
     QueueOrder:
       description: |
-        With `true`, each partition is delivered in order, to one worker at a time, and a failed event blocks its partition. With `key`,
+        With `partition`, each partition is delivered in order, to one worker at a time, and a failed event blocks its partition. With `key`,
         the events of each key are delivered in order, and a failed event blocks only its key. It cannot be changed to or from `key`.
-      oneOf:
-        - {type: boolean}
-        - {type: string, enum: [key]}
+        Default: `none`.
+      type: string
+      enum: [none, partition, key]
 
     BlockedKeys:
       description: The five keys with the most blocked events. A key is omitted above 1 KiB, or if the caller may not consume its topic.
@@ -7481,7 +7481,7 @@ components:
       properties:
         max_events: {description: 'Default: 1', type: integer, minimum: 1, maximum: 1000}
         concurrent:
-          description: 'Whether the events will be processed at the same time. A queue with `"ordered":true` then returns at most one. Default: `false`.'
+          description: 'Whether the events will be processed at the same time. A queue with `"order":"partition"` then returns at most one. Default: `false`.'
           type: boolean
         raw: {description: 'Whether values that start with a schema id are returned as stored, instead of as JSON. Default: `false`.', type: boolean}
         wait_ms: {description: 'Maximum time to wait for an event, in milliseconds. Default: 0.', type: integer, minimum: 0, maximum: 60000}
@@ -7704,7 +7704,7 @@ components:
         retry_backoff_ms: {$ref: '#/components/schemas/RetryBackoffMs'}
         retry_backoff_max_ms: {$ref: '#/components/schemas/RetryBackoffMaxMs'}
         filter: {$ref: '#/components/schemas/QueueFilter'}
-        ordered: {$ref: '#/components/schemas/QueueOrder'}
+        order: {$ref: '#/components/schemas/QueueOrder'}
 
     WebhookChange:
       type: object
@@ -7732,7 +7732,7 @@ components:
         retry_backoff_ms: {$ref: '#/components/schemas/RetryBackoffMs'}
         retry_backoff_max_ms: {$ref: '#/components/schemas/RetryBackoffMaxMs'}
         filter: {$ref: '#/components/schemas/QueueFilter'}
-        ordered: {$ref: '#/components/schemas/QueueOrder'}
+        order: {$ref: '#/components/schemas/QueueOrder'}
         paused: {description: Whether delivery is paused. Acknowledgements are still accepted., type: boolean}
         topics: {description: Replaces the topics, type: [array, 'null'], minItems: 1, maxItems: 100, items: {type: string}}
         new_secret: {description: Generates a signing secret. Previous secrets also sign for 24 hours., type: boolean}
@@ -7740,7 +7740,7 @@ components:
     Webhook:
       type: object
       required: [name, cluster, owner, topics, lease_ms, max_deliveries, retry_backoff_ms, retry_backoff_max_ms,
-        ordered, paused, webhook, new, in_flight, scheduled, retrying, dead, accepted, expired, aborted, dropped,
+        order, paused, webhook, ready, in_flight, scheduled, retrying, dead, accepted, expired, aborted, dropped,
         filter, blocked, unscanned, filtered, stalled, blocked_keys,
         oldest_at, recent_failures, blocked_by, url, secret, state, headers, ca_certificate, forward_headers, restricted,
         logged_attempts, success_rate, last_attempt]
@@ -7754,10 +7754,10 @@ components:
         retry_backoff_ms: {type: integer}
         retry_backoff_max_ms: {type: integer}
         filter: {$ref: '#/components/schemas/QueueFilter'}
-        ordered: {$ref: '#/components/schemas/QueueOrder'}
+        order: {$ref: '#/components/schemas/QueueOrder'}
         paused: {type: boolean}
         webhook: {type: boolean}
-        new: {description: Events that are due for their first delivery, type: integer, format: int64}
+        ready: {description: Events that are due for their first delivery, type: integer, format: int64}
         in_flight: {description: Events that are currently leased to a worker, type: integer, format: int64}
         scheduled: {description: Events that are not yet due, type: integer, format: int64}
         retrying: {description: Events that have failed and await redelivery, type: integer, format: int64}

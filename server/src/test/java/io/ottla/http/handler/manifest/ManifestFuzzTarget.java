@@ -32,7 +32,7 @@ public final class ManifestFuzzTarget {
           topics: [orders]
           filter: key == 'a'
           from: earliest
-          ordered: true
+          order: partition
           max_deliveries: 5
           lease_ms: 30000
       webhooks:

@@ -13,6 +13,7 @@ import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.queue.ServedQueue;
 import io.ottla.state.metadata.Queue.QueueSettings;
+import io.ottla.state.metadata.QueueOrder;
 import io.ottla.state.queue.QueueState.QueueCounts;
 import io.ottla.state.queue.RetryPolicy;
 import io.ottla.testkit.HangTimeout;
@@ -98,10 +99,9 @@ class ShareConsumersTest {
             QueueSettings.EARLIEST,
             30_000,
             RetryPolicy.SHARE_GROUP,
-            false,
+            QueueOrder.NONE,
             false,
             Optional.of("value in [1, 3]"),
-            false,
             0);
     GroupClusterFixture.unwrap(
         fixture
@@ -121,7 +121,13 @@ class ShareConsumersTest {
     var retry = new RetryPolicy(5, 3_600_000, 3_600_000);
     var settings =
         new QueueSettings(
-            QueueSettings.EARLIEST, 3_600_000, retry, false, false, Optional.empty(), false, 1000);
+            QueueSettings.EARLIEST,
+            3_600_000,
+            retry,
+            QueueOrder.NONE,
+            false,
+            Optional.empty(),
+            1000);
     GroupClusterFixture.unwrap(
         fixture
             .services
