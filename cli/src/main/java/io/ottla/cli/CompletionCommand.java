@@ -14,7 +14,8 @@ import picocli.CommandLine.Command;
     name = "completion",
     description = {
       "Prints a bash and zsh completion script for commands, options, values and resource names.",
-      "To enable it, run: source <(./ottla completion)"
+      "To enable it, run: source <(./ottla completion)",
+      "Stability: stable."
     })
 final class CompletionCommand extends ConsoleCommand {
   /**

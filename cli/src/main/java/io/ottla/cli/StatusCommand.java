@@ -16,9 +16,11 @@ import picocli.CommandLine.Command;
 /** {@code ./ottla status}: shows server health and partition leadership. */
 @Command(
     name = "status",
-    description =
-        "Shows server liveness, readiness and partition leaders. Fails if the server is not"
-            + " ready.")
+    description = {
+      "Shows server liveness, readiness and partition leaders. Fails if the server is not"
+          + " ready.",
+      "Stability: stable."
+    })
 public final class StatusCommand extends AdminCommand {
   @Override
   protected void run(OttlaAdmin admin) {

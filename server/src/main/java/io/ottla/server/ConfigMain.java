@@ -28,7 +28,8 @@ import picocli.CommandLine.Spec;
     description = {
       "Prints the settings that ./ottla serve would use with these options, as a configuration"
           + " file.",
-      "A comment after each setting shows the source of its value."
+      "A comment after each setting shows the source of its value.",
+      "Stability: stable."
     },
     modelTransformer = SettingFlags.Transformer.class)
 public final class ConfigMain implements Callable<Integer> {

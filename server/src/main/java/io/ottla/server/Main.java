@@ -21,7 +21,10 @@ import picocli.CommandLine.Spec;
     sortOptions = false,
     mixinStandardHelpOptions = true,
     version = "ottla ${sys:ottla.version}",
-    description = "Runs the server until it is stopped with Ctrl-C or SIGTERM.",
+    description = {
+      "Runs the server until it is stopped with Ctrl-C or SIGTERM.",
+      "Stability: stable."
+    },
     modelTransformer = SettingFlags.Transformer.class)
 public final class Main implements Callable<Integer> {
   private static final String PARALLELISM_PROPERTY = "jdk.virtualThreadScheduler.parallelism";

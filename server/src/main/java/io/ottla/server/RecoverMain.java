@@ -30,7 +30,8 @@ import picocli.CommandLine.Option;
       "Offline disaster recovery. Reports on the data directories of a stopped server, assigns a"
           + " directory to a broker when startup would reject it, or rebuilds all replicas of a"
           + " Raft group from a single replica.",
-      "Without --execute, this is a dry run that changes nothing."
+      "Without --execute, this is a dry run that changes nothing.",
+      "Stability: experimental."
     })
 public final class RecoverMain implements Callable<Integer> {
   @Option(

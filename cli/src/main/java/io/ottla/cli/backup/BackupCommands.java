@@ -56,7 +56,10 @@ public final class BackupCommands {
 
   @Command(
       name = "init",
-      description = "Makes the server's configured directory a bucket. Mount its volume first.")
+      description = {
+        "Makes the server's configured directory a bucket. Mount its volume first.",
+        "Stability: stable."
+      })
   static final class Init extends BackupSubcommand {
     @Option(
         names = "--force",
@@ -75,7 +78,10 @@ public final class BackupCommands {
 
   @Command(
       name = "status",
-      description = "Lists the backups and their restore points. Fails if any has an error.")
+      description = {
+        "Lists the backups and their restore points. Fails if any has an error.",
+        "Stability: stable."
+      })
   static final class Status extends BackupSubcommand {
     @Option(
         names = "--from",
@@ -154,7 +160,9 @@ public final class BackupCommands {
     }
   }
 
-  @Command(name = "now", description = "Waits until all acknowledged changes are backed up.")
+  @Command(
+      name = "now",
+      description = {"Waits until all acknowledged changes are backed up.", "Stability: stable."})
   static final class Now extends BackupSubcommand {
     @Mixin private ClusterOption cluster;
 
@@ -169,13 +177,18 @@ public final class BackupCommands {
 
     @Option(
         names = "--take-over",
-        description = "Resume a fenced backup, and fence any other server that writes it.")
+        description = {
+          "Resume a fenced backup, and fence any other server that writes it.",
+          "Stability: experimental."
+        })
     private @Nullable Boolean takesOver;
 
     @Option(
         names = "--accept-loss",
-        description =
-            "Permanently give up the offloaded events whose objects are missing or corrupt.")
+        description = {
+          "Permanently give up the offloaded events whose objects are missing or corrupt.",
+          "Stability: experimental."
+        })
     private @Nullable Boolean acceptsLoss;
 
     @Mixin private Confirmation confirmation;
@@ -240,7 +253,12 @@ public final class BackupCommands {
     }
   }
 
-  @Command(name = "owners", description = "Lists the clusters that may still need a backup.")
+  @Command(
+      name = "owners",
+      description = {
+        "Lists the clusters that may still need a backup.",
+        "Stability: experimental."
+      })
   static final class Owners extends BackupSubcommand {
     @Parameters(paramLabel = "CLUSTER", description = "The cluster, as backup status shows it.")
     private String name;
@@ -259,7 +277,10 @@ public final class BackupCommands {
 
   @Command(
       name = "retire",
-      description = "Declares that an earlier owner of a backup will never run again.")
+      description = {
+        "Declares that an earlier owner of a backup will never run again.",
+        "Stability: experimental."
+      })
   static final class Retire extends BackupSubcommand {
     @Parameters(
         index = "0",
@@ -303,7 +324,9 @@ public final class BackupCommands {
     }
   }
 
-  @Command(name = "delete", description = "Permanently deletes the backup of a deleted cluster.")
+  @Command(
+      name = "delete",
+      description = {"Permanently deletes the backup of a deleted cluster.", "Stability: stable."})
   static final class Delete extends BackupSubcommand {
     @Parameters(paramLabel = "CLUSTER", description = "The cluster, as backup status shows it.")
     private String name;

@@ -115,7 +115,10 @@ abstract class OfflineBackupCommand extends ConsoleCommand {
 
   @Command(
       name = "verify",
-      description = "Checks the objects of a restore point, and replays it. Needs no server.")
+      description = {
+        "Checks the objects of a restore point, and replays it. Needs no server.",
+        "Stability: stable."
+      })
   static final class Verify extends OfflineBackupCommand {
     @Option(
         names = "--temp-dir",
@@ -160,7 +163,10 @@ abstract class OfflineBackupCommand extends ConsoleCommand {
 
   @Command(
       name = "copy",
-      description = "Copies one restore point, as an independent backup. Needs no server.")
+      description = {
+        "Copies one restore point, as an independent backup. Needs no server.",
+        "Stability: stable."
+      })
   static final class Copy extends OfflineBackupCommand {
     @Parameters(
         index = "1",

@@ -19,7 +19,8 @@ import picocli.CommandLine.Parameters;
     description = {
       "Restores a cluster, or some of its topics, from a backup.",
       "Existing clusters and topics are never replaced. The server continues if this command is"
-          + " interrupted."
+          + " interrupted.",
+      "Stability: experimental."
     })
 public final class RestoreCommand extends BackupSubcommand {
   @Parameters(

@@ -46,7 +46,10 @@ public final class BrokerCommands {
 
   @Command(
       name = "stop",
-      description = "Stops a broker. The remaining brokers take over its partitions.")
+      description = {
+        "Stops a broker. The remaining brokers take over its partitions.",
+        "Stability: experimental."
+      })
   static final class BrokerStop extends BrokerSubcommand {
     @Option(
         names = "--mode",
@@ -100,7 +103,9 @@ public final class BrokerCommands {
     }
   }
 
-  @Command(name = "start", description = "Starts a stopped broker.")
+  @Command(
+      name = "start",
+      description = {"Starts a stopped broker.", "Stability: experimental."})
   static final class BrokerStart extends BrokerSubcommand {
     @Override
     protected void run(OttlaAdmin admin) {

@@ -40,7 +40,9 @@ public final class ClusterCommands {
     String name;
   }
 
-  @Command(name = "create", description = "Creates a cluster and waits until it is ready.")
+  @Command(
+      name = "create",
+      description = {"Creates a cluster and waits until it is ready.", "Stability: stable."})
   static final class ClusterCreate extends AdminCommand {
     @Parameters(paramLabel = "NAME", description = "Cluster name.")
     private String name;
@@ -98,7 +100,9 @@ public final class ClusterCommands {
     }
   }
 
-  @Command(name = "list", description = "Lists the clusters.")
+  @Command(
+      name = "list",
+      description = {"Lists the clusters.", "Stability: stable."})
   static final class ClusterList extends AdminCommand {
     @Mixin private NamesOption names;
 
@@ -117,9 +121,11 @@ public final class ClusterCommands {
 
   @Command(
       name = "describe",
-      description =
-          "Shows the tree of a cluster's brokers, topics and partitions, with leaders and"
-              + " followers.")
+      description = {
+        "Shows the tree of a cluster's brokers, topics and partitions, with leaders and"
+            + " followers.",
+        "Stability: stable."
+      })
   static final class ClusterDescribe extends AdminCommand {
     @Parameters(
         paramLabel = "NAME",
@@ -152,23 +158,30 @@ public final class ClusterCommands {
     }
   }
 
-  @Command(name = "alter", description = "Adds brokers to a cluster or changes its Kafka ports.")
+  @Command(
+      name = "alter",
+      description = {"Adds brokers to a cluster or changes its Kafka ports.", "Stability: stable."})
   static final class ClusterAlter extends ClusterSubcommand {
     @ArgGroup(multiplicity = "1")
     private ClusterChange change;
 
     @Option(
         names = "--allow-shorter-id-window",
-        description = "Add brokers even if that leaves less memory for event ids than is in use.")
+        description = {
+          "Add brokers even if that leaves less memory for event ids than is in use.",
+          "Stability: experimental."
+        })
     private boolean allowsShorterIdWindow;
 
     static final class ClusterChange {
       @Option(
           names = "--brokers",
           paramLabel = "N",
-          description =
-              "New number of brokers, a multiple of the current one. Lets the cluster use more"
-                  + " nodes. Cannot be undone.")
+          description = {
+            "New number of brokers, a multiple of the current one. Lets the cluster use more"
+                + " nodes. Cannot be undone.",
+            "Stability: experimental."
+          })
       private @Nullable Integer brokers;
 
       @Option(
@@ -194,7 +207,9 @@ public final class ClusterCommands {
     }
   }
 
-  @Command(name = "delete", description = "Deletes a cluster with all its topics and files.")
+  @Command(
+      name = "delete",
+      description = {"Deletes a cluster with all its topics and files.", "Stability: stable."})
   static final class ClusterDelete extends ClusterSubcommand {
     @Mixin private Confirmation confirmation;
 

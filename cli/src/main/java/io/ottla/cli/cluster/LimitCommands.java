@@ -22,7 +22,12 @@ import picocli.CommandLine.Parameters;
 public final class LimitCommands {
   private LimitCommands() {}
 
-  @Command(name = "list", description = "Lists the usage and the largest holders of each limit.")
+  @Command(
+      name = "list",
+      description = {
+        "Lists the usage and the largest holders of each limit.",
+        "Stability: experimental."
+      })
   static final class LimitList extends AdminCommand {
     @Mixin private ClusterOption cluster;
 
@@ -52,7 +57,10 @@ public final class LimitCommands {
 
   @Command(
       name = "delete-producers",
-      description = "Deletes the idle HTTP and Kafka producers of an owner.")
+      description = {
+        "Deletes the idle HTTP and Kafka producers of an owner.",
+        "Stability: stable."
+      })
   static final class DeleteProducers extends AdminCommand {
     @Parameters(paramLabel = "OWNER", description = "Owner, such as token:app or anonymous.")
     private String owner;

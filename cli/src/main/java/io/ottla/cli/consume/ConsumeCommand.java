@@ -32,7 +32,8 @@ import picocli.CommandLine.Parameters;
     name = "consume",
     description = {
       "Prints a topic's events, one per line. By default, prints only the values.",
-      "Without --follow, stops after the events that existed when it started."
+      "Without --follow, stops after the events that existed when it started.",
+      "Stability: stable."
     })
 public final class ConsumeCommand extends ServerCommand {
   private static final int MAX_FETCH_EVENTS = 100_000;

@@ -23,7 +23,8 @@ import picocli.CommandLine.Parameters;
       "Prints the events of a log file as JSON lines, without a server.",
       "A corrupt batch is reported on standard error and skipped, and the exit code is then 1. The"
           + " output includes the events of aborted transactions, and deleted events that have not"
-          + " been erased yet."
+          + " been erased yet.",
+      "Stability: experimental."
     })
 public final class DumpCommand extends ConsoleCommand {
   @Parameters(

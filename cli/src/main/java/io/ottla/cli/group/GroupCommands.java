@@ -40,7 +40,9 @@ public final class GroupCommands {
     @Mixin ClusterOption cluster;
   }
 
-  @Command(name = "list", description = "Lists the consumer groups of one or all clusters.")
+  @Command(
+      name = "list",
+      description = {"Lists the consumer groups of one or all clusters.", "Stability: stable."})
   static final class GroupList extends AdminCommand {
     @Mixin private NamesOption names;
 
@@ -62,7 +64,9 @@ public final class GroupCommands {
     }
   }
 
-  @Command(name = "describe", description = "Shows a group's members, offsets and lag.")
+  @Command(
+      name = "describe",
+      description = {"Shows a group's members, offsets and lag.", "Stability: stable."})
   static final class GroupDescribe extends GroupSubcommand {
     @Override
     protected void run(OttlaAdmin admin) {
@@ -112,7 +116,9 @@ public final class GroupCommands {
     }
   }
 
-  @Command(name = "delete", description = "Deletes an inactive group and its committed offsets.")
+  @Command(
+      name = "delete",
+      description = {"Deletes an inactive group and its committed offsets.", "Stability: stable."})
   static final class GroupDelete extends GroupSubcommand {
     @Mixin private Confirmation confirmation;
 

@@ -24,7 +24,8 @@ import picocli.CommandLine.Parameters;
     name = "apply",
     description = {
       "Creates or updates the topics, queues and webhooks of a YAML file.",
-      "Resources and fields that the file omits stay as they are. An invalid file changes nothing."
+      "Resources and fields that the file omits stay as they are. An invalid file changes nothing.",
+      "Stability: stable."
     })
 public final class ApplyCommand extends AdminCommand {
   private static final String ALLOW_DATA_LOSS = "--allow-data-loss";

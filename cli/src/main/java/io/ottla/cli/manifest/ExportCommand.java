@@ -13,7 +13,8 @@ import picocli.CommandLine.Option;
     name = "export",
     description = {
       "Prints the topics, queues and webhooks as a YAML file for apply.",
-      "It contains no events or offsets, and no secrets by default."
+      "It contains no events or offsets, and no secrets by default.",
+      "Stability: stable."
     })
 public final class ExportCommand extends AdminCommand {
   @Option(

@@ -32,7 +32,9 @@ public final class FeatureCommands {
     }
   }
 
-  @Command(name = "list", description = "Shows the feature level and the version of each node.")
+  @Command(
+      name = "list",
+      description = {"Shows the feature level and the version of each node.", "Stability: stable."})
   static final class FeatureList extends NodeAdminCommand {
     @Override
     protected void run(NodeAdmin admin) {
@@ -43,7 +45,10 @@ public final class FeatureCommands {
 
   @Command(
       name = "upgrade",
-      description = "Raises the feature level. Older versions cannot start afterwards.")
+      description = {
+        "Raises the feature level. Older versions cannot start afterwards.",
+        "Stability: stable."
+      })
   static final class FeatureUpgrade extends NodeAdminCommand {
     @Option(
         names = "--level",

@@ -99,7 +99,12 @@ public final class NodeCommands {
         : ", %s %s not in sync".formatted(count, count == 1 ? "broker" : "brokers");
   }
 
-  @Command(name = "list", description = "Lists the nodes, and the reassignments that run or wait.")
+  @Command(
+      name = "list",
+      description = {
+        "Lists the nodes, and the reassignments that run or wait.",
+        "Stability: stable."
+      })
   static final class NodeList extends NodeSubcommand {
     @Override
     protected void run(NodeAdmin admin) {
@@ -109,7 +114,10 @@ public final class NodeCommands {
 
   @Command(
       name = "replace",
-      description = "Replaces a lost node with a new node that is waiting to join.")
+      description = {
+        "Replaces a lost node with a new node that is waiting to join.",
+        "Stability: stable."
+      })
   static final class NodeReplace extends NodeSubcommand {
     @Parameters(paramLabel = "ID", description = "Id of the lost node.")
     private int id;
@@ -136,8 +144,10 @@ public final class NodeCommands {
 
   @Command(
       name = "drain",
-      description =
-          "Reassigns all of a node's brokers to other nodes. `node list` shows the progress.")
+      description = {
+        "Reassigns all of a node's brokers to other nodes. `node list` shows the progress.",
+        "Stability: stable."
+      })
   static final class NodeDrain extends NodeSubcommand {
     @Parameters(paramLabel = "ID", description = "Node id.")
     private int id;
@@ -161,7 +171,9 @@ public final class NodeCommands {
     }
   }
 
-  @Command(name = "remove", description = "Removes a drained node from the deployment.")
+  @Command(
+      name = "remove",
+      description = {"Removes a drained node from the deployment.", "Stability: stable."})
   static final class NodeRemove extends NodeSubcommand {
     @Parameters(paramLabel = "ID", description = "Node id.")
     private int id;

@@ -8,9 +8,11 @@ import picocli.CommandLine.Option;
 /** {@code ./ottla node recover-quorum}. */
 @Command(
     name = "recover-quorum",
-    description =
-        "Creates a new controller quorum from the reachable nodes, after two voters were lost."
-            + " Prints the plan unless --execute is given.")
+    description = {
+      "Creates a new controller quorum from the reachable nodes, after two voters were lost."
+          + " Prints the plan unless --execute is given.",
+      "Stability: experimental."
+    })
 final class NodeRecoverQuorum extends NodeAdminCommand {
   @Option(
       names = "--lost",

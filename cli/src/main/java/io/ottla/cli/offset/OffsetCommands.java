@@ -63,7 +63,9 @@ public final class OffsetCommands {
     @Mixin ClusterOption cluster;
   }
 
-  @Command(name = "show", description = "Shows the offsets and lag of a group or a consumer.")
+  @Command(
+      name = "show",
+      description = {"Shows the offsets and lag of a group or a consumer.", "Stability: stable."})
   static final class OffsetShow extends AdminCommand {
     @Option(
         names = {"-g", "--group"},
@@ -116,9 +118,11 @@ public final class OffsetCommands {
 
   @Command(
       name = "commit",
-      description =
-          "Commits a consumer's current positions, or explicit offsets for its assigned"
-              + " partitions.")
+      description = {
+        "Commits a consumer's current positions, or explicit offsets for its assigned"
+            + " partitions.",
+        "Stability: stable."
+      })
   static final class OffsetCommit extends AdminCommand {
     @Option(names = "--consumer", paramLabel = "ID", required = true, description = "Consumer id.")
     private long consumerId;
@@ -170,7 +174,8 @@ public final class OffsetCommands {
       name = "reset",
       description = {
         "Resets the committed offsets of an inactive group.",
-        "Without --execute, only shows what would change."
+        "Without --execute, only shows what would change.",
+        "Stability: stable."
       })
   static final class OffsetReset extends OffsetSubcommand {
     @ArgGroup(multiplicity = "1")
@@ -274,7 +279,10 @@ public final class OffsetCommands {
 
   @Command(
       name = "delete",
-      description = "Deletes a group's committed offsets in a topic that it no longer reads.")
+      description = {
+        "Deletes a group's committed offsets in a topic that it no longer reads.",
+        "Stability: stable."
+      })
   static final class OffsetDelete extends OffsetSubcommand {
     @Mixin private Confirmation confirmation;
 

@@ -42,7 +42,8 @@ import picocli.CommandLine.Parameters;
     description = {
       "Publishes each line of a file, or of standard input, as an event.",
       "The event's value is the exact bytes of the line, without the line terminator.",
-      "TRACEPARENT and TRACESTATE are sent as headers, except with --from-json."
+      "TRACEPARENT and TRACESTATE are sent as headers, except with --from-json.",
+      "Stability: stable."
     })
 public final class ProduceCommand extends ServerCommand {
   private static final int LINES_PER_PROGRESS_UPDATE = 256;

@@ -28,7 +28,8 @@ import picocli.CommandLine.Parameters;
     description = {
       "Publishes events to the topics of one cluster atomically.",
       "Each line is an event with a topic, in the format of `consume --json`.",
-      "TRACEPARENT and TRACESTATE are sent as headers."
+      "TRACEPARENT and TRACESTATE are sent as headers.",
+      "Stability: stable."
     })
 public final class TransactionPublish extends ServerCommand {
   /** Bounds the memory for an input that the server would reject anyway. */

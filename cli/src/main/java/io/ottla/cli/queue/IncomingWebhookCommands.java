@@ -145,7 +145,9 @@ public final class IncomingWebhookCommands {
     }
   }
 
-  @Command(name = "create", description = "Lets a provider publish to a topic without a token.")
+  @Command(
+      name = "create",
+      description = {"Lets a provider publish to a topic without a token.", "Stability: stable."})
   static final class IncomingCreate extends IncomingSubcommand {
     @Parameters(
         index = "1",
@@ -179,7 +181,9 @@ public final class IncomingWebhookCommands {
     }
   }
 
-  @Command(name = "list", description = "Lists the incoming webhooks of one or all clusters.")
+  @Command(
+      name = "list",
+      description = {"Lists the incoming webhooks of one or all clusters.", "Stability: stable."})
   static final class IncomingList extends AdminCommand {
     @Mixin private ClusterOption cluster;
 
@@ -192,7 +196,9 @@ public final class IncomingWebhookCommands {
     }
   }
 
-  @Command(name = "describe", description = "Shows request counts and recent rejections.")
+  @Command(
+      name = "describe",
+      description = {"Shows request counts and recent rejections.", "Stability: stable."})
   static final class IncomingDescribe extends IncomingSubcommand {
     @Override
     protected void run(OttlaAdmin admin) {
@@ -200,7 +206,9 @@ public final class IncomingWebhookCommands {
     }
   }
 
-  @Command(name = "alter", description = "Changes an incoming webhook, or rotates its secret.")
+  @Command(
+      name = "alter",
+      description = {"Changes an incoming webhook, or rotates its secret.", "Stability: stable."})
   static final class IncomingAlter extends IncomingSubcommand {
     @Option(
         names = "--topic",
@@ -236,7 +244,9 @@ public final class IncomingWebhookCommands {
     }
   }
 
-  @Command(name = "delete", description = "Deletes an incoming webhook, but not its topic.")
+  @Command(
+      name = "delete",
+      description = {"Deletes an incoming webhook, but not its topic.", "Stability: stable."})
   static final class IncomingDelete extends IncomingSubcommand {
     @Mixin private Confirmation confirmation;
 

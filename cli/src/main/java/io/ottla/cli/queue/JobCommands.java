@@ -52,7 +52,10 @@ public final class JobCommands {
 
   @Command(
       name = "list",
-      description = "Lists a queue's jobs in one state, by partition and offset.")
+      description = {
+        "Lists a queue's jobs in one state, by partition and offset.",
+        "Stability: stable."
+      })
   static final class JobList extends QueueCommands.QueueSubcommand {
     @Parameters(
         index = "1",
@@ -125,7 +128,9 @@ public final class JobCommands {
     }
   }
 
-  @Command(name = "describe", description = "Shows a job's state, value and history.")
+  @Command(
+      name = "describe",
+      description = {"Shows a job's state, value and history.", "Stability: stable."})
   static final class JobDescribe extends JobSubcommand {
     @Override
     protected void run(OttlaAdmin admin) {
@@ -138,7 +143,10 @@ public final class JobCommands {
 
   @Command(
       name = "cancel",
-      description = "Cancels a job that no worker has, or discards a dead letter.")
+      description = {
+        "Cancels a job that no worker has, or discards a dead letter.",
+        "Stability: stable."
+      })
   static final class JobCancel extends JobSubcommand {
     @Mixin private Confirmation confirmation;
 
@@ -150,7 +158,9 @@ public final class JobCommands {
     }
   }
 
-  @Command(name = "run-now", description = "Makes a scheduled or retrying job due.")
+  @Command(
+      name = "run-now",
+      description = {"Makes a scheduled or retrying job due.", "Stability: stable."})
   static final class JobRunNow extends JobSubcommand {
     @Override
     protected void run(OttlaAdmin admin) {
@@ -158,7 +168,9 @@ public final class JobCommands {
     }
   }
 
-  @Command(name = "reschedule", description = "Changes a job's due time.")
+  @Command(
+      name = "reschedule",
+      description = {"Changes a job's due time.", "Stability: stable."})
   static final class JobReschedule extends JobSubcommand {
     @Option(names = "--delay-ms", paramLabel = "MS", description = "Delay from now, up to 30 days.")
     private @Nullable Long delayMs;

@@ -77,7 +77,10 @@ public final class QueueCommands {
 
   @Command(
       name = "create",
-      description = "Creates a queue that delivers the events of topics to workers.")
+      description = {
+        "Creates a queue that delivers the events of topics to workers.",
+        "Stability: stable."
+      })
   static final class QueueCreate extends QueueSubcommand {
     @Parameters(
         index = "1..*",
@@ -96,7 +99,9 @@ public final class QueueCommands {
     }
   }
 
-  @Command(name = "list", description = "Lists the queues and webhooks of one or all clusters.")
+  @Command(
+      name = "list",
+      description = {"Lists the queues and webhooks of one or all clusters.", "Stability: stable."})
   static final class QueueList extends AdminCommand {
     @Mixin private ClusterOption cluster;
 
@@ -107,7 +112,9 @@ public final class QueueCommands {
     }
   }
 
-  @Command(name = "describe", description = "Shows a queue's settings and event counts.")
+  @Command(
+      name = "describe",
+      description = {"Shows a queue's settings and event counts.", "Stability: stable."})
   static final class QueueDescribe extends QueueSubcommand {
     @Override
     protected void run(OttlaAdmin admin) {
@@ -115,7 +122,9 @@ public final class QueueCommands {
     }
   }
 
-  @Command(name = "alter", description = "Changes, pauses or resumes a queue.")
+  @Command(
+      name = "alter",
+      description = {"Changes, pauses or resumes a queue.", "Stability: stable."})
   static final class QueueAlter extends QueueSubcommand {
     @Mixin private DeliveryOptions.Alter delivery;
     @Mixin private LeaseOptions lease;
@@ -136,7 +145,9 @@ public final class QueueCommands {
     }
   }
 
-  @Command(name = "delete", description = "Deletes a queue, but not its topics.")
+  @Command(
+      name = "delete",
+      description = {"Deletes a queue, but not its topics.", "Stability: stable."})
   static final class QueueDelete extends QueueSubcommand {
     @Mixin private Confirmation confirmation;
 
@@ -148,7 +159,9 @@ public final class QueueCommands {
     }
   }
 
-  @Command(name = "dead", description = "Prints the dead letters as JSON, one per line.")
+  @Command(
+      name = "dead",
+      description = {"Prints the dead letters as JSON, one per line.", "Stability: stable."})
   static final class QueueDeadLetters extends QueueSubcommand {
     @Override
     protected void run(OttlaAdmin admin) {
@@ -166,7 +179,10 @@ public final class QueueCommands {
 
   @Command(
       name = "discard",
-      description = "Discards a dead letter, or an event that blocks an ordered queue.")
+      description = {
+        "Discards a dead letter, or an event that blocks an ordered queue.",
+        "Stability: stable."
+      })
   static final class QueueDiscard extends QueueSubcommand {
     @Parameters(index = "1", paramLabel = "TOPIC", description = "The event's topic.")
     private String topic;
@@ -192,7 +208,10 @@ public final class QueueCommands {
 
   @Command(
       name = "clear-key",
-      description = "Dead-letters a key's backlog in a queue that is ordered by key.")
+      description = {
+        "Dead-letters a key's backlog in a queue that is ordered by key.",
+        "Stability: experimental."
+      })
   static final class QueueClearKey extends QueueSubcommand {
     @Parameters(index = "1", paramLabel = "KEY", description = "The key to clear.")
     private String key;
@@ -229,7 +248,9 @@ public final class QueueCommands {
     }
   }
 
-  @Command(name = "redrive", description = "Requeues all dead letters for delivery.")
+  @Command(
+      name = "redrive",
+      description = {"Requeues all dead letters for delivery.", "Stability: stable."})
   static final class QueueRedrive extends QueueSubcommand {
     @Override
     protected void run(OttlaAdmin admin) {
@@ -239,7 +260,10 @@ public final class QueueCommands {
 
   @Command(
       name = "backfill",
-      description = "Delivers the matching events that earlier filters skipped.")
+      description = {
+        "Delivers the matching events that earlier filters skipped.",
+        "Stability: experimental."
+      })
   static final class QueueBackfill extends QueueSubcommand {
     @Override
     protected void run(OttlaAdmin admin) {

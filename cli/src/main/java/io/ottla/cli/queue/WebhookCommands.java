@@ -51,7 +51,9 @@ public final class WebhookCommands {
     }
   }
 
-  @Command(name = "create", description = "Creates a webhook, and prints its signing secret.")
+  @Command(
+      name = "create",
+      description = {"Creates a webhook, and prints its signing secret.", "Stability: stable."})
   static final class WebhookCreate extends WebhookSubcommand {
     @Parameters(
         index = "1..*",
@@ -78,7 +80,9 @@ public final class WebhookCommands {
     }
   }
 
-  @Command(name = "list", description = "Lists webhooks by name.")
+  @Command(
+      name = "list",
+      description = {"Lists webhooks by name.", "Stability: stable."})
   static final class WebhookList extends AdminCommand {
     @Option(
         names = "--search",
@@ -114,7 +118,9 @@ public final class WebhookCommands {
     }
   }
 
-  @Command(name = "describe", description = "Shows a webhook's state and settings.")
+  @Command(
+      name = "describe",
+      description = {"Shows a webhook's state and settings.", "Stability: stable."})
   static final class WebhookDescribe extends WebhookSubcommand {
     @Option(
         names = "--with-secrets",
@@ -127,7 +133,9 @@ public final class WebhookCommands {
     }
   }
 
-  @Command(name = "alter", description = "Changes, pauses or resumes a webhook.")
+  @Command(
+      name = "alter",
+      description = {"Changes, pauses or resumes a webhook.", "Stability: stable."})
   static final class WebhookAlter extends WebhookSubcommand {
     @Option(names = "--endpoint", paramLabel = "URL", description = "URL to post the events to.")
     private @Nullable String endpoint;
@@ -155,7 +163,9 @@ public final class WebhookCommands {
     }
   }
 
-  @Command(name = "delete", description = "Deletes a webhook, but not its topics.")
+  @Command(
+      name = "delete",
+      description = {"Deletes a webhook, but not its topics.", "Stability: stable."})
   static final class WebhookDelete extends WebhookSubcommand {
     @Mixin private Confirmation confirmation;
 
@@ -169,7 +179,10 @@ public final class WebhookCommands {
 
   @Command(
       name = "test",
-      description = "Sends a test message. Fails unless the endpoint accepts it.")
+      description = {
+        "Sends a test message. Fails unless the endpoint accepts it.",
+        "Stability: stable."
+      })
   static final class WebhookSendTest extends WebhookSubcommand {
     @Override
     protected void run(OttlaAdmin admin) {
@@ -181,7 +194,9 @@ public final class WebhookCommands {
     }
   }
 
-  @Command(name = "attempts", description = "Lists recent requests to the endpoint, newest first.")
+  @Command(
+      name = "attempts",
+      description = {"Lists recent requests to the endpoint, newest first.", "Stability: stable."})
   static final class WebhookAttempts extends WebhookSubcommand {
     @Option(
         names = "--outcome",
@@ -215,7 +230,12 @@ public final class WebhookCommands {
     }
   }
 
-  @Command(name = "resend", description = "Sends one event, or the events of a time range, again.")
+  @Command(
+      name = "resend",
+      description = {
+        "Sends one event, or the events of a time range, again.",
+        "Stability: stable."
+      })
   static final class WebhookResend extends WebhookSubcommand {
     @Mixin private PositionOptions position;
 

@@ -17,8 +17,10 @@ import picocli.CommandLine.Option;
 /** The {@code ./ottla webhook listen} command: a local endpoint for testing webhooks. */
 @Command(
     name = "listen",
-    description =
-        "Runs a local webhook endpoint that verifies signatures and prints request bodies.")
+    description = {
+      "Runs a local webhook endpoint that verifies signatures and prints request bodies.",
+      "Stability: experimental."
+    })
 final class WebhookListen extends ConsoleCommand {
   private static final int MAX_BODY_BYTES = 16 << 20;
 

@@ -39,7 +39,8 @@ import picocli.CommandLine.Parameters;
       "OTTLA_DELIVERY is the attempt number, starting at 1.",
       "A command receives SIGTERM if its lease is lost.",
       "At the queue's time limit, it receives SIGTERM, and SIGKILL two seconds later.",
-      "SIGINT or SIGTERM lets running commands finish. A second signal kills them."
+      "SIGINT or SIGTERM lets running commands finish. A second signal kills them.",
+      "Stability: stable."
     })
 public final class WorkCommand extends ServerCommand {
   /** The exit code that dead-letters an event, taken from {@code sysexits.h}. */

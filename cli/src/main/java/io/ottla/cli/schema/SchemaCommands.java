@@ -169,7 +169,10 @@ public final class SchemaCommands {
 
   @Command(
       name = "register",
-      description = "Adds a version to a subject, unless it has the schema.")
+      description = {
+        "Adds a version to a subject, unless it has the schema.",
+        "Stability: stable."
+      })
   static final class SchemaRegister extends SchemaSubcommand {
     @Mixin private SchemaFile file;
 
@@ -195,7 +198,9 @@ public final class SchemaCommands {
     }
   }
 
-  @Command(name = "check", description = "Fails if a schema is incompatible with a subject.")
+  @Command(
+      name = "check",
+      description = {"Fails if a schema is incompatible with a subject.", "Stability: stable."})
   static final class SchemaCheck extends SchemaSubcommand {
     @Mixin private SchemaFile file;
 
@@ -215,7 +220,9 @@ public final class SchemaCommands {
     }
   }
 
-  @Command(name = "list", description = "Lists the subjects, or the versions of one subject.")
+  @Command(
+      name = "list",
+      description = {"Lists the subjects, or the versions of one subject.", "Stability: stable."})
   static final class SchemaList extends SchemaSubcommand {
     @Parameters(arity = "0..1", paramLabel = "SUBJECT", description = SUBJECT_HELP)
     private @Nullable String subject;
@@ -233,7 +240,9 @@ public final class SchemaCommands {
     }
   }
 
-  @Command(name = "get", description = "Prints a schema.")
+  @Command(
+      name = "get",
+      description = {"Prints a schema.", "Stability: stable."})
   static final class SchemaGet extends SchemaSubcommand {
     @Parameters(index = "0", paramLabel = "SUBJECT", description = SUBJECT_HELP)
     private String subject;
@@ -252,7 +261,9 @@ public final class SchemaCommands {
     }
   }
 
-  @Command(name = "compatibility", description = "Shows or sets the compatibility level.")
+  @Command(
+      name = "compatibility",
+      description = {"Shows or sets the compatibility level.", "Stability: stable."})
   static final class SchemaCompatibility extends SchemaSubcommand {
     @Parameters(
         arity = "0..1",
@@ -280,7 +291,9 @@ public final class SchemaCommands {
     }
   }
 
-  @Command(name = "delete", description = "Deletes a subject or one of its versions.")
+  @Command(
+      name = "delete",
+      description = {"Deletes a subject or one of its versions.", "Stability: stable."})
   static final class SchemaDelete extends SchemaSubcommand {
     @Parameters(index = "0", paramLabel = "SUBJECT", description = SUBJECT_HELP)
     private String subject;
@@ -310,7 +323,12 @@ public final class SchemaCommands {
     }
   }
 
-  @Command(name = "import", description = "Copies another registry, and keeps its schema ids.")
+  @Command(
+      name = "import",
+      description = {
+        "Copies another registry, and keeps its schema ids.",
+        "Stability: experimental."
+      })
   static final class SchemaImport extends SchemaSubcommand {
     @Parameters(
         paramLabel = "SOURCE",
@@ -343,7 +361,9 @@ public final class SchemaCommands {
     }
   }
 
-  @Command(name = "rejections", description = "Shows why a topic has recently rejected values.")
+  @Command(
+      name = "rejections",
+      description = {"Shows why a topic has recently rejected values.", "Stability: experimental."})
   static final class SchemaRejections extends SchemaSubcommand {
     @Parameters(
         paramLabel = "TOPIC",

@@ -21,7 +21,8 @@ import picocli.CommandLine.Parameters;
     description = {
       "Issues a certificate and key from a private CA, which is created on first use.",
       "Intended for testing TLS and for your own machines. Clients must trust ca.pem (--cacert).",
-      "A server started with --tls-client-ca ca.pem authenticates clients by certificate."
+      "A server started with --tls-client-ca ca.pem authenticates clients by certificate.",
+      "Stability: stable."
     })
 public final class CertsCommand extends ConsoleCommand {
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._@-]{0,59}");

@@ -29,7 +29,10 @@ public final class TokenCommands {
 
   @Command(
       name = "create",
-      description = "Creates a token and prints it. Save it: it cannot be shown again.")
+      description = {
+        "Creates a token and prints it. Save it: it cannot be shown again.",
+        "Stability: stable."
+      })
   static final class TokenCreate extends TokenSubcommand {
 
     @Parameters(
@@ -120,7 +123,12 @@ public final class TokenCommands {
     }
   }
 
-  @Command(name = "list", description = "Lists the tokens and their permissions, without secrets.")
+  @Command(
+      name = "list",
+      description = {
+        "Lists the tokens and their permissions, without secrets.",
+        "Stability: stable."
+      })
   static final class TokenList extends TokenSubcommand {
     @Override
     void run(TokenAdmin tokenAdmin) throws IOException {
@@ -137,7 +145,10 @@ public final class TokenCommands {
 
   @Command(
       name = "revoke",
-      description = "Revokes a token. Its connections and streams are closed within a second.")
+      description = {
+        "Revokes a token. Its connections and streams are closed within a second.",
+        "Stability: stable."
+      })
   static final class TokenRevoke extends TokenSubcommand {
     @Parameters(paramLabel = "NAME", description = "Token name or id.")
     private String name;

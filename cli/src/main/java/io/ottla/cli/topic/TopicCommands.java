@@ -46,7 +46,9 @@ public final class TopicCommands {
     @Mixin ClusterOption cluster;
   }
 
-  @Command(name = "create", description = "Creates a topic and waits until it is writable.")
+  @Command(
+      name = "create",
+      description = {"Creates a topic and waits until it is writable.", "Stability: stable."})
   static final class TopicCreate extends AdminCommand {
     @Parameters(paramLabel = "TOPIC", description = "Topic name.")
     private String name;
@@ -69,7 +71,9 @@ public final class TopicCommands {
     }
   }
 
-  @Command(name = "list", description = "Lists the topics of one or all clusters.")
+  @Command(
+      name = "list",
+      description = {"Lists the topics of one or all clusters.", "Stability: stable."})
   static final class TopicList extends AdminCommand {
     @Option(names = "--internal", description = "Include internal topics.")
     private boolean internal;
@@ -92,7 +96,9 @@ public final class TopicCommands {
     }
   }
 
-  @Command(name = "describe", description = "Shows a topic and its partitions.")
+  @Command(
+      name = "describe",
+      description = {"Shows a topic and its partitions.", "Stability: stable."})
   static final class TopicDescribe extends TopicSubcommand {
     @Override
     protected void run(OttlaAdmin admin) {
@@ -103,7 +109,10 @@ public final class TopicCommands {
 
   @Command(
       name = "alter",
-      description = "Changes a topic's settings. Omitted settings keep their values.")
+      description = {
+        "Changes a topic's settings. Omitted settings keep their values.",
+        "Stability: stable."
+      })
   static final class TopicAlter extends TopicSubcommand {
     @Option(
         names = "--partitions",
@@ -131,7 +140,9 @@ public final class TopicCommands {
     }
   }
 
-  @Command(name = "delete", description = "Deletes a topic and its events.")
+  @Command(
+      name = "delete",
+      description = {"Deletes a topic and its events.", "Stability: stable."})
   static final class TopicDelete extends TopicSubcommand {
     @Option(
         names = "--force",
@@ -154,7 +165,10 @@ public final class TopicCommands {
 
   @Command(
       name = "delete-events",
-      description = "Deletes all existing events of a topic, or the oldest events of a partition.")
+      description = {
+        "Deletes all existing events of a topic, or the oldest events of a partition.",
+        "Stability: stable."
+      })
   static final class TopicDeleteEvents extends TopicSubcommand {
     @Option(
         names = "--partition",

@@ -28,7 +28,9 @@ import picocli.CommandLine.Parameters;
 public final class TransactionCommands {
   private TransactionCommands() {}
 
-  @Command(name = "list", description = "Lists the open transactions of Kafka producers.")
+  @Command(
+      name = "list",
+      description = {"Lists the open transactions of Kafka producers.", "Stability: stable."})
   static final class TransactionList extends AdminCommand {
     @Mixin private ClusterOption cluster;
 
@@ -47,7 +49,9 @@ public final class TransactionCommands {
     }
   }
 
-  @Command(name = "abort", description = "Aborts an open transaction and fences its producer.")
+  @Command(
+      name = "abort",
+      description = {"Aborts an open transaction and fences its producer.", "Stability: stable."})
   static final class TransactionAbort extends AdminCommand {
     @Parameters(paramLabel = "ID", description = "Transactional id.")
     private String id;
@@ -66,7 +70,10 @@ public final class TransactionCommands {
 
   @Command(
       name = "delete-id",
-      description = "Deletes transactional ids that have no open transaction.")
+      description = {
+        "Deletes transactional ids that have no open transaction.",
+        "Stability: stable."
+      })
   static final class TransactionDeleteId extends AdminCommand {
     @Parameters(paramLabel = "ID", description = "Transactional id.")
     private String id;

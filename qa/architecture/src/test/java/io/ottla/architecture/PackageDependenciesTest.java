@@ -48,6 +48,7 @@ class PackageDependenciesTest {
           allow("platform.memory"),
           allow("platform.metrics"),
           allow("platform.result"),
+          allow("platform.stability"),
           allow("platform.yaml"),
           allow("platform.disk", "platform.metrics"),
           allow("platform.time", "platform.disk"),
@@ -72,7 +73,7 @@ class PackageDependenciesTest {
           allow("state.schema", "security.authorization"),
           allow(
               "state.metadata",
-              "state.limit state.schema storage.topic",
+              "platform.stability state.limit state.schema storage.topic",
               "platform.json security.authorization storage.record replication.api state.queue"),
           allow(
               "http",
@@ -87,6 +88,7 @@ class PackageDependenciesTest {
           allow(
               "server",
               "platform.disk platform.memory platform.result platform.yaml storage.bucket",
+              "platform.stability",
               "security storage.record replication content cluster service http kafka"),
           allow("client"),
           allow("junit", "client"),

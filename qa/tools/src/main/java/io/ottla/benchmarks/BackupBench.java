@@ -46,7 +46,10 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "backup",
-    description = "Measures the cost of continuous backup, the data at risk and the restore time.")
+    description = {
+      "Measures the cost of continuous backup, the data at risk and the restore time.",
+      "Stability: internal."
+    })
 final class BackupBench implements Callable<Integer> {
   private static final String NAME = "bench";
   private static final int PARTITIONS = 3;

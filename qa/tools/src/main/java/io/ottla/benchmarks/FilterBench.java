@@ -25,7 +25,10 @@ import tools.jackson.databind.node.ObjectNode;
 /** {@code ./ottla bench filter}: measures the server's CPU time for filtered scans and streams. */
 @Command(
     name = "filter",
-    description = "Measures the CPU cost of filtered reads and streams. Starts its own server.")
+    description = {
+      "Measures the CPU cost of filtered reads and streams. Starts its own server.",
+      "Stability: internal."
+    })
 final class FilterBench implements Callable<Integer> {
   private static final int BATCH_EVENTS = 1_000;
   private static final int SCANNED_EVENTS = 200_000;

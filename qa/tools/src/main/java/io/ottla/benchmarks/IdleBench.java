@@ -22,7 +22,10 @@ import picocli.CommandLine.Spec;
 /** {@code ./ottla bench idle}: measures the server memory used by idle subscribers. */
 @Command(
     name = "idle",
-    description = "Measures the server memory used by idle subscribers. Starts its own server.")
+    description = {
+      "Measures the server memory used by idle subscribers. Starts its own server.",
+      "Stability: internal."
+    })
 final class IdleBench implements Callable<Integer> {
   /**
    * Subscribers opened and closed before measuring, to exclude the one-time cost of class loading.

@@ -46,8 +46,10 @@ import picocli.CommandLine.ScopeType;
       NodesBench.class,
       KafkaComparisonBench.class
     },
-    description =
-        "Measures publish throughput and latency. Each connection has one request in flight.")
+    description = {
+      "Measures publish throughput and latency. Each connection has one request in flight.",
+      "Stability: internal."
+    })
 public final class Main implements Callable<Integer> {
   @Mixin private BenchTarget target;
 

@@ -21,9 +21,11 @@ import tools.jackson.databind.node.ObjectNode;
  */
 @Command(
     name = "producers",
-    description =
-        "Writes to every partition from many idempotent producers. Measures server memory before"
-            + " the writes, after them, and after a SIGKILL and restart. Starts its own server.")
+    description = {
+      "Writes to every partition from many idempotent producers. Measures server memory before"
+          + " the writes, after them, and after a SIGKILL and restart. Starts its own server.",
+      "Stability: internal."
+    })
 final class ProducersBench implements Callable<Integer> {
   private static final String NAME = "bench";
   private static final int CONNECTIONS = 8;

@@ -21,9 +21,11 @@ import picocli.CommandLine.Option;
 /** {@code ./ottla bench read}: measures how fast one client reads an entire topic. */
 @Command(
     name = "read",
-    description =
-        "Measures how fast one client reads an entire topic: as an NDJSON stream, with NDJSON"
-            + " polls, with JSON polls, and as one stream per partition without a consumer.")
+    description = {
+      "Measures how fast one client reads an entire topic: as an NDJSON stream, with NDJSON"
+          + " polls, with JSON polls, and as one stream per partition without a consumer.",
+      "Stability: internal."
+    })
 final class ReadBench implements Callable<Integer> {
   private static final Scenario LOAD = new Scenario("load", 8, 500);
   private static final String NDJSON = "application/x-ndjson";

@@ -34,9 +34,11 @@ import tools.jackson.databind.node.ObjectNode;
  */
 @Command(
     name = "restart",
-    description =
-        "Fills a topic, kills the server with SIGKILL and measures the time until it is ready"
-            + " again. Starts its own server. Requires free disk space for --gigabytes.")
+    description = {
+      "Fills a topic, kills the server with SIGKILL and measures the time until it is ready"
+          + " again. Starts its own server. Requires free disk space for --gigabytes.",
+      "Stability: internal."
+    })
 final class RestartBench implements Callable<Integer> {
   private static final String CLUSTER = "bench";
   private static final int CONNECTIONS = 8;

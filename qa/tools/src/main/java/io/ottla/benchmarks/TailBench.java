@@ -13,8 +13,10 @@ import picocli.CommandLine.Option;
 /** {@code ./ottla bench tail}: measures end-to-end latency from publisher to subscribers. */
 @Command(
     name = "tail",
-    description =
-        "Publishes at a fixed rate and measures the end-to-end latency to each subscriber.")
+    description = {
+      "Publishes at a fixed rate and measures the end-to-end latency to each subscriber.",
+      "Stability: internal."
+    })
 final class TailBench implements Callable<Integer> {
   @Mixin private BenchTarget target;
 

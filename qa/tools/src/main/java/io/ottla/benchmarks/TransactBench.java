@@ -22,9 +22,11 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "transact",
-    description =
-        "Runs 64 consumers whose transactions each write one event to each of two topics and"
-            + " commit an offset. Compares the throughput with the single-64 scenario.")
+    description = {
+      "Runs 64 consumers whose transactions each write one event to each of two topics and"
+          + " commit an offset. Compares the throughput with the single-64 scenario.",
+      "Stability: internal."
+    })
 final class TransactBench implements Callable<Integer> {
   private static final Scenario LOAD = Scenario.parse("single-64");
 

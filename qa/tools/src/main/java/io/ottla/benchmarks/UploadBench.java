@@ -21,9 +21,11 @@ import picocli.CommandLine.Option;
 /** {@code ./ottla bench upload}: measures the throughput of NDJSON uploads in committed events. */
 @Command(
     name = "upload",
-    description =
-        "Measures NDJSON upload throughput with page views of about 100 bytes, in three formats:"
-            + " plain values, values from which a key is extracted, and event objects with a key.")
+    description = {
+      "Measures NDJSON upload throughput with page views of about 100 bytes, in three formats:"
+          + " plain values, values from which a key is extracted, and event objects with a key.",
+      "Stability: internal."
+    })
 final class UploadBench implements Callable<Integer> {
   @Mixin private BenchTarget target;
 

@@ -43,9 +43,11 @@ import tools.jackson.databind.node.ObjectNode;
  */
 @Command(
     name = "webhooks",
-    description =
-        "Publishes at a fixed rate to a topic with many webhooks, each filtered to one key."
-            + " Measures the server's CPU and memory. Starts its own server.")
+    description = {
+      "Publishes at a fixed rate to a topic with many webhooks, each filtered to one key."
+          + " Measures the server's CPU and memory. Starts its own server.",
+      "Stability: internal."
+    })
 final class WebhooksBench implements Callable<Integer> {
   private static final String NAME = "bench";
   private static final int BROKERS = 3;

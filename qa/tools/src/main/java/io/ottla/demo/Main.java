@@ -21,7 +21,10 @@ import picocli.CommandLine.Option;
     name = "./ottla demo",
     mixinStandardHelpOptions = true,
     version = "ottla ${sys:ottla.version}",
-    description = "Demonstrates a server on real data and verifies each step.")
+    description = {
+      "Demonstrates a server on real data and verifies each step.",
+      "Stability: internal."
+    })
 public final class Main implements Callable<Integer> {
   /** For hangs that no single wait detects, such as a stream that sends only keep-alives. */
   private static final Duration MAX_RUN_TIME = Duration.ofMinutes(30);

@@ -32,9 +32,11 @@ import picocli.CommandLine.Spec;
     sortOptions = false,
     mixinStandardHelpOptions = true,
     version = "ottla ${sys:ottla.version}",
-    description =
-        "Starts a server, injects faults, and verifies that no acknowledged event is lost,"
-            + " duplicated, moved or changed. See docs/internals/torture.md.")
+    description = {
+      "Starts a server, injects faults, and verifies that no acknowledged event is lost,"
+          + " duplicated, moved or changed. See docs/internals/torture.md.",
+      "Stability: internal."
+    })
 public final class Main implements Callable<Integer> {
   static final int EXIT_UNSUPPORTED = 77;
 

@@ -1,5 +1,6 @@
 package io.ottla.server.config;
 
+import io.ottla.platform.stability.Stability;
 import java.util.Locale;
 import java.util.Optional;
 
@@ -12,7 +13,11 @@ import java.util.Optional;
  * @param description the help text, to which the default value is appended
  */
 public record Setting<T>(
-    String key, ValueType<T> type, Optional<String> defaultText, String description) {
+    String key,
+    Stability stability,
+    ValueType<T> type,
+    Optional<String> defaultText,
+    String description) {
   static final String VARIABLE_PREFIX = "OTTLA_";
 
   /**

@@ -79,6 +79,7 @@ public final class SettingFlags {
         .results()
         .forEach(range -> description.add("Range: " + range.group(1)));
     setting.defaultText().ifPresent(text -> description.add("Default: " + text));
+    description.add(setting.stability().helpText());
     OptionSpec.Builder option =
         OptionSpec.builder(setting.flag())
             .paramLabel(type.label())

@@ -1,7 +1,11 @@
 package io.ottla.server.config;
 
+import static io.ottla.platform.stability.Stability.EXPERIMENTAL;
+import static io.ottla.platform.stability.Stability.STABLE;
+
 import io.ottla.cluster.listener.AdvertisedAddress;
 import io.ottla.cluster.listener.ExtraListener;
+import io.ottla.platform.stability.Stability;
 import io.ottla.security.authentication.RateLimits;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.storage.bucket.BucketUrl;
@@ -45,6 +49,7 @@ public final class Settings {
   public static final Setting<Boolean> DEV =
       define(
           "dev",
+          STABLE,
           ValueType.bool(),
           "false",
           "Run like a single Kafka broker, for development and tests: start with a cluster that"
@@ -54,6 +59,7 @@ public final class Settings {
   public static final Setting<Boolean> SAFE_MODE =
       define(
           "safe_mode",
+          EXPERIMENTAL,
           ValueType.bool(),
           "false",
           "Serve only administration, to end a crash loop by removing its topic or webhook."
@@ -63,6 +69,7 @@ public final class Settings {
   public static final Setting<String> HOST =
       define(
           "host",
+          STABLE,
           ValueType.text(),
           "127.0.0.1",
           "The address to listen on. A non-loopback address requires TLS and authentication"
@@ -70,11 +77,16 @@ public final class Settings {
 
   public static final Setting<Integer> PORT =
       define(
-          "port", ValueType.integer(0, 65_535), "8080", "The HTTP port. Use 0 for any free port.");
+          "port",
+          STABLE,
+          ValueType.integer(0, 65_535),
+          "8080",
+          "The HTTP port. Use 0 for any free port.");
 
   public static final Setting<OptionalInt> INGEST_PORT =
       define(
           "ingest_port",
+          STABLE,
           ValueType.portOrOff(),
           "off",
           "A second HTTP port that serves only incoming webhooks, for a public proxy.");
@@ -82,6 +94,7 @@ public final class Settings {
   public static final Setting<OptionalInt> KAFKA_PORT =
       define(
           "kafka_port",
+          STABLE,
           ValueType.portOrOff(),
           "9092",
           "The first Kafka port; each broker uses one port. Applies to the first cluster that"
@@ -90,6 +103,7 @@ public final class Settings {
   public static final Setting<List<AdvertisedAddress>> KAFKA_ADVERTISED =
       defineOptional(
           "kafka_advertised",
+          STABLE,
           ValueType.commaSeparated(ValueType.advertised()),
           "The address advertised to Kafka clients for each broker of this server. A single"
               + " address with a port serves all brokers on that port. Default: host; if that is"
@@ -99,6 +113,7 @@ public final class Settings {
   public static final Setting<List<ExtraListener>> KAFKA_EXTRA_LISTENERS =
       defineOptional(
           "kafka_extra_listeners",
+          STABLE,
           ValueType.commaSeparated(ValueType.extraListener()),
           "Additional Kafka listeners for clients in other networks, each as its first port and"
               + " its advertised address, such as 29092=ottla.");
@@ -106,6 +121,7 @@ public final class Settings {
   public static final Setting<Boolean> KAFKA_AUTO_CREATE_TOPICS =
       define(
           "kafka_auto_create_topics",
+          STABLE,
           ValueType.bool(),
           "false",
           "Create a topic when a Kafka client first uses it, if the client has permission to"
@@ -114,6 +130,7 @@ public final class Settings {
   public static final Setting<List<Path>> DATA_DIR =
       define(
           "data_dir",
+          STABLE,
           ValueType.listOf(ValueType.path()),
           "ottla-data",
           "The data directory. Specify several to distribute the brokers across disks.");
@@ -121,6 +138,7 @@ public final class Settings {
   public static final Setting<Path> TOKENS =
       defineOptional(
           "tokens",
+          STABLE,
           ValueType.path(),
           "The token file. If set, requests must be authenticated. Create tokens with ./ottla"
               + " token.");
@@ -128,6 +146,7 @@ public final class Settings {
   public static final Setting<Boolean> DISABLE_AUTHENTICATION =
       define(
           "disable_authentication",
+          STABLE,
           ValueType.bool(),
           "false",
           "Start without authentication, although the data directory has had it or other nodes have"
@@ -136,16 +155,18 @@ public final class Settings {
   public static final Setting<Path> TLS_CERT =
       defineOptional(
           "tls.cert",
+          STABLE,
           ValueType.path(),
           "The server's certificate chain (PEM). It is reloaded when the file changes.");
 
   public static final Setting<Path> TLS_KEY =
       defineOptional(
-          "tls.key", ValueType.path(), "The certificate's private key (PEM, unencrypted).");
+          "tls.key", STABLE, ValueType.path(), "The certificate's private key (PEM, unencrypted).");
 
   public static final Setting<Path> TLS_CLIENT_CA =
       defineOptional(
           "tls.client_ca",
+          STABLE,
           ValueType.path(),
           "The CA certificates for verifying clients (PEM). If set, clients may authenticate"
               + " with a certificate instead of a token.");
@@ -153,18 +174,21 @@ public final class Settings {
   public static final Setting<Map<String, Permissions>> TLS_CLIENT_PERMISSIONS =
       defineOptional(
           "tls.client_permissions",
+          STABLE,
           ValueType.mapTo(ValueType.permissions()),
           "Maps names in client certificates to permissions.");
 
   public static final Setting<RateLimits> TLS_CLIENT_RATE_LIMITS =
       defineOptional(
           "tls.client_rate_limits",
+          STABLE,
           ValueType.rateLimits(),
           "The limits for each subject of a client certificate, such as requests_per_second=100.");
 
   public static final Setting<List<String>> ALLOWED_HOSTS =
       defineOptional(
           "allowed_hosts",
+          STABLE,
           ValueType.listOf(ValueType.text()),
           "Additional host names that are accepted in requests without TLS, such as the name of"
               + " a proxy.");
@@ -172,6 +196,7 @@ public final class Settings {
   public static final Setting<List<String>> ALLOWED_ORIGINS =
       defineOptional(
           "allowed_origins",
+          STABLE,
           ValueType.listOf(ValueType.origin()),
           "The origins that may send cross-origin (CORS) requests, such as"
               + " https://app.example.org.");
@@ -179,12 +204,14 @@ public final class Settings {
   public static final Setting<List<String>> WEBHOOK_HOSTS =
       defineOptional(
           "webhook_hosts",
+          STABLE,
           ValueType.listOf(ValueType.text()),
           "The hosts that webhooks may call without TLS or at a private address.");
 
   public static final Setting<List<String>> RESTRICTED_WEBHOOK_HOSTS =
       defineOptional(
           "restricted_webhook_hosts",
+          STABLE,
           ValueType.listOf(ValueType.text()),
           "The hosts, as HOST or HOST:PORT, that even restricted webhooks may call without TLS or"
               + " at a private address.");
@@ -192,23 +219,27 @@ public final class Settings {
   public static final Setting<String> PEER =
       defineOptional(
           "peer",
+          STABLE,
           ValueType.text(),
           "The address at which other nodes reach this node, such as 10.0.0.1:9091. Enables a"
               + " multi-node deployment.");
   public static final Setting<List<String>> JOIN =
       defineOptional(
           "join",
+          STABLE,
           ValueType.commaSeparated(ValueType.text()),
           "The peer addresses of the three or more initial nodes; use the same list on each of"
               + " them. A node that joins later may list any running nodes.");
   public static final Setting<String> ZONE =
       defineOptional(
           "zone",
+          STABLE,
           ValueType.text(),
           "This node's rack or zone. The replicas of a partition are placed in different zones.");
   public static final Setting<Duration> NODE_LOST_AFTER =
       define(
           "node_lost_after",
+          STABLE,
           ValueType.duration("10s", "87600h"),
           "30m",
           "How long a node may be unreachable before its brokers are rebuilt on other nodes."
@@ -216,6 +247,7 @@ public final class Settings {
   public static final Setting<Duration> MAX_VIEW_AGE =
       define(
           "max_view_age",
+          EXPERIMENTAL,
           ValueType.duration("5s", "87600h"),
           "30s",
           "How long an isolated node keeps accepting tokens, which may have been revoked"
@@ -223,12 +255,14 @@ public final class Settings {
   public static final Setting<Path> PEER_TLS =
       defineOptional(
           "peer_tls",
+          STABLE,
           ValueType.path(),
           "The directory with the TLS files for connections between nodes: ca.pem, node.pem and"
               + " node-key.pem (PEM). Create them with ./ottla certs.");
   public static final Setting<Boolean> INSECURE =
       define(
           "insecure",
+          STABLE,
           ValueType.bool(),
           "false",
           "Allow access from other machines without TLS or without authentication.");
@@ -236,12 +270,14 @@ public final class Settings {
   public static final Setting<String> OIDC_ISSUER =
       defineOptional(
           "oidc.issuer",
+          STABLE,
           ValueType.url(),
           "The URL of an OpenID Connect provider whose tokens (JWT) are accepted.");
 
   public static final Setting<String> OIDC_AUDIENCE =
       define(
           "oidc.audience",
+          STABLE,
           ValueType.text(),
           "ottla",
           "The audience (aud claim) that identifies this server in the provider's tokens.");
@@ -249,6 +285,7 @@ public final class Settings {
   public static final Setting<String> OIDC_KEYS =
       defineOptional(
           "oidc.keys",
+          STABLE,
           ValueType.text(),
           "The file or URL of the provider's public keys (JWKS). Default: discovered from the"
               + " issuer.");
@@ -256,6 +293,7 @@ public final class Settings {
   public static final Setting<String> OIDC_CLAIM =
       define(
           "oidc.claim",
+          STABLE,
           ValueType.text(),
           "groups",
           "The JWT claim whose values are mapped to permissions.");
@@ -263,24 +301,28 @@ public final class Settings {
   public static final Setting<Map<String, Permissions>> OIDC_PERMISSIONS =
       defineOptional(
           "oidc.permissions",
+          STABLE,
           ValueType.mapTo(ValueType.permissions()),
           "Maps values of the claim in oidc.claim to permissions.");
 
   public static final Setting<RateLimits> OIDC_RATE_LIMITS =
       defineOptional(
           "oidc.rate_limits",
+          STABLE,
           ValueType.rateLimits(),
           "The limits for each subject of the provider, such as requests_per_second=100.");
 
   public static final Setting<Map<String, String>> FILTERS =
       defineOptional(
           "filters",
+          STABLE,
           ValueType.namedFilters(),
           "Named filters for read grants such as read:orders?mine. Must be the same on all nodes.");
 
   public static final Setting<Long> DISK_RESERVE =
       defineOptional(
           "disk_reserve",
+          STABLE,
           ValueType.size("0B", "1024TiB"),
           "The space to keep free on each disk. Below it, publishing fails with status 507."
               + " Default: the larger of 1GiB and 2% of the disk, but at most 16GiB and 10% of"
@@ -289,6 +331,7 @@ public final class Settings {
   public static final Setting<Duration> ERASURE_DEADLINE =
       define(
           "erasure_deadline",
+          STABLE,
           ValueType.duration("1m", "365d"),
           "1d",
           "The time within which deleted events leave all files, including the journals.");
@@ -296,6 +339,7 @@ public final class Settings {
   public static final Setting<Optional<BucketUrl>> BUCKET =
       defineOptional(
           "bucket",
+          STABLE,
           ValueType.orOff(ValueType.bucket()),
           "The location for continuous backup and tiered storage: s3://NAME/PREFIX, or a directory"
               + " on another disk. Must be the same on all nodes. A server that has had a bucket"
@@ -304,6 +348,7 @@ public final class Settings {
   public static final Setting<Duration> BACKUP_INTERVAL =
       define(
           "backup.interval",
+          STABLE,
           ValueType.duration("100ms", "1h"),
           "5s",
           "The time between restore points while a cluster is being written to.");
@@ -311,6 +356,7 @@ public final class Settings {
   public static final Setting<Duration> BACKUP_RETENTION =
       define(
           "backup.retention",
+          STABLE,
           ValueType.duration("1m", "365d"),
           "3d",
           "How long restore points are kept. The newest one is always kept.");
@@ -318,6 +364,7 @@ public final class Settings {
   public static final Setting<Duration> BACKUP_SCRUB_INTERVAL =
       define(
           "backup.scrub_interval",
+          EXPERIMENTAL,
           ValueType.duration("1s", "365d"),
           "7d",
           "The pause between scrubs, which download the newest restore point and all offloaded"
@@ -326,6 +373,7 @@ public final class Settings {
   public static final Setting<Optional<Duration>> TIERING_LOCAL_RETENTION =
       define(
           "tiering.local_retention",
+          EXPERIMENTAL,
           ValueType.orOff(ValueType.duration("0ms", "3650d")),
           "off",
           "Enables tiered storage for all topics: after this time, closed segments are kept only in"
@@ -334,6 +382,7 @@ public final class Settings {
   public static final Setting<Long> TIERING_CACHE =
       define(
           "tiering.cache",
+          EXPERIMENTAL,
           ValueType.size("64MiB", "64TiB"),
           "1GiB",
           "The disk space for caching segments that are read from the bucket.");
@@ -341,12 +390,14 @@ public final class Settings {
   public static final Setting<Long> MEMORY =
       defineOptional(
           "memory",
+          STABLE,
           ValueType.size("128MiB", "64TiB"),
           "The server's heap size, from which many limits are derived. Default: 512MiB.");
 
   public static final Setting<LogLevel> LOG_LEVEL =
       define(
           "log.level",
+          STABLE,
           ValueType.oneOf(LogLevel.class),
           "info",
           "The minimum level of Ottla's log messages. Libraries log at warn and above.");
@@ -354,12 +405,14 @@ public final class Settings {
   public static final Setting<Map<String, LogLevel>> LOG_LEVELS =
       defineOptional(
           "log.levels",
+          EXPERIMENTAL,
           ValueType.mapTo(ValueType.oneOf(LogLevel.class)),
           "The levels of individual loggers, such as io.ottla.http or org.apache.ratis.");
 
   public static final Setting<LogFormat> LOG_FORMAT =
       define(
           "log.format",
+          STABLE,
           ValueType.oneOf(LogFormat.class),
           "text",
           "The format of the log on standard error: plain text, or one JSON object per line.");
@@ -367,6 +420,7 @@ public final class Settings {
   public static final Setting<String> LOG_ACCESS =
       define(
           "log.access",
+          STABLE,
           ValueType.keywordOrPath("off", "log"),
           "off",
           "The destination of the access log: off, the server log, or a separate file.");
@@ -374,6 +428,7 @@ public final class Settings {
   public static final Setting<String> LOG_AUDIT =
       define(
           "log.audit",
+          STABLE,
           ValueType.keywordOrPath("off", "log"),
           "log",
           "The destination of the audit log, which records administrative changes and denied"
@@ -382,6 +437,7 @@ public final class Settings {
   public static final Setting<Integer> LIMIT_CONNECTIONS =
       defineOptional(
           "limits.connections",
+          STABLE,
           ValueType.integer(1, 1_000_000),
           "The maximum number of concurrent connections; further connections wait. Default: as"
               + " many as the heap and the open file limit allow.");
@@ -389,6 +445,7 @@ public final class Settings {
   public static final Setting<Integer> LIMIT_CONNECTIONS_PER_ADDRESS =
       defineOptional(
           "limits.connections_per_address",
+          STABLE,
           ValueType.integer(1, 1_000_000),
           "The maximum number of connections per client address; further connections get status"
               + " 429. Default: half of the total, and unlimited for local clients.");
@@ -396,6 +453,7 @@ public final class Settings {
   public static final Setting<Integer> LIMIT_STREAMS =
       defineOptional(
           "limits.streams",
+          EXPERIMENTAL,
           ValueType.integer(1, 1_000_000),
           "The maximum number of concurrent streams; further streams get status 429. Default:"
               + " 90% of the connection limit.");
@@ -403,6 +461,7 @@ public final class Settings {
   public static final Setting<Integer> LIMIT_STREAMS_PER_ADDRESS =
       defineOptional(
           "limits.streams_per_address",
+          EXPERIMENTAL,
           ValueType.integer(1, 1_000_000),
           "The maximum number of streams per client address; further streams get status 429."
               + " Default: half of the total, and unlimited for local clients.");
@@ -410,6 +469,7 @@ public final class Settings {
   public static final Setting<List<InetAddress>> PROXIES =
       defineOptional(
           "limits.proxies",
+          STABLE,
           ValueType.listOf(ValueType.address()),
           "The addresses of proxies. They connect on behalf of many clients and are exempt from"
               + " per-address limits.");
@@ -417,6 +477,7 @@ public final class Settings {
   public static final Setting<Long> LIMIT_REQUEST_BODY =
       define(
           "limits.request_body",
+          STABLE,
           ValueType.size("1KiB", "16MiB"),
           "16MiB",
           "The maximum size of a request body after decompression. Does not apply to"
@@ -425,6 +486,7 @@ public final class Settings {
   public static final Setting<Duration> LIMIT_REQUEST_TIMEOUT =
       define(
           "limits.request_timeout",
+          STABLE,
           ValueType.duration("1s", "1h"),
           "1m",
           "The maximum time to receive a request, from its first line to its last byte.");
@@ -432,6 +494,7 @@ public final class Settings {
   public static final Setting<Duration> LIMIT_READER_TIMEOUT =
       define(
           "limits.reader_timeout",
+          EXPERIMENTAL,
           ValueType.duration("1s", "1h"),
           "30s",
           "The write timeout for slow clients: how long a client may take to read each chunk of"
@@ -440,6 +503,7 @@ public final class Settings {
   public static final Setting<Duration> LIMIT_IDLE_TIMEOUT =
       define(
           "limits.idle_timeout",
+          STABLE,
           ValueType.duration("1s", "1d"),
           "5m",
           "How long a connection may be idle between requests, or an upload may send no data.");
@@ -447,6 +511,7 @@ public final class Settings {
   public static final Setting<Integer> LIMIT_TOPIC_PARTITIONS =
       define(
           "limits.topic_partitions",
+          STABLE,
           ValueType.integer(1, 1_000),
           "1000",
           "The maximum number of partitions per topic. Existing topics that have more are not"
@@ -456,13 +521,14 @@ public final class Settings {
 
   /** Defines a setting with a default value. */
   private static <T> Setting<T> define(
-      String key, ValueType<T> type, String defaultText, String description) {
-    return register(new Setting<>(key, type, Optional.of(defaultText), description));
+      String key, Stability stability, ValueType<T> type, String defaultText, String description) {
+    return register(new Setting<>(key, stability, type, Optional.of(defaultText), description));
   }
 
   /** Defines a setting without a default value. */
-  private static <T> Setting<T> defineOptional(String key, ValueType<T> type, String description) {
-    return register(new Setting<>(key, type, Optional.empty(), description));
+  private static <T> Setting<T> defineOptional(
+      String key, Stability stability, ValueType<T> type, String description) {
+    return register(new Setting<>(key, stability, type, Optional.empty(), description));
   }
 
   private static <T> Setting<T> register(Setting<T> setting) {
@@ -471,7 +537,7 @@ public final class Settings {
   }
 
   /** Returns all settings in declaration order. */
-  static Collection<Setting<?>> all() {
+  public static Collection<Setting<?>> all() {
     return Collections.unmodifiableCollection(BY_KEY.values());
   }
 

@@ -1,5 +1,7 @@
 package io.ottla.state.metadata;
 
+import static io.ottla.platform.stability.Stability.EXPERIMENTAL;
+import static io.ottla.platform.stability.Stability.STABLE;
 import static io.ottla.state.metadata.SettingFormat.any;
 import static io.ottla.state.metadata.SettingFormat.anyLong;
 import static io.ottla.state.metadata.SettingFormat.bool;
@@ -15,6 +17,7 @@ import static io.ottla.state.metadata.TopicSetting.Effect.EXCEEDED;
 import static io.ottla.state.metadata.TopicSetting.Effect.NOT_APPLICABLE;
 
 import com.fasterxml.jackson.annotation.JsonValue;
+import io.ottla.platform.stability.Stability;
 import io.ottla.storage.record.Compression;
 import java.util.List;
 import java.util.Map;
@@ -34,6 +37,7 @@ import java.util.stream.Stream;
 public enum TopicSetting {
   CLEANUP_POLICY(
       "cleanup.policy",
+      STABLE,
       APPLIED,
       "delete",
       any(LIST)
@@ -43,6 +47,7 @@ public enum TopicSetting {
           .map(CleanupPolicy::of)),
   COMPRESSION_TYPE(
       "compression.type",
+      STABLE,
       APPLIED,
       "producer",
       oneOf(
@@ -54,84 +59,101 @@ public enum TopicSetting {
               "lz4", Compression.LZ4,
               "snappy", Compression.SNAPPY,
               "zstd", Compression.ZSTD))),
-  MAX_MESSAGE_BYTES("max.message.bytes", APPLIED, 1_048_588, intFrom(0)),
+  MAX_MESSAGE_BYTES("max.message.bytes", STABLE, APPLIED, 1_048_588, intFrom(0)),
   RETENTION_BYTES(
-      "retention.bytes", APPLIED, -1, anyLong().map(bytes -> bytes < 0 ? -1 : Math.max(1, bytes))),
+      "retention.bytes",
+      STABLE,
+      APPLIED,
+      -1,
+      anyLong().map(bytes -> bytes < 0 ? -1 : Math.max(1, bytes))),
   RETENTION_MS(
       "retention.ms",
+      STABLE,
       APPLIED,
       604_800_000,
       longFrom(-1).map(ms -> ms < 0 || ms > TopicConfig.MAX_RETENTION_MS ? -1 : Math.max(1, ms))),
   SEGMENT_BYTES(
       "segment.bytes",
+      STABLE,
       APPLIED,
       TopicConfig.DEFAULT_SEGMENT_BYTES,
       intFrom(TopicConfig.MIN_SEGMENT_BYTES)
           .map(bytes -> Math.min(bytes, TopicConfig.MAX_SEGMENT_BYTES))),
   MESSAGE_TIMESTAMP_TYPE(
       "message.timestamp.type",
+      STABLE,
       APPLIED,
       "CreateTime",
       oneOf(
           Map.of(
               "CreateTime", TimestampType.CREATE_TIME,
               "LogAppendTime", TimestampType.LOG_APPEND_TIME))),
-  SEGMENT_MS("segment.ms", APPLIED, 604_800_000, longFrom(1)),
-  MIN_COMPACTION_LAG_MS("min.compaction.lag.ms", APPLIED, 0, longFrom(0)),
-  MAX_COMPACTION_LAG_MS("max.compaction.lag.ms", APPLIED, Long.MAX_VALUE, longFrom(1)),
-  DELETE_RETENTION_MS("delete.retention.ms", APPLIED, 86_400_000, longFrom(0)),
-  MIN_CLEANABLE_DIRTY_RATIO("min.cleanable.dirty.ratio", APPLIED, 0.5, fraction()),
+  SEGMENT_MS("segment.ms", STABLE, APPLIED, 604_800_000, longFrom(1)),
+  MIN_COMPACTION_LAG_MS("min.compaction.lag.ms", STABLE, APPLIED, 0, longFrom(0)),
+  MAX_COMPACTION_LAG_MS("max.compaction.lag.ms", STABLE, APPLIED, Long.MAX_VALUE, longFrom(1)),
+  DELETE_RETENTION_MS("delete.retention.ms", STABLE, APPLIED, 86_400_000, longFrom(0)),
+  MIN_CLEANABLE_DIRTY_RATIO("min.cleanable.dirty.ratio", STABLE, APPLIED, 0.5, fraction()),
   MESSAGE_TIMESTAMP_BEFORE_MAX_MS(
-      "message.timestamp.before.max.ms", APPLIED, Long.MAX_VALUE, longFrom(0)),
+      "message.timestamp.before.max.ms", STABLE, APPLIED, Long.MAX_VALUE, longFrom(0)),
   MESSAGE_TIMESTAMP_AFTER_MAX_MS(
-      "message.timestamp.after.max.ms", APPLIED, Long.MAX_VALUE, longFrom(0)),
+      "message.timestamp.after.max.ms", STABLE, APPLIED, Long.MAX_VALUE, longFrom(0)),
   MAX_DECOMPRESSED_MESSAGE_BYTES(
       "max.decompressed.message.bytes",
+      STABLE,
       APPLIED,
       TopicConfig.MAX_RECORD_BYTES_LIMIT,
       intBetween(1, 2_147_483_639)
           .map(bytes -> Math.min(bytes, TopicConfig.MAX_RECORD_BYTES_LIMIT))),
 
-  MIN_INSYNC_REPLICAS("min.insync.replicas", EXCEEDED, 1, intFrom(1)),
-  UNCLEAN_LEADER_ELECTION_ENABLE("unclean.leader.election.enable", EXCEEDED, false, bool()),
-  FLUSH_MESSAGES("flush.messages", EXCEEDED, Long.MAX_VALUE, longFrom(1)),
-  FLUSH_MS("flush.ms", EXCEEDED, Long.MAX_VALUE, longFrom(0)),
+  MIN_INSYNC_REPLICAS("min.insync.replicas", STABLE, EXCEEDED, 1, intFrom(1)),
+  UNCLEAN_LEADER_ELECTION_ENABLE("unclean.leader.election.enable", STABLE, EXCEEDED, false, bool()),
+  FLUSH_MESSAGES("flush.messages", STABLE, EXCEEDED, Long.MAX_VALUE, longFrom(1)),
+  FLUSH_MS("flush.ms", STABLE, EXCEEDED, Long.MAX_VALUE, longFrom(0)),
 
   COMPRESSION_GZIP_LEVEL(
       "compression.gzip.level",
+      STABLE,
       NOT_APPLICABLE,
       -1,
       intBetween(-1, 9).where(level -> level != 0, "must be an integer from 1 to 9, or -1")),
-  COMPRESSION_LZ4_LEVEL("compression.lz4.level", NOT_APPLICABLE, 9, intBetween(1, 17)),
-  COMPRESSION_ZSTD_LEVEL("compression.zstd.level", NOT_APPLICABLE, 3, intBetween(-131_072, 22)),
-  SEGMENT_JITTER_MS("segment.jitter.ms", NOT_APPLICABLE, 0, longFrom(0)),
-  SEGMENT_INDEX_BYTES("segment.index.bytes", NOT_APPLICABLE, 10_485_760, intFrom(4)),
-  INDEX_INTERVAL_BYTES("index.interval.bytes", NOT_APPLICABLE, 4096, intFrom(0)),
-  FILE_DELETE_DELAY_MS("file.delete.delay.ms", NOT_APPLICABLE, 60_000, longFrom(0)),
-  PREALLOCATE("preallocate", NOT_APPLICABLE, false, bool()),
+  COMPRESSION_LZ4_LEVEL("compression.lz4.level", STABLE, NOT_APPLICABLE, 9, intBetween(1, 17)),
+  COMPRESSION_ZSTD_LEVEL(
+      "compression.zstd.level", STABLE, NOT_APPLICABLE, 3, intBetween(-131_072, 22)),
+  SEGMENT_JITTER_MS("segment.jitter.ms", STABLE, NOT_APPLICABLE, 0, longFrom(0)),
+  SEGMENT_INDEX_BYTES("segment.index.bytes", STABLE, NOT_APPLICABLE, 10_485_760, intFrom(4)),
+  INDEX_INTERVAL_BYTES("index.interval.bytes", STABLE, NOT_APPLICABLE, 4096, intFrom(0)),
+  FILE_DELETE_DELAY_MS("file.delete.delay.ms", STABLE, NOT_APPLICABLE, 60_000, longFrom(0)),
+  PREALLOCATE("preallocate", STABLE, NOT_APPLICABLE, false, bool()),
   LEADER_REPLICATION_THROTTLED_REPLICAS(
-      "leader.replication.throttled.replicas", NOT_APPLICABLE, "", throttledReplicas()),
+      "leader.replication.throttled.replicas", STABLE, NOT_APPLICABLE, "", throttledReplicas()),
   FOLLOWER_REPLICATION_THROTTLED_REPLICAS(
-      "follower.replication.throttled.replicas", NOT_APPLICABLE, "", throttledReplicas()),
+      "follower.replication.throttled.replicas", STABLE, NOT_APPLICABLE, "", throttledReplicas()),
   ERRORS_DEADLETTERQUEUE_GROUP_ENABLE(
-      "errors.deadletterqueue.group.enable", NOT_APPLICABLE, false, bool()),
-  REMOTE_STORAGE_ENABLE("remote.storage.enable", APPLIED, false, bool()),
-  LOCAL_RETENTION_MS("local.retention.ms", APPLIED, -2, longFrom(-2)),
-  LOCAL_RETENTION_BYTES("local.retention.bytes", NOT_APPLICABLE, -2, longFrom(-2)),
-  REMOTE_COPY_LAG_MS("remote.copy.lag.ms", NOT_APPLICABLE, 0, longFrom(-1)),
-  REMOTE_COPY_LAG_BYTES("remote.copy.lag.bytes", NOT_APPLICABLE, -1, longFrom(-1)),
-  REMOTE_LOG_COPY_DISABLE("remote.log.copy.disable", APPLIED, false, bool()),
-  REMOTE_LOG_DELETE_ON_DISABLE("remote.log.delete.on.disable", NOT_APPLICABLE, false, bool()),
+      "errors.deadletterqueue.group.enable", EXPERIMENTAL, NOT_APPLICABLE, false, bool()),
+  REMOTE_STORAGE_ENABLE("remote.storage.enable", EXPERIMENTAL, APPLIED, false, bool()),
+  LOCAL_RETENTION_MS("local.retention.ms", EXPERIMENTAL, APPLIED, -2, longFrom(-2)),
+  LOCAL_RETENTION_BYTES("local.retention.bytes", EXPERIMENTAL, NOT_APPLICABLE, -2, longFrom(-2)),
+  REMOTE_COPY_LAG_MS("remote.copy.lag.ms", EXPERIMENTAL, NOT_APPLICABLE, 0, longFrom(-1)),
+  REMOTE_COPY_LAG_BYTES("remote.copy.lag.bytes", EXPERIMENTAL, NOT_APPLICABLE, -1, longFrom(-1)),
+  REMOTE_LOG_COPY_DISABLE("remote.log.copy.disable", EXPERIMENTAL, APPLIED, false, bool()),
+  REMOTE_LOG_DELETE_ON_DISABLE(
+      "remote.log.delete.on.disable", EXPERIMENTAL, NOT_APPLICABLE, false, bool()),
 
   MESSAGE_TIMESTAMP_DIFFERENCE_MAX_MS(
-      "message.timestamp.difference.max.ms", APPLIED, Long.MAX_VALUE, longFrom(0), Origin.KAFKA_3),
+      "message.timestamp.difference.max.ms",
+      STABLE,
+      APPLIED,
+      Long.MAX_VALUE,
+      longFrom(0),
+      Origin.KAFKA_3),
   MESSAGE_DOWNCONVERSION_ENABLE(
-      "message.downconversion.enable", NOT_APPLICABLE, false, bool(), Origin.KAFKA_3),
+      "message.downconversion.enable", STABLE, NOT_APPLICABLE, false, bool(), Origin.KAFKA_3),
   MESSAGE_FORMAT_VERSION(
-      "message.format.version", NOT_APPLICABLE, "3.0-IV1", any(STRING), Origin.KAFKA_3),
+      "message.format.version", STABLE, NOT_APPLICABLE, "3.0-IV1", any(STRING), Origin.KAFKA_3),
 
   SCHEMA_VALIDATION(
       "schema.validation",
+      STABLE,
       APPLIED,
       "off",
       oneOf(
@@ -166,6 +188,7 @@ public enum TopicSetting {
   private static final int MAX_SCALAR_LENGTH = 64;
 
   private final String kafkaName;
+  private final Stability stability;
   private final Effect effect;
   private final Origin origin;
   private final String defaultText;
@@ -176,13 +199,24 @@ public enum TopicSetting {
   @SuppressWarnings("ImmutableEnumChecker") // a number, boolean, string or enum constant
   private final Object defaultValue;
 
-  TopicSetting(String kafkaName, Effect effect, Object defaultText, SettingFormat<?> format) {
-    this(kafkaName, effect, defaultText, format, Origin.KAFKA_4);
+  TopicSetting(
+      String kafkaName,
+      Stability stability,
+      Effect effect,
+      Object defaultText,
+      SettingFormat<?> format) {
+    this(kafkaName, stability, effect, defaultText, format, Origin.KAFKA_4);
   }
 
   TopicSetting(
-      String kafkaName, Effect effect, Object defaultText, SettingFormat<?> format, Origin origin) {
+      String kafkaName,
+      Stability stability,
+      Effect effect,
+      Object defaultText,
+      SettingFormat<?> format,
+      Origin origin) {
     this.kafkaName = kafkaName;
+    this.stability = stability;
     this.effect = effect;
     this.origin = origin;
     this.format = format;
@@ -212,6 +246,10 @@ public enum TopicSetting {
   @JsonValue
   public String kafkaName() {
     return kafkaName;
+  }
+
+  public Stability stability() {
+    return stability;
   }
 
   public Effect effect() {

@@ -2,6 +2,7 @@ package io.ottla.server.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.platform.stability.Stability;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -11,7 +12,8 @@ import picocli.CommandLine.Model.CommandSpec;
 
 class SettingFlagsTest {
   private static final Setting<Boolean> SETTING =
-      new Setting<>("a.b_c", ValueType.bool(), Optional.of("false"), "100 % sure.");
+      new Setting<>(
+          "a.b_c", Stability.EXPERIMENTAL, ValueType.bool(), Optional.of("false"), "100 % sure.");
 
   @ParameterizedTest
   @CsvSource({"--a-b-c,true", "--a-b-c=true,true", "--a-b-c=false,false"})
@@ -22,6 +24,7 @@ class SettingFlagsTest {
     var flags = command.parseArgs(argument);
 
     assertThat(flags.matchedOption("--a-b-c").stringValues()).isEqualTo(List.of(expected));
-    assertThat(command.getUsageMessage()).contains("100 % sure.", "Default: false");
+    assertThat(command.getUsageMessage())
+        .contains("100 % sure.", "Default: false", "Stability: experimental.");
   }
 }

@@ -36,9 +36,11 @@ import tools.jackson.databind.JsonNode;
  */
 @Command(
     name = "nodes",
-    description =
-        "Measures how per-node CPU time per event falls as nodes are added, and the impact of a"
-            + " node failure. Uses one broker and four partitions per node.")
+    description = {
+      "Measures how per-node CPU time per event falls as nodes are added, and the impact of a"
+          + " node failure. Uses one broker and four partitions per node.",
+      "Stability: internal."
+    })
 public final class NodesBench implements Callable<Integer> {
   private static final int PARTITIONS_PER_NODE = 4;
   private static final int BATCH_SIZE = 200;

@@ -29,9 +29,11 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "race",
     hidden = true, // qa/benchmarks/race downloads Kafka first
-    description =
-        "Compares three Ottla nodes with Kafka and other systems. Takes about 20 minutes by"
-            + " default, and requires Linux.")
+    description = {
+      "Compares three Ottla nodes with Kafka and other systems. Takes about 20 minutes by"
+          + " default, and requires Linux.",
+      "Stability: internal."
+    })
 public final class KafkaComparisonBench implements Callable<Integer> {
   private static final String RESULTS_FILE = "results.tsv";
   private static final Pattern VERSION = Pattern.compile("\\d+(\\.\\d+)+");

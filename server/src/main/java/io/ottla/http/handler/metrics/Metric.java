@@ -8,118 +8,127 @@ import java.util.List;
 
 /**
  * All Ottla-specific metrics. Names follow Prometheus conventions: base units, and a {@code _total}
- * suffix for counters. A metric has one unit, and a label has one meaning.
+ * suffix for counters. A help text begins with the stability level, as in Kubernetes. A metric has
+ * one unit, and a label has one meaning.
  */
-enum Metric {
-  FEATURE_LEVEL(GAUGE, "ottla_feature_level", "The feature level of the deployment."),
+public enum Metric {
+  FEATURE_LEVEL(GAUGE, "ottla_feature_level", "[stable] The feature level of the deployment."),
   AVAILABLE_FEATURE_LEVEL(
       GAUGE,
       "ottla_feature_level_available",
-      "The highest feature level that all nodes are known to support."),
-  BUILD(GAUGE, "ottla_build_info", "Always 1, with the server version as a label.", "version"),
-  READY(GAUGE, "ottla_ready", "1 if GET /health/ready succeeds, else 0."),
-  SAFE_MODE(GAUGE, "ottla_safe_mode", "1 if this server runs in safe mode, else 0."),
+      "[stable] The highest feature level that all nodes are known to support."),
+  BUILD(
+      GAUGE,
+      "ottla_build_info",
+      "[stable] Always 1, with the server version as a label.",
+      "version"),
+  READY(GAUGE, "ottla_ready", "[stable] 1 if GET /health/ready succeeds, else 0."),
+  SAFE_MODE(GAUGE, "ottla_safe_mode", "[experimental] 1 if this server runs in safe mode, else 0."),
   CERTIFICATE_EXPIRY(
       GAUGE,
       "ottla_certificate_expiry_timestamp_seconds",
-      "Expiry time of the certificate presented to clients or peers, in seconds since the epoch.",
+      "[stable] Expiry time of the certificate presented to clients or peers, in seconds since the"
+          + " epoch.",
       "presented_to"),
 
   REQUESTS(
       COUNTER,
       "ottla_http_requests_total",
-      "HTTP requests handled. The route label is none if no route matched the method and path.",
+      "[stable] HTTP requests handled. The route label is none if no route matched the method and"
+          + " path.",
       "method",
       "route",
       "status"),
   PROBLEMS(
       COUNTER,
       "ottla_http_problems_total",
-      "Rejected or failed HTTP requests, by error code.",
+      "[stable] Rejected or failed HTTP requests, by error code.",
       "code"),
-  CONNECTIONS(GAUGE, "ottla_http_connections", "Open HTTP connections."),
-  STREAMS(GAUGE, "ottla_http_streams", "Open event streams."),
+  CONNECTIONS(GAUGE, "ottla_http_connections", "[stable] Open HTTP connections."),
+  STREAMS(GAUGE, "ottla_http_streams", "[stable] Open event streams."),
 
   WEBHOOK_STATE(
       GAUGE,
       "ottla_webhook_state",
-      "1 for the current state of a webhook on this node: sending, throttled, down, suspended or"
-          + " paused. For (other), the number of webhooks in that state.",
+      "[stable] 1 for the current state of a webhook on this node: sending, throttled, down,"
+          + " suspended or paused. For (other), the number of webhooks in that state.",
       "cluster",
       "queue",
       "state"),
   SCHEMA_VERSIONS(
       GAUGE,
       "ottla_schema_versions",
-      "Versions in the schema registry, by state: live or deleted.",
+      "[stable] Versions in the schema registry, by state: live or deleted.",
       "cluster",
       "state"),
   SCHEMA_VIOLATIONS(
       COUNTER,
       "ottla_schema_violations_total",
-      "Requests and Kafka record batches that a validating topic has rejected.",
+      "[stable] Requests and Kafka record batches that a validating topic has rejected.",
       "cluster",
       "topic"),
   INCOMING_WEBHOOK_REQUESTS(
       COUNTER,
       "ottla_incoming_webhook_requests_total",
-      "Requests to an incoming webhook, by outcome: accepted, repeated or rejected.",
+      "[stable] Requests to an incoming webhook, by outcome: accepted, repeated or rejected.",
       "cluster",
       "webhook",
       "outcome"),
   WEBHOOK_REQUESTS(
       COUNTER,
       "ottla_webhook_requests_total",
-      "Webhook requests, by outcome: accepted, cancelled, rejected, throttled, unavailable or"
-          + " gone.",
+      "[stable] Webhook requests, by outcome: accepted, cancelled, rejected, throttled, unavailable"
+          + " or gone.",
       "outcome"),
   WEBHOOK_REQUESTS_IN_FLIGHT(
       GAUGE,
       "ottla_webhook_requests_in_flight",
-      "Running webhook requests, in the pools for responsive and for slow endpoints.",
+      "[experimental] Running webhook requests, in the pools for responsive and for slow"
+          + " endpoints.",
       "pool"),
   WEBHOOKS_WAITING(
       GAUGE,
       "ottla_webhooks_waiting",
-      "Webhooks with due events that wait for the capacity of a pool.",
+      "[experimental] Webhooks with due events that wait for the capacity of a pool.",
       "pool"),
   WEBHOOKS_ACTIVE(
       GAUGE,
       "ottla_webhooks_active",
-      "Webhooks that have a running request or a pending event on this node."),
+      "[experimental] Webhooks that have a running request or a pending event on this node."),
   QUEUE_EVENTS(
       GAUGE,
       "ottla_queue_events",
-      "Events of a queue or webhook that are ready, in_flight, scheduled, retrying, blocked,"
-          + " unscanned or dead.",
+      "[stable] Events of a queue or webhook that are ready, in_flight, scheduled, retrying,"
+          + " blocked, unscanned or dead.",
       "cluster",
       "queue",
       "state"),
   QUEUE_OLDEST(
       GAUGE,
       "ottla_queue_oldest_seconds",
-      "Approximate time since the oldest unfinished event became due.",
+      "[stable] Approximate time since the oldest unfinished event became due.",
       "cluster",
       "queue"),
   QUEUE_STALLED(
       GAUGE,
       "ottla_queue_stalled_partitions",
-      "Partitions in which undeliverable events prevent a queue from scanning further events.",
+      "[experimental] Partitions in which undeliverable events prevent a queue from scanning"
+          + " further events.",
       "cluster",
       "queue"),
   QUEUE_CONDITION(
       GAUGE,
       "ottla_queue_condition",
-      "1 if a queue or webhook has this condition: no_topic or filter_failing.",
+      "[stable] 1 if a queue or webhook has this condition: no_topic or filter_failing.",
       "cluster",
       "queue",
       "condition"),
   QUEUE_OUTCOMES(
       COUNTER,
       "ottla_queue_outcomes_total",
-      "Queue events by outcome: accepted, filtered, filter_error, failed, cancelled, discarded,"
-          + " expired (removed from the topic unfinished), aborted (part of an aborted transaction)"
-          + " or dropped (at the queue_state limit).",
+      "[stable] Queue events by outcome: accepted, filtered, filter_error, failed, cancelled,"
+          + " discarded, expired (removed from the topic unfinished), aborted (part of an aborted"
+          + " transaction) or dropped (at the queue_state limit).",
       "cluster",
       "queue",
       "outcome"),
@@ -127,163 +136,176 @@ enum Metric {
   TRANSACTIONS(
       COUNTER,
       "ottla_transactions_total",
-      "Completed transactions, by outcome: committed, aborted, timed_out or fenced.",
+      "[stable] Completed transactions, by outcome: committed, aborted, timed_out or fenced.",
       "outcome",
       "protocol"),
   TRANSACTION_TIME(
-      HISTOGRAM, "ottla_transaction_duration_seconds", "Latency of committed HTTP transactions."),
+      HISTOGRAM,
+      "ottla_transaction_duration_seconds",
+      "[stable] Latency of committed HTTP transactions."),
   TRANSACTIONS_OPEN(
       GAUGE,
       "ottla_transactions_open",
-      "Open Kafka transactions coordinated by this node.",
+      "[stable] Open Kafka transactions coordinated by this node.",
       "cluster"),
   TRANSACTION_OLDEST(
       GAUGE,
       "ottla_transaction_oldest_seconds",
-      "Age of the oldest open transaction, which holds back the last stable offset.",
+      "[stable] Age of the oldest open transaction, which holds back the last stable offset.",
       "cluster"),
   OUTBOX_PENDING_BYTES(
       GAUGE,
       "ottla_transaction_outbox_pending_bytes",
-      "Bytes written by committed transactions and not yet confirmed as applied to their"
-          + " partitions.",
+      "[experimental] Bytes written by committed transactions and not yet confirmed as applied to"
+          + " their partitions.",
       "cluster"),
   OUTBOX_OLDEST(
       GAUGE,
       "ottla_transaction_outbox_oldest_seconds",
-      "Age of the oldest write of a committed transaction not yet confirmed as applied to its"
-          + " partition.",
+      "[experimental] Age of the oldest write of a committed transaction not yet confirmed as"
+          + " applied to its partition.",
       "cluster"),
   STATE_USED_BYTES(
       GAUGE,
       "ottla_state_used_bytes",
-      "Replicated state per replica, for the kinds that are limited by size.",
+      "[experimental] Replicated state per replica, for the kinds that are limited by size.",
       "cluster",
       "raft_group",
       "kind"),
   STATE_LIMIT_BYTES(
       GAUGE,
       "ottla_state_limit_bytes",
-      "Limit on the size of one kind of replicated state.",
+      "[experimental] Limit on the size of one kind of replicated state.",
       "cluster",
       "raft_group",
       "kind"),
   STATE_USED_ENTRIES(
       GAUGE,
       "ottla_state_used_entries",
-      "Replicated state, for the kinds that are limited by number.",
+      "[experimental] Replicated state, for the kinds that are limited by number.",
       "cluster",
       "raft_group",
       "kind"),
   STATE_LIMIT_ENTRIES(
       GAUGE,
       "ottla_state_limit_entries",
-      "Limit on the number of entries of one kind of replicated state.",
+      "[experimental] Limit on the number of entries of one kind of replicated state.",
       "cluster",
       "raft_group",
       "kind"),
   STATE_REJECTIONS(
       COUNTER,
       "ottla_state_rejections_total",
-      "Requests rejected at a limit on replicated state.",
+      "[experimental] Requests rejected at a limit on replicated state.",
       "cluster",
       "kind"),
   UNSTABLE_EVENTS(
       GAUGE,
       "ottla_unstable_events",
-      "Events past the last stable offset, in partitions whose leader is on this node.",
+      "[experimental] Events past the last stable offset, in partitions whose leader is on this"
+          + " node.",
       "cluster",
       "topic"),
 
   PUBLISH_TIME(
       HISTOGRAM,
       "ottla_publish_duration_seconds",
-      "Publish latency. Each chunk of an upload is a separate sample."),
+      "[stable] Publish latency. Each chunk of an upload is a separate sample."),
   OFFSET_COMMIT_TIME(
-      HISTOGRAM, "ottla_offset_commit_duration_seconds", "Latency of explicit offset commits."),
+      HISTOGRAM,
+      "ottla_offset_commit_duration_seconds",
+      "[stable] Latency of explicit offset commits."),
   POLL_TIME(
       HISTOGRAM,
       "ottla_poll_duration_seconds",
-      "Latency of consumer polls, excluding time spent waiting for events."),
+      "[experimental] Latency of consumer polls, excluding time spent waiting for events."),
   FILTER_EVALUATIONS(
       COUNTER,
       "ottla_filter_evaluations_total",
-      "Events that the filters of reads, streams and searches have evaluated.",
+      "[experimental] Events that the filters of reads, streams and searches have evaluated.",
       "outcome"),
 
   KAFKA_TIME(
       HISTOGRAM,
       "ottla_kafka_request_duration_seconds",
-      "Kafka request latency, including time spent waiting for events or group members.",
+      "[stable] Kafka request latency, including time spent waiting for events or group members.",
       "api"),
   KAFKA_ERRORS(
       COUNTER,
       "ottla_kafka_errors_total",
-      "Kafka responses that contain an error. Each is counted under one error only.",
+      "[stable] Kafka responses that contain an error. Each is counted under one error only.",
       "api",
       "error"),
   KAFKA_FAILURES(
       COUNTER,
       "ottla_kafka_failed_requests_total",
-      "Kafka requests that caused their connection to be closed.",
+      "[stable] Kafka requests that caused their connection to be closed.",
       "api"),
   KAFKA_RECEIVED(
       COUNTER,
       "ottla_kafka_received_bytes_total",
-      "Request bytes received from Kafka clients.",
+      "[stable] Request bytes received from Kafka clients.",
       "api"),
   KAFKA_SENT(
-      COUNTER, "ottla_kafka_sent_bytes_total", "Response bytes sent to Kafka clients.", "api"),
-  KAFKA_CONNECTIONS(GAUGE, "ottla_kafka_connections", "Open Kafka client connections."),
+      COUNTER,
+      "ottla_kafka_sent_bytes_total",
+      "[stable] Response bytes sent to Kafka clients.",
+      "api"),
+  KAFKA_CONNECTIONS(GAUGE, "ottla_kafka_connections", "[stable] Open Kafka client connections."),
   KAFKA_REJECTED(
       COUNTER,
       "ottla_kafka_rejected_connections_total",
-      "Kafka connections closed because the client sent an invalid or disallowed request."),
+      "[stable] Kafka connections closed because the client sent an invalid or disallowed"
+          + " request."),
 
   PUBLISHED_EVENTS(
       COUNTER,
       "ottla_topic_published_events_total",
-      "Events committed to the topic.",
+      "[stable] Events committed to the topic.",
       "cluster",
       "topic"),
   PUBLISHED_BYTES(
       COUNTER,
       "ottla_topic_published_bytes_total",
-      "Uncompressed size of the keys, values and headers of committed events.",
+      "[stable] Uncompressed size of the keys, values and headers of committed events.",
       "cluster",
       "topic"),
   READ_EVENTS(
-      COUNTER, "ottla_topic_read_events_total", "Events read by clients.", "cluster", "topic"),
+      COUNTER,
+      "ottla_topic_read_events_total",
+      "[stable] Events read by clients.",
+      "cluster",
+      "topic"),
   READ_BYTES(
       COUNTER,
       "ottla_topic_read_bytes_total",
-      "Uncompressed size of the keys, values and headers of events read by clients.",
+      "[stable] Uncompressed size of the keys, values and headers of events read by clients.",
       "cluster",
       "topic"),
   TOPIC_DISK(
       GAUGE,
       "ottla_topic_disk_bytes",
-      "Size of the topic's segment files across all replicas.",
+      "[stable] Size of the topic's segment files across all replicas.",
       "cluster",
       "topic"),
   LAG(
       GAUGE,
       "ottla_consumer_group_lag_events",
-      "Events in the topic past the consumer group's committed offsets.",
+      "[stable] Events in the topic past the consumer group's committed offsets.",
       "cluster",
       "group",
       "topic"),
   LAG_TIME(
       GAUGE,
       "ottla_consumer_group_lag_seconds",
-      "Age of the oldest event in the topic that the consumer group has not committed.",
+      "[stable] Age of the oldest event in the topic that the consumer group has not committed.",
       "cluster",
       "group",
       "topic"),
   IDLE_TIME(
       GAUGE,
       "ottla_consumer_group_idle_seconds",
-      "Time since the consumer group last had an active member or committed an offset.",
+      "[stable] Time since the consumer group last had an active member or committed an offset.",
       "cluster",
       "group",
       "topic"),
@@ -291,63 +313,64 @@ enum Metric {
   HAS_LEADER(
       GAUGE,
       "ottla_raft_group_has_leader",
-      "1 if the Raft group has a leader that accepts writes, else 0. Group 0 is the metadata"
-          + " group.",
+      "[stable] 1 if the Raft group has a leader that accepts writes, else 0. Group 0 is the"
+          + " metadata group.",
       "cluster",
       "raft_group"),
   REPLICA_UP(
       GAUGE,
       "ottla_replica_up",
-      "1 if the replica is participating in its Raft group, else 0.",
+      "[internal] 1 if the replica is participating in its Raft group, else 0.",
       "cluster",
       "raft_group",
       "broker"),
   REPLICA_IS_LEADER(
       GAUGE,
       "ottla_replica_leader",
-      "1 if the replica is the leader of its Raft group, else 0.",
+      "[internal] 1 if the replica is the leader of its Raft group, else 0.",
       "cluster",
       "raft_group",
       "broker"),
   REPLICA_TERM(
       GAUGE,
       "ottla_replica_term",
-      "Current Raft term of the replica.",
+      "[internal] Current Raft term of the replica.",
       "cluster",
       "raft_group",
       "broker"),
   REPLICA_COMMITTED(
       GAUGE,
       "ottla_replica_committed_index",
-      "Raft commit index of the replica.",
+      "[internal] Raft commit index of the replica.",
       "cluster",
       "raft_group",
       "broker"),
   REPLICA_APPLIED(
       GAUGE,
       "ottla_replica_applied_index",
-      "Index of the last Raft entry applied by the replica.",
+      "[internal] Index of the last Raft entry applied by the replica.",
       "cluster",
       "raft_group",
       "broker"),
   REPLICA_LAG(
       GAUGE,
       "ottla_replica_lag_entries",
-      "Committed Raft entries that the replica has not yet applied.",
+      "[internal] Committed Raft entries that the replica has not yet applied.",
       "cluster",
       "raft_group",
       "broker"),
   REPLICA_STALLED(
       GAUGE,
       "ottla_replica_stalled",
-      "1 if the replica is making no progress, for example because of a hung disk, else 0.",
+      "[internal] 1 if the replica is making no progress, for example because of a hung disk, else"
+          + " 0.",
       "cluster",
       "raft_group",
       "broker"),
   CHECKPOINT_OVERDUE(
       GAUGE,
       "ottla_replica_checkpoint_overdue_seconds",
-      "Time by which the next checkpoint is late, or 0.",
+      "[internal] Time by which the next checkpoint is late, or 0.",
       "cluster",
       "raft_group",
       "broker"),
@@ -355,219 +378,256 @@ enum Metric {
   PROPOSAL_REQUESTS(
       HISTOGRAM,
       "ottla_proposal_requests",
-      "Requests batched into one Raft proposal.",
+      "[internal] Requests batched into one Raft proposal.",
       "cluster",
       "raft_group"),
   PROPOSAL_BYTES(
-      HISTOGRAM, "ottla_proposal_size_bytes", "Size of a Raft proposal.", "cluster", "raft_group"),
+      HISTOGRAM,
+      "ottla_proposal_size_bytes",
+      "[internal] Size of a Raft proposal.",
+      "cluster",
+      "raft_group"),
   PROPOSAL_LINGER(
       HISTOGRAM,
       "ottla_proposal_linger_seconds",
-      "Time that a proposal waited for more requests.",
+      "[internal] Time that a proposal waited for more requests.",
       "cluster",
       "raft_group"),
   PROPOSAL_TIME(
       HISTOGRAM,
       "ottla_proposal_commit_seconds",
-      "Time from submitting a proposal to receiving its result.",
+      "[internal] Time from submitting a proposal to receiving its result.",
       "cluster",
       "raft_group"),
 
-  NODE_UP(GAUGE, "ottla_node_up", "1 if the peer node is reachable, else 0.", "node"),
+  NODE_UP(GAUGE, "ottla_node_up", "[stable] 1 if the peer node is reachable, else 0.", "node"),
   NODE_IS_CONTROLLER(
       GAUGE,
       "ottla_node_controller",
-      "1 if the node is the controller in this node's view, else 0.",
+      "[experimental] 1 if the node is the controller in this node's view, else 0.",
       "node"),
   CONTROLLER_REACHABLE(
       GAUGE,
       "ottla_controller_reachable",
-      "1 if this node is the controller or can reach it, else 0. Administration requires it."),
+      "[stable] 1 if this node is the controller or can reach it, else 0. Administration requires"
+          + " it."),
   NODE_VIEW_AGE(
       GAUGE,
       "ottla_node_view_age_seconds",
-      "Time since this node last confirmed that its view of the deployment is current."),
+      "[experimental] Time since this node last confirmed that its view of the deployment is"
+          + " current."),
   NODE_VOTER_IN_SYNC(
       GAUGE,
       "ottla_node_voter_in_sync",
-      "1 if the node's controller quorum voter is running and in sync, else 0. Only for voters.",
+      "[experimental] 1 if the node's controller quorum voter is running and in sync, else 0. Only"
+          + " for voters.",
       "node"),
   NODE_CLOCK_SKEW(
       GAUGE,
       "ottla_node_clock_ahead_seconds",
-      "Offset of the peer's clock from this node's clock. Positive if the peer is ahead.",
+      "[experimental] Offset of the peer's clock from this node's clock. Positive if the peer is"
+          + " ahead.",
       "node"),
   NODE_RECEIVED(
       COUNTER,
       "ottla_node_received_bytes_total",
-      "Bytes received from brokers on other nodes, mainly replicated entries."),
+      "[experimental] Bytes received from brokers on other nodes, mainly replicated entries."),
   NODE_SENT(
       COUNTER,
       "ottla_node_sent_bytes_total",
-      "Bytes sent in response to other nodes, mainly data for replica rebuilds."),
+      "[experimental] Bytes sent in response to other nodes, mainly data for replica rebuilds."),
   NODE_DRAINING(
-      GAUGE, "ottla_node_draining", "1 if the node is draining or drained, else 0.", "node"),
+      GAUGE,
+      "ottla_node_draining",
+      "[experimental] 1 if the node is draining or drained, else 0.",
+      "node"),
   NODE_UNUSED(
       GAUGE,
       "ottla_node_unused",
-      "1 if the node gets no brokers unless an operator acts. Always 0 except on the controller.",
+      "[experimental] 1 if the node gets no brokers unless an operator acts. Always 0 except on the"
+          + " controller.",
       "node"),
-  NODE_MOVES(GAUGE, "ottla_node_moves", "Brokers that are being moved away from the node.", "node"),
+  NODE_MOVES(
+      GAUGE,
+      "ottla_node_moves",
+      "[experimental] Brokers that are being moved away from the node.",
+      "node"),
   NODE_MOVES_WAITING(
       GAUGE,
       "ottla_node_moves_waiting",
-      "Brokers and voters that should be moved but cannot. Always 0 except on the controller.",
+      "[experimental] Brokers and voters that should be moved but cannot. Always 0 except on the"
+          + " controller.",
       "reason"),
   FORWARDED_TIME(
       HISTOGRAM,
       "ottla_forwarded_request_duration_seconds",
-      "Time until the response to a forwarded request starts to arrive."),
+      "[experimental] Time until the response to a forwarded request starts to arrive."),
   FORWARDED_FAILURES(
       COUNTER,
       "ottla_forwarded_request_failures_total",
-      "Requests that could not be forwarded or received no response."),
+      "[experimental] Requests that could not be forwarded or received no response."),
 
   FSYNC_TIME(
       HISTOGRAM,
       "ottla_fsync_duration_seconds",
-      "Fsync latency. The files label is journal for Raft journals and other for all other files.",
+      "[stable] Fsync latency. The files label is journal for Raft journals and other for all other"
+          + " files.",
       "files"),
   DISK_FREE(
-      GAUGE, "ottla_disk_free_bytes", "Disk space available to the server.", "data_directory"),
+      GAUGE,
+      "ottla_disk_free_bytes",
+      "[stable] Disk space available to the server.",
+      "data_directory"),
   DISK_RESERVE(
       GAUGE,
       "ottla_disk_reserve_bytes",
-      "Free space threshold below which publishing is rejected.",
+      "[stable] Free space threshold below which publishing is rejected.",
       "data_directory"),
 
-  BROKER_UP(GAUGE, "ottla_broker_up", "1 if the broker is running, else 0.", "cluster", "broker"),
+  BROKER_UP(
+      GAUGE,
+      "ottla_broker_up",
+      "[stable] 1 if the broker is running, else 0.",
+      "cluster",
+      "broker"),
   REBUILDS(
       COUNTER,
       "ottla_broker_rebuilds_total",
-      "Replica rebuilds started since the broker started.",
+      "[experimental] Replica rebuilds started since the broker started.",
       "cluster",
       "broker"),
   REBUILDING(
       GAUGE,
       "ottla_broker_rebuilding_replicas",
-      "Replicas on the broker that are currently being rebuilt.",
+      "[experimental] Replicas on the broker that are currently being rebuilt.",
       "cluster",
       "broker"),
   REBUILDS_WAITING(
       GAUGE,
       "ottla_broker_rebuilds_waiting_for_space",
-      "Replica rebuilds on the broker that are stopped at the disk reserve.",
+      "[experimental] Replica rebuilds on the broker that are stopped at the disk reserve.",
       "cluster",
       "broker"),
   COPY_FETCHED(
       COUNTER,
       "ottla_copy_fetched_bytes_total",
-      "Bytes that rebuilds and reassignments have fetched from other brokers.",
+      "[internal] Bytes that rebuilds and reassignments have fetched from other brokers.",
       "cluster"),
   COPY_REUSED(
       COUNTER,
       "ottla_copy_reused_bytes_total",
-      "Bytes that rebuilds and reassignments have found on the local disk and not fetched.",
+      "[internal] Bytes that rebuilds and reassignments have found on the local disk and not"
+          + " fetched.",
       "cluster"),
   EXPIRED_EVENTS(
-      COUNTER, "ottla_retention_expired_events_total", "Events deleted by retention.", "cluster"),
+      COUNTER,
+      "ottla_retention_expired_events_total",
+      "[stable] Events deleted by retention.",
+      "cluster"),
   BACKUP_LAG(
       GAUGE,
       "ottla_backup_lag_seconds",
-      "Age of the oldest change that no restore point contains, or 0.",
+      "[stable] Age of the oldest change that no restore point contains, or 0.",
       "cluster"),
   BACKUP_FAILING(
       GAUGE,
       "ottla_backup_failing",
-      "1 if the latest restore point, snapshot or garbage collection failed, else 0.",
+      "[stable] 1 if the latest restore point, snapshot or garbage collection failed, else 0.",
       "cluster"),
   BACKUP_FENCED(
       GAUGE,
       "ottla_backup_fenced",
-      "1 if the backup has stopped because the bucket does not match the cluster, else 0.",
+      "[experimental] 1 if the backup has stopped because the bucket does not match the cluster,"
+          + " else 0.",
       "cluster"),
   BACKUP_DAMAGED_OBJECTS(
       GAUGE,
       "ottla_backup_damaged_objects",
-      "Objects that restore points need, and that were found missing or corrupt.",
+      "[experimental] Objects that restore points need, and that were found missing or corrupt.",
       "cluster"),
   BACKUP_SCRUB_AGE(
       GAUGE,
       "ottla_backup_scrub_age_seconds",
-      "Time since all objects of the backup were last verified, or since the cluster was created.",
+      "[experimental] Time since all objects of the backup were last verified, or since the cluster"
+          + " was created.",
       "cluster"),
   BACKUP_BARRIER_TIME(
       HISTOGRAM,
       "ottla_backup_barrier_seconds",
-      "Time for which writes were paused to determine a restore point.",
+      "[experimental] Time for which writes were paused to determine a restore point.",
       "cluster"),
   BUCKET_REQUESTS(
       COUNTER,
       "ottla_bucket_requests_total",
-      "Requests to the bucket, without retries. The operations are create, get, list and delete.",
+      "[experimental] Requests to the bucket, without retries. The operations are create, get, list"
+          + " and delete.",
       "operation"),
   BUCKET_ERRORS(
       COUNTER,
       "ottla_bucket_errors_total",
-      "Requests to the bucket that failed despite retries.",
+      "[experimental] Requests to the bucket that failed despite retries.",
       "operation"),
   BUCKET_BYTES(
       COUNTER,
       "ottla_bucket_transferred_bytes_total",
-      "Bytes of objects sent to or received from the bucket.",
+      "[experimental] Bytes of objects sent to or received from the bucket.",
       "operation"),
   ERASURE_OVERDUE(
       GAUGE,
       "ottla_erasure_overdue_seconds",
-      "Time by which a step of erasing deleted events has missed the erasure deadline, or 0. The"
-          + " steps are journal, segment and compaction.",
+      "[experimental] Time by which a step of erasing deleted events has missed the erasure"
+          + " deadline, or 0. The steps are journal, segment and compaction.",
       "cluster",
       "step"),
   COMPACTIONS(
       COUNTER,
       "ottla_compaction_passes_total",
-      "Compaction passes that found closed segments to clean.",
+      "[experimental] Compaction passes that found closed segments to clean.",
       "cluster"),
   COMPACTED_BYTES(
       COUNTER,
       "ottla_compaction_removed_bytes_total",
-      "Bytes removed from the leader's segments by compaction.",
+      "[experimental] Bytes removed from the leader's segments by compaction.",
       "cluster"),
   TIERING_CACHE_SIZE(
-      GAUGE, "ottla_tiering_cache_bytes", "Size of the disk cache of offloaded segments."),
+      GAUGE,
+      "ottla_tiering_cache_bytes",
+      "[experimental] Size of the disk cache of offloaded segments."),
   TIERING_CACHE_READS(
       COUNTER,
       "ottla_tiering_cache_reads_total",
-      "Reads of offloaded data that found it in the cache (hit), or started a download (miss).",
+      "[experimental] Reads of offloaded data that found it in the cache (hit), or started a"
+          + " download (miss).",
       "outcome"),
   TIERING_DOWNLOADED(
       COUNTER,
       "ottla_tiering_downloaded_bytes_total",
-      "Bytes downloaded into the cache of offloaded segments."),
+      "[experimental] Bytes downloaded into the cache of offloaded segments."),
   SCRUBBED_BYTES(
       COUNTER,
       "ottla_scrub_read_bytes_total",
-      "Bytes read and verified by the scrubber.",
+      "[experimental] Bytes read and verified by the scrubber.",
       "cluster"),
   SCRUB_AGE(
       GAUGE,
       "ottla_scrub_age_seconds",
-      "Time since the last complete scrub of a local broker ended, for the broker where it is"
-          + " longest.",
+      "[experimental] Time since the last complete scrub of a local broker ended, for the broker"
+          + " where it is longest.",
       "cluster"),
   CORRUPT_RANGES(
       COUNTER,
       "ottla_scrub_damaged_ranges_total",
-      "Corrupt ranges found by the scrubber. Unrepaired ranges are counted again on every pass.",
+      "[experimental] Corrupt ranges found by the scrubber. Unrepaired ranges are counted again on"
+          + " every pass.",
       "cluster"),
   REPAIRED_RANGES(
       COUNTER,
       "ottla_scrub_repaired_ranges_total",
-      "Corrupt ranges repaired from another replica.",
+      "[experimental] Corrupt ranges repaired from another replica.",
       "cluster");
 
   /** The Prometheus metric types in use. */
-  enum Type {
+  public enum Type {
     COUNTER,
     GAUGE,
     HISTOGRAM
@@ -587,20 +647,20 @@ enum Metric {
     this.labels = List.of(labels);
   }
 
-  Type type() {
+  public Type type() {
     return type;
   }
 
   /** Returns the exposed name, including its suffix. */
-  String fullName() {
+  public String fullName() {
     return fullName;
   }
 
-  String help() {
+  public String help() {
     return help;
   }
 
-  List<String> labels() {
+  public List<String> labels() {
     return labels;
   }
 }

@@ -59,8 +59,12 @@ record SettingValue(TopicSetting setting, String value, String defaultValue, byt
     return config.replicationFactor(replicas) == replicas ? replicas / 2 + 1 : 1;
   }
 
-  /** Describes the config's effect in Ottla. */
+  /** Describes the config's effect in Ottla, and its stability. */
   String documentation() {
+    return effectText() + " " + setting.stability().helpText();
+  }
+
+  private String effectText() {
     return switch (setting.effect()) {
       case APPLIED -> "Takes effect. See 'Topic settings' in the Ottla manual.";
       case EXCEEDED ->
