@@ -26,9 +26,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <h2>Failure</h2>
  *
- * A lookup throws {@link CorruptIndexException} if the file is missing or too short, or if the
- * entries around the result are out of order. A corrupt entry that misleads the binary search is
- * always among those.
+ * A lookup throws {@link CorruptIndexException} if the file is missing or too short, or if a block
+ * of entries that it reads is out of order. Each entry that narrows the search is compared with
+ * both its neighbors.
  */
 final class SparseIndex {
   static final int MAX_BUFFERED_ENTRIES = 32;
@@ -36,8 +36,11 @@ final class SparseIndex {
   /** The entries that stay buffered after a write, so that reads at the end need no file. */
   private static final int RETAINED_ENTRIES = 4;
 
-  /** A search reads single entries until this many are left, and then reads those at once. */
-  private static final int BLOCK_ENTRIES = 256;
+  /** The entries that a search reads at once. A single one would cost nearly as much. */
+  private static final int BLOCK_ENTRIES = 128;
+
+  /** How many blocks a search chooses by interpolation, before it changes to bisection. */
+  private static final int MAX_INTERPOLATIONS = 4;
 
   private static final byte[] NO_ENTRIES = {};
 
@@ -135,22 +138,34 @@ final class SparseIndex {
     }
   }
 
+  /**
+   * An interpolation search. Entries are usually spaced so evenly that it reads one or two blocks,
+   * whatever their number. The result, if any, always has a number in {@code [low, high)}.
+   */
   private @Nullable Entry searchFile(DiskFile opened, Field field, long max) throws IOException {
     int low = 0;
     int high = storedCount;
-    while (high - low > BLOCK_ENTRIES) {
-      int middle = (low + high) >>> 1;
-      if (field.of(read(opened, middle, middle + 1), 0) <= max) {
-        low = middle;
+    double lowField = 0;
+    double highField = high > BLOCK_ENTRIES ? field.of(read(opened, high - 1, high), 0) : 0;
+    for (int round = 0; ; round++) {
+      double fraction =
+          round < MAX_INTERPOLATIONS ? (max - lowField) / (highField - lowField) : 0.5;
+      long estimate = (long) (low + fraction * (high - low) - BLOCK_ENTRIES / 2.0);
+      int start = Math.clamp(estimate, low, Math.max(low, high - BLOCK_ENTRIES));
+      int end = Math.min(high, start + BLOCK_ENTRIES);
+      int first = Math.max(0, start - 1);
+      ByteBuffer block = read(opened, first, Math.min(storedCount, end + 1));
+      type.checkOrder(block);
+      if (start > low && field.of(block, start - first) > max) {
+        high = start;
+        highField = field.of(block, start - first);
+      } else if (end < high && field.of(block, end - 1 - first) <= max) {
+        low = end - 1;
+        lowField = field.of(block, low - first);
       } else {
-        high = middle;
+        return search(block, first, field, max);
       }
     }
-    // The entries that bound the range are checked against their neighbors on both sides.
-    int first = Math.max(0, low - 1);
-    ByteBuffer block = read(opened, first, (int) Math.min(storedCount, high + 2L));
-    type.checkOrder(block);
-    return search(block, first, field, max);
   }
 
   private ByteBuffer read(DiskFile opened, int fromNumber, int toNumber) throws IOException {

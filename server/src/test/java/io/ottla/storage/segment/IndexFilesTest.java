@@ -16,6 +16,9 @@ import io.ottla.storage.record.RecordBatch;
 import io.ottla.testkit.Seeds;
 import io.ottla.testkit.TestScale;
 import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,6 +26,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntToLongFunction;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -73,7 +78,6 @@ class IndexFilesTest {
     assertThat(disk.readAll(index)).startsWith(42).hasSize(799 * IndexType.OFFSET.entryBytes());
   }
 
-  /** The search reads that entry first, and it sends every later offset into the first half. */
   @Test
   void entryThatMisleadsTheSearchIsRebuilt() throws IOException {
     Path index = DIRECTORY.resolve(STEM + SegmentNames.OFFSET_INDEX_SUFFIX);
@@ -81,12 +85,66 @@ class IndexFilesTest {
       append(log, 1_000);
       byte[] intact = disk.readAll(index);
       int entries = intact.length / IndexType.OFFSET.entryBytes();
-      overwrite(index, entries / 2 * IndexType.OFFSET.entryBytes(), new byte[] {1});
+      overwrite(index, (entries - 20) * IndexType.OFFSET.entryBytes(), new byte[] {1});
 
       assertReads(log, entries - 1);
 
       assertThat(disk.readAll(index)).isEqualTo(intact);
     }
+  }
+
+  @Test
+  void lookupAmongEvenlySpacedEntriesReadsTheLastEntryAndOneBlock() throws IOException {
+    assertThat(maxReadsPerLookup(number -> 10L * number)).isEqualTo(2);
+  }
+
+  @Test
+  void lookupAmongUnevenlySpacedEntriesReadsLogarithmicallyManyBlocks() throws IOException {
+    assertThat(maxReadsPerLookup(number -> (1L << 40) + (long) number * number)).isLessThan(15);
+    assertThat(maxReadsPerLookup(number -> number < 19_999 ? 2L * number : 1L << 60))
+        .isLessThan(15);
+  }
+
+  /** Looks up keys at, and just below, the entries of a time index, and checks each result. */
+  private int maxReadsPerLookup(IntToLongFunction keyOf) throws IOException {
+    int entries = 20_000;
+    var reads = new AtomicInteger();
+    disk.createDirectories(DIRECTORY);
+    var summary = new SegmentSummary(0, 0, 0, 0, -1, 0);
+    var files =
+        new SegmentFiles(
+            counting(Disk.class, disk, reads), DIRECTORY, new OpenFileCache(3), summary);
+    SparseIndex index = SparseIndex.empty(IndexType.TIME, files.index(IndexType.TIME, false));
+    for (int number = 0; number < entries; number++) {
+      index = index.append(keyOf.applyAsLong(number), number);
+    }
+    index = index.store(0);
+
+    int maxReads = 0;
+    for (int number = 1; number < entries; number += 7) {
+      reads.set(0);
+      assertThat(index.floorByKey(keyOf.applyAsLong(number)).value()).isEqualTo(number);
+      maxReads = Math.max(maxReads, reads.get());
+      assertThat(index.floorByKey(keyOf.applyAsLong(number) - 1).nextValue()).isEqualTo(number);
+    }
+    assertThat(index.floorByKey(keyOf.applyAsLong(0) - 1)).isNull();
+    assertThat(index.last().number()).isEqualTo(entries - 1);
+    return maxReads;
+  }
+
+  /** Returns a disk or file that counts the reads of files. */
+  private static <T> T counting(Class<T> type, T target, AtomicInteger reads) {
+    InvocationHandler handler =
+        (_, method, arguments) -> {
+          reads.addAndGet(method.getName().equals("read") ? 1 : 0);
+          try {
+            Object result = method.invoke(target, arguments);
+            return result instanceof DiskFile file ? counting(DiskFile.class, file, reads) : result;
+          } catch (InvocationTargetException e) {
+            throw e.getCause();
+          }
+        };
+    return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
   }
 
   @Test
