@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.OptionalInt;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -16,8 +17,8 @@ import org.slf4j.LoggerFactory;
  * <h2>On disk</h2>
  *
  * The file {@code .abnormal-exits} has the number that will apply if the running process dies, in
- * decimal. A requested stop deletes it. It is created only in a directory that the server has
- * accepted, and the directory must be locked.
+ * decimal. A requested stop deletes it. It is created only in a directory whose format the server
+ * supports, and the directory must be locked.
  *
  * <h2>Threads</h2>
  *
@@ -36,7 +37,9 @@ final class CrashCounter {
 
   private final Disk disk;
   private final Path file;
-  private boolean isStartCounted;
+
+  /** Empty until this start has been counted. */
+  private OptionalInt earlierExits = OptionalInt.empty();
 
   CrashCounter(Disk disk, Path dataDirectory) {
     this.disk = disk;
@@ -44,16 +47,14 @@ final class CrashCounter {
   }
 
   /**
-   * Counts this start if the previous process died, because loading the data may end it too.
+   * Counts this start before the data is loaded, because loading may end the process too.
    *
    * @return a warning if the server is in a crash loop
    */
   Optional<String> beforeOpening() {
     int exits = read();
-    if (exits > 0) {
-      write(exits + 1);
-      isStartCounted = true;
-    }
+    write(exits + 1);
+    earlierExits = OptionalInt.of(exits);
     return exits < CRASH_LOOP_EXITS
         ? Optional.empty()
         : Optional.of(
@@ -64,11 +65,9 @@ final class CrashCounter {
                 .formatted(exits));
   }
 
-  /** Counts this start, unless {@link #beforeOpening} has. */
-  void afterOpening() {
-    if (!isStartCounted) {
-      write(1);
-    }
+  /** Restores the count, because a start that ends with an explanation is not a crash. */
+  void onRefusedStart() {
+    earlierExits.ifPresent(this::write);
   }
 
   /** Forgets the earlier exits, once the server has run for {@link #STABLE_UPTIME}. */
@@ -78,11 +77,7 @@ final class CrashCounter {
 
   /** Forgets all exits. */
   void onRequestedStop() {
-    try {
-      disk.delete(file);
-    } catch (IOException e) {
-      LOG.warn("cannot reset the count of abnormal exits: file={} error={}", file, e.toString());
-    }
+    write(0);
   }
 
   private int read() {
@@ -97,7 +92,11 @@ final class CrashCounter {
 
   private void write(int exits) {
     try {
-      disk.writeDurably(file, (exits + "\n").getBytes(US_ASCII));
+      if (exits == 0) {
+        disk.delete(file);
+      } else {
+        disk.writeDurably(file, (exits + "\n").getBytes(US_ASCII));
+      }
     } catch (IOException e) {
       LOG.warn("cannot write the count of abnormal exits: file={} error={}", file, e.toString());
     }

@@ -26,6 +26,7 @@ import io.ottla.storage.bucket.Bucket;
 import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.record.Compression;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.lang.management.ManagementFactory;
 import java.net.BindException;
 import java.net.InetAddress;
@@ -136,14 +137,20 @@ final class Wiring {
       securitySetup.close();
       throw e;
     }
+    var crashes =
+        new CrashCounter(new SystemDisk(), configuration.get(Settings.DATA_DIR).getFirst());
     try {
       BrokerSettings settings = brokerSettings(configuration, memory, descriptors);
       KafkaServer.Config kafka =
           KafkaServerSetup.config(host, http, securitySetup, descriptors.kafkaConnections());
-      Wiring wiring = open(configuration, settings, http, kafka, securitySetup, isStopping);
+      Wiring wiring =
+          open(configuration, settings, http, kafka, securitySetup, crashes, isStopping);
       wiring.deployment.nodes().ifPresent(local -> local.onIncompatibleFeatureLevel(onFatalError));
       return wiring;
     } catch (IOException | RuntimeException e) {
+      if (e instanceof IOException || e instanceof UncheckedIOException) {
+        crashes.onRefusedStart();
+      }
       http.stop();
       securitySetup.close();
       throw e;
@@ -264,11 +271,11 @@ final class Wiring {
       HttpServer http,
       KafkaServer.Config kafkaConfig,
       SecuritySetup securitySetup,
+      CrashCounter crashes,
       BooleanSupplier isStopping)
       throws IOException {
     List<Path> dataDirectories = configuration.get(Settings.DATA_DIR);
     TemporaryDirectory tempDirectory = TemporaryDirectory.choose(dataDirectories);
-    var crashes = new CrashCounter(new SystemDisk(), dataDirectories.getFirst());
     Clock clock = Clock.systemUTC();
     KafkaAddress kafkaAddress =
         KafkaServerSetup.address(configuration, securitySetup.security().tls());
@@ -284,7 +291,6 @@ final class Wiring {
                 configuration.get(Settings.DEV),
                 configuration.get(Settings.SAFE_MODE)),
             () -> onDirectoriesLocked(configuration, http, securitySetup, crashes, isStopping));
-    crashes.afterOpening();
     tempDirectory.deleteStaleDirectories(); // safe now that the data directories are locked
     Services services =
         Services.of(

@@ -58,6 +58,16 @@ class CrashLoopTest {
   }
 
   @Test
+  void refusedStartLeavesTheCountAsItWas() throws IOException {
+    start().onRefusedStart();
+    assertThat(directory).isEmptyDirectory();
+
+    start();
+    start().onRefusedStart();
+    assertThat(directory.resolve(COUNT_FILE)).hasContent("1");
+  }
+
+  @Test
   void malformedCountDoesNotPreventTheStart() throws IOException {
     Path file = Files.writeString(directory.resolve(COUNT_FILE), "99999999999999999999");
 
@@ -113,7 +123,6 @@ class CrashLoopTest {
   private CrashCounter start() {
     var counter = new CrashCounter(new SystemDisk(), directory);
     assertThat(counter.beforeOpening()).isEmpty();
-    counter.afterOpening();
     return counter;
   }
 
