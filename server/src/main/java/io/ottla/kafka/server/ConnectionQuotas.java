@@ -1,5 +1,8 @@
 package io.ottla.kafka.server;
 
+import static java.util.stream.Collectors.counting;
+import static java.util.stream.Collectors.groupingBy;
+
 import io.ottla.kafka.wire.ConnectionTimers;
 import io.ottla.platform.concurrent.RecurringTask;
 import io.ottla.platform.memory.ConnectionSlots;
@@ -9,6 +12,7 @@ import io.ottla.service.monitoring.KafkaRequestMetrics;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
@@ -29,6 +33,9 @@ final class ConnectionQuotas implements AutoCloseable {
   private static final long WARNING_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
   private static final int MAX_WARNED_SUBNETS = 1_000;
 
+  /** The unauthenticated connections above which a subnet's further ones do not wait for a slot. */
+  private static final int MAX_UNAUTHENTICATED_TO_WAIT = 8;
+
   /** Time allowed for a new connection to authenticate. */
   private static final Duration AUTHENTICATION_TIMEOUT = Duration.ofSeconds(10);
 
@@ -37,6 +44,13 @@ final class ConnectionQuotas implements AutoCloseable {
   private final Set<KafkaConnection> connections = ConcurrentHashMap.newKeySet();
   private final ConnectionSlots slots;
   private final PerOwnerLimiter<ClientSubnet> countsBySubnet = new PerOwnerLimiter<>();
+
+  /**
+   * The subnets that exceeded {@link #MAX_UNAUTHENTICATED_TO_WAIT} at the last check. Waiting for a
+   * slot blocks the acceptor, so their connections would keep all others in the backlog. Loopback
+   * is exempt, because its clients cannot be told apart.
+   */
+  private volatile Set<ClientSubnet> floodingSubnets = Set.of();
 
   /** Time of the last warning per subnet, evicted in insertion order. Guarded by itself. */
   private final Map<ClientSubnet, Long> lastWarningNanos =
@@ -96,7 +110,7 @@ final class ConnectionQuotas implements AutoCloseable {
       warnClosed(connection.transport().remoteAddress(), "too many connections from this address");
       return false;
     }
-    if (!connection.tryOpen()) {
+    if (!connection.tryOpen(!floodingSubnets.contains(ClientSubnet.of(address)))) {
       releaseAddress(address);
       warnClosed(connection.transport().remoteAddress(), "too many connections");
       return false;
@@ -136,7 +150,9 @@ final class ConnectionQuotas implements AutoCloseable {
         reason);
   }
 
-  private Duration checkConnections() {
+  /** Closes the connections that have timed out. Returns the delay until the next check. */
+  Duration checkConnections() {
+    floodingSubnets = findFloodingSubnets();
     for (KafkaConnection connection : connections) {
       if (hasTimedOut(connection)) {
         LOG.debug(
@@ -150,6 +166,17 @@ final class ConnectionQuotas implements AutoCloseable {
       }
     }
     return RecurringTask.repeatIf(!connections.isEmpty());
+  }
+
+  private Set<ClientSubnet> findFloodingSubnets() {
+    Map<ClientSubnet, Long> counts =
+        connections.stream()
+            .filter(KafkaConnection::isUnauthenticated)
+            .map(connection -> connection.transport().remoteAddress().getAddress())
+            .filter(address -> !address.isLoopbackAddress())
+            .collect(groupingBy(ClientSubnet::of, HashMap::new, counting()));
+    counts.values().removeIf(count -> count <= MAX_UNAUTHENTICATED_TO_WAIT);
+    return Set.copyOf(counts.keySet());
   }
 
   private boolean hasTimedOut(KafkaConnection connection) {

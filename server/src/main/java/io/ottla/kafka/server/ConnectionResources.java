@@ -62,14 +62,14 @@ final class ConnectionResources implements AutoCloseable {
   }
 
   /**
-   * Takes a slot for a new connection, and returns whether there was one. If it has yet to
-   * authenticate, blocks until another such connection has done so, or has been evicted.
+   * Takes a slot for a new connection, and returns whether there was one.
    *
+   * @param mayWait whether to block until another unauthenticated connection has authenticated, or
+   *     has been evicted
    * @param idleTime returns how long the connection has had no request
    * @param isClosed ends the wait
    */
-  boolean tryOpen(Supplier<Duration> idleTime, BooleanSupplier isClosed) {
-    boolean mayWait = claimant().equals(Claimant.UNAUTHENTICATED);
+  boolean tryOpen(boolean mayWait, Supplier<Duration> idleTime, BooleanSupplier isClosed) {
     ConnectionSlots slots = context.connectionQuotas().slots();
     EvictableClient evictable = EvictableClient.of(idleTime, client::evict);
     long deadlineNanos = System.nanoTime() + ACCEPT_TIMEOUT.toNanos();

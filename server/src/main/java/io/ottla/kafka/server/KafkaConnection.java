@@ -94,16 +94,22 @@ final class KafkaConnection implements EvictableClient {
   /**
    * See {@link ConnectionResources#tryOpen}. After it has succeeded, {@link #run} must be called.
    */
-  boolean tryOpen() {
-    boolean isOpen = resources.tryOpen(this::idleTime, () -> closed);
+  boolean tryOpen(boolean mayWait) {
+    boolean isOpen =
+        resources.tryOpen(mayWait && isUnauthenticated(), this::idleTime, () -> closed);
     openedNanos = System.nanoTime(); // the client is not to blame for that wait
     return isOpen;
+  }
+
+  /** Returns whether the connection is charged to {@link Claimant#UNAUTHENTICATED}. */
+  boolean isUnauthenticated() {
+    return authenticator.claimant().equals(Claimant.UNAUTHENTICATED);
   }
 
   /** A client counts as stalled for as long as it is charged to the unauthenticated ones. */
   @Override
   public Duration stalledTime() {
-    return authenticator.claimant().equals(Claimant.UNAUTHENTICATED) ? age() : timers.stalledTime();
+    return isUnauthenticated() ? age() : timers.stalledTime();
   }
 
   @Override

@@ -28,7 +28,12 @@ import org.slf4j.LoggerFactory;
  */
 public final class KafkaListener implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(KafkaListener.class);
-  private static final int BACKLOG = 1_024;
+
+  /**
+   * The kernel reduces this to its own maximum. Clients in the backlog are served in order, whereas
+   * those beyond it compete with every flood at each retransmission.
+   */
+  private static final int BACKLOG = 65_535;
 
   /** Socket send buffer size. Without an explicit size, the kernel grows it to megabytes. */
   private static final int SEND_BUFFER_BYTES = 128 * 1024;

@@ -9,6 +9,7 @@ import io.ottla.platform.memory.MemoryPool;
 import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.AuthenticatorChain;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -78,6 +79,7 @@ class KafkaResourcesTest {
 
   private final List<AutoCloseable> resources = new ArrayList<>();
   private MemoryPool memory;
+  private KafkaServer server;
   private int port;
 
   private static Map<String, String> permissionsByName() {
@@ -120,7 +122,7 @@ class KafkaResourcesTest {
   private void listen(int poolBytes, int maxConnections) throws IOException {
     memory = new MemoryPool(poolBytes);
     var authenticator = new SecuredServerFixture.NameAuthenticator(PERMISSIONS);
-    KafkaServer server =
+    server =
         KafkaServer.start(
             new KafkaServer.Config(
                 "127.0.0.1",
@@ -442,6 +444,26 @@ class KafkaResourcesTest {
     assertThat(connect().logIn("other").tryCall(3, new ApiVersionsRequestData())).isPresent();
 
     assertThat(idle.getFirst().tryCall(3, new ApiVersionsRequestData())).isEmpty();
+  }
+
+  @Test
+  @Tag("merge")
+  void floodFromOneAddressDoesNotBlockTheAcceptorForAnother() throws IOException {
+    listen(1 << 20, 64);
+    while (server.context().connectionQuotas().slots().count() < 16) {
+      assertThat(tryRegister("192.0.2.1")).isTrue();
+    }
+    var _ = server.context().connectionQuotas().checkConnections();
+
+    assertThat(tryRegister("192.0.2.1")).as("is refused instead of waiting").isFalse();
+    assertThat(tryRegister("192.0.2.2")).as("waits, and evicts the oldest").isTrue();
+  }
+
+  /** Registers a connection that never sends anything, as the acceptor would. */
+  private boolean tryRegister(String address) {
+    var transport = new InMemoryTransportLayer(InetAddress.ofLiteral(address));
+    var connection = new KafkaConnection(transport, cluster.listenerBroker(), server.context());
+    return server.context().connectionQuotas().tryRegister(connection);
   }
 
   @Test
