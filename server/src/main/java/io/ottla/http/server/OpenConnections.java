@@ -171,6 +171,14 @@ final class OpenConnections implements AutoCloseable {
       slot.release();
       return reject(addressQuotas.quotaExceeded());
     }
+    // Otherwise the connection would be evicted as anonymous, together with this request.
+    ConnectionSlots.Slot own = slotsByConnection.get(connection);
+    if (own != null
+        && own.isUnassigned()
+        && !sender.equals(Claimant.UNAUTHENTICATED)
+        && sender.endUser().isEmpty()) {
+      var _ = own.tryAssignTo(sender);
+    }
     evictIfScarce();
     return new Permit(
         null,

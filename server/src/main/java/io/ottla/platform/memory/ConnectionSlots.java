@@ -111,6 +111,11 @@ public final class ConnectionSlots {
       return true;
     }
 
+    /** Returns whether the slot is charged to nobody. */
+    public boolean isUnassigned() {
+      return owner == null;
+    }
+
     /**
      * Makes the slot of an end user unassigned again. All end users share one account, which their
      * idle connections would otherwise fill.

@@ -350,6 +350,35 @@ class Http2Test {
   }
 
   @Test
+  void requestOfAnOwnerKeepsAConnectionThatBeganAnonymously() throws IOException {
+    var authenticators =
+        AuthenticatorChain.of(List.of(new OwnerSharingTest.AnyToken()), Optional.empty());
+    start(AddressLimit.NONE, 16, authenticators);
+    List<AttackSocket> silent = new ArrayList<>();
+    try (RawHttp2 proxy = new RawHttp2(context, server.port())) {
+      proxy.send(get(1, "/public"));
+      proxy.read(DATA, 1);
+      proxy.send(getAsOwner(3));
+      proxy.read(DATA, 3);
+      int before = server.connections();
+      while (silent.size() < 13) {
+        silent.add(new AttackSocket(server.port()));
+      }
+      await().until(() -> server.connections() == before + silent.size());
+
+      nanoTime.addAndGet(Duration.ofSeconds(2).toNanos());
+      await().until(() -> server.connections() < silent.size());
+
+      proxy.send(getAsOwner(5));
+      assertThat(proxy.read(DATA, 5).text()).hasSize(1);
+    } finally {
+      for (AttackSocket socket : silent) {
+        socket.close();
+      }
+    }
+  }
+
+  @Test
   void ownerConnectsWhileAnonymousRequestsAndConnectionsFillTheLimit() throws IOException {
     var authenticators =
         AuthenticatorChain.of(List.of(new OwnerSharingTest.AnyToken()), Optional.empty());
