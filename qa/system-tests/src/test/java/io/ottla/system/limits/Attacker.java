@@ -35,6 +35,7 @@ final class Attacker implements AutoCloseable {
   private static final String ID_TOPIC = "attacker-ids";
   private static final String SCHEDULED_TOPIC = "attacker-scheduled";
   private static final String SEGMENTED_TOPIC = "attacker-segments";
+  private static final int SEGMENTED_PARTITIONS = 30;
   private static final String KEYED_JOBS = "attacker-keyed-jobs";
   private static final String JOBS = "attacker-jobs";
   private static final int CONSUMERS_PER_GROUP = 40;
@@ -92,8 +93,8 @@ final class Attacker implements AutoCloseable {
     server.createTopic(NARROW_TOPIC, 1).expect(201);
     server.createTopic(WIDE_TOPIC, WIDE_PARTITIONS).expect(201);
     server.createTopic(ABORTED_TOPIC, WIDE_PARTITIONS).expect(201);
-    for (String topic :
-        List.of(ID_TOPIC, SCHEDULED_TOPIC, JOBS, KEYED_JOBS, LARGE_TOPIC, SEGMENTED_TOPIC)) {
+    server.createTopic(SEGMENTED_TOPIC, SEGMENTED_PARTITIONS).expect(201);
+    for (String topic : List.of(ID_TOPIC, SCHEDULED_TOPIC, JOBS, KEYED_JOBS, LARGE_TOPIC)) {
       server.createTopic(topic, DATA_GROUPS).expect(201);
     }
     server
@@ -157,7 +158,7 @@ final class Attacker implements AutoCloseable {
       case SCHEDULED_EVENTS ->
           new Attack(this::schedule, 2 * DATA_GROUPS)
               .rejectedWith("too_many_delayed")
-              .freedBy(() -> deleteEvents(SCHEDULED_TOPIC));
+              .freedBy(() -> deleteEvents(SCHEDULED_TOPIC, DATA_GROUPS, 100_000));
       case TRANSACTIONAL_IDS ->
           new Attack(kafka(Attacker::initTransactionalId), 256)
               .freedBy(() -> delete("/transactional-id?prefix=attacker-"));
@@ -170,8 +171,8 @@ final class Attacker implements AutoCloseable {
       case IDEMPOTENCY_KEYS -> new Attack(this::commitWithKey, 1024);
       case WEBHOOK_ATTEMPTS -> new Attack(attemptLogs::grow, 1);
       case SEGMENTS ->
-          new Attack(this::fillSegment, 512 * DATA_GROUPS)
-              .freedBy(() -> deleteEvents(SEGMENTED_TOPIC));
+          new Attack(_ -> fillSegments(), 1)
+              .freedBy(() -> deleteEvents(SEGMENTED_TOPIC, SEGMENTED_PARTITIONS, 100));
     };
   }
 
@@ -250,15 +251,19 @@ final class Attacker implements AutoCloseable {
         .asLong();
   }
 
-  /** Consumers share groups, because otherwise the limit on groups would be reached first. */
+  /**
+   * Consumers share groups, and most have a short subscription, because otherwise the limit on
+   * groups would be reached first.
+   */
   private void registerConsumer(int number) throws Exception {
-    String group = label("consumers", number / CONSUMERS_PER_GROUP);
+    int group = number / CONSUMERS_PER_GROUP;
+    ObjectNode request =
+        group % 10 == 0
+            ? subscription(NARROW_TOPIC).put("filter", "size(key) > 0")
+            : subscription(JOBS);
     post(
         "/consumer",
-        subscription(NARROW_TOPIC)
-            .put("group", group)
-            .put("session_timeout_ms", 3_600_000)
-            .put("filter", "size(key) > 0"));
+        request.put("group", label("consumers", group)).put("session_timeout_ms", 3_600_000));
   }
 
   /** Fills the part of the queue state that scanned queues share, with delayed keys. */
@@ -296,10 +301,14 @@ final class Attacker implements AutoCloseable {
         batch(ID_TOPIC, 4000, i -> event(number % DATA_GROUPS).put("id", number + "-" + i)));
   }
 
-  private void fillSegment(int number) throws Exception {
-    post(
-        "/events",
-        batch(SEGMENTED_TOPIC, 1, _ -> event(number % DATA_GROUPS).put("value", "x".repeat(1024))));
+  /** The requests are sequential, because concurrent ones would share a batch and its segment. */
+  private void fillSegments() throws Exception {
+    String value = "x".repeat(1024);
+    for (int request = 0; request < 20; request++) {
+      post(
+          "/events",
+          batch(SEGMENTED_TOPIC, SEGMENTED_PARTITIONS, i -> event(i).put("value", value)));
+    }
   }
 
   private void schedule(int number) throws Exception {
@@ -425,9 +434,9 @@ final class Attacker implements AutoCloseable {
     }
   }
 
-  private void deleteEvents(String topic) throws Exception {
-    for (int partition = 0; partition < DATA_GROUPS; partition++) {
-      delete("/topic/" + topic + "/events?before=100000&partition=" + partition);
+  private void deleteEvents(String topic, int partitions, long beforeOffset) throws Exception {
+    for (int partition = 0; partition < partitions; partition++) {
+      delete("/topic/" + topic + "/events?before=" + beforeOffset + "&partition=" + partition);
     }
   }
 

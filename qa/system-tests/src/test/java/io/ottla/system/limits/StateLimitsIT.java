@@ -62,7 +62,6 @@ class StateLimitsIT {
           StateKind.IDEMPOTENCY_KEYS,
           StateKind.TRANSACTION_FENCES,
           StateKind.PENDING_OFFSETS,
-          StateKind.HTTP_PRODUCER_STATE,
           StateKind.CONSUMERS,
           StateKind.QUEUES);
 
