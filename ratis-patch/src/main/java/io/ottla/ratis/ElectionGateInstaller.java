@@ -16,9 +16,9 @@ import java.nio.file.Path;
 import java.util.Arrays;
 
 /**
- * Makes the released election timer of Ratis call {@code ElectionGate.admit(server)} instead of
- * {@code server.isRunning()}, and changes nothing else. Maven runs it after compiling this module.
- * Not thread-safe.
+ * Makes the released election timer of Ratis call {@code ElectionGate.allowsElection(server)}
+ * instead of {@code server.isRunning()}, and changes nothing else. Maven runs it after compiling
+ * this module. Not thread-safe.
  */
 public final class ElectionGateInstaller {
   private static final String PACKAGE = "org.apache.ratis.server.impl";
@@ -66,7 +66,7 @@ public final class ElectionGateInstaller {
     if (element instanceof InvokeInstruction call
         && call.owner().asSymbol().equals(SERVER)
         && call.name().equalsString("isRunning")) {
-      code.invokestatic(GATE, "admit", MethodTypeDesc.of(CD_boolean, SERVER));
+      code.invokestatic(GATE, "allowsElection", MethodTypeDesc.of(CD_boolean, SERVER));
       redirectedCalls++;
     } else {
       code.with(element);

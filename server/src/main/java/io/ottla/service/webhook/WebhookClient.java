@@ -115,7 +115,7 @@ public final class WebhookClient {
     }
     String value = header.getValue();
     try {
-      // A double does not overflow, however distant the time is.
+      // Unlike a long, a double does not overflow for a date in the far future.
       double delayMs =
           value.matches("\\d+")
               ? Double.parseDouble(value) * 1000

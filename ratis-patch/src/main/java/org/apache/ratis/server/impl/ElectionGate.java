@@ -13,7 +13,7 @@ final class ElectionGate {
    * Returns whether a follower becomes a candidate now. This is the last condition that its timer
    * checks, under the replica's lock. A refusal changes neither the term nor the known leader.
    */
-  static boolean admit(RaftServerImpl replica) {
+  static boolean allowsElection(RaftServerImpl replica) {
     if (!replica.isRunning()) {
       return false;
     }
@@ -22,7 +22,7 @@ final class ElectionGate {
       return false;
     }
     // Otherwise the short timeout of the first election would also limit each of its rounds.
-    replica.setFirstElection("election admitted");
+    replica.setFirstElection("election started");
     return true;
   }
 }
