@@ -5,6 +5,7 @@ import io.ottla.cli.backup.RestoreCommand;
 import io.ottla.cli.cluster.BrokerCommands;
 import io.ottla.cli.cluster.ClusterCommands;
 import io.ottla.cli.cluster.LimitCommands;
+import io.ottla.cli.cluster.ProducerCommands;
 import io.ottla.cli.consume.ConsumeCommand;
 import io.ottla.cli.dump.DumpCommand;
 import io.ottla.cli.group.GroupCommands;
@@ -54,6 +55,7 @@ final class CommandTree {
     COMMANDS.put("group", GroupCommands.class);
     COMMANDS.put("transaction", TransactionCommands.class);
     COMMANDS.put("limits", LimitCommands.class);
+    COMMANDS.put("producer", ProducerCommands.class);
     COMMANDS.put("queue", QueueCommands.class);
     COMMANDS.put("job", JobCommands.class);
     COMMANDS.put("work", WorkCommand.class);

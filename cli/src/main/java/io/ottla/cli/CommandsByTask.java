@@ -27,7 +27,15 @@ final class CommandsByTask implements IHelpSectionRenderer {
               List.of("config", "token", "backup", "restore", "broker", "node", "completion")),
           new Task(
               "Advanced",
-              List.of("transaction", "limits", "certs", "feature", "recover", "bench", "torture")));
+              List.of(
+                  "transaction",
+                  "limits",
+                  "producer",
+                  "certs",
+                  "feature",
+                  "recover",
+                  "bench",
+                  "torture")));
 
   private CommandsByTask() {}
 

@@ -307,15 +307,7 @@ class CliIT {
 
   private static void administerClusterOfThreeBrokers() throws IOException {
     runSuccessfully(
-        "topic",
-        "create",
-        "t1",
-        "--cluster",
-        "c3",
-        "--retention-hours",
-        "0.5",
-        "--compression",
-        "zstd");
+        "topic", "create", "t1", "--cluster", "c3", "--retention", "30m", "--compression", "zstd");
     runSuccessfully("topic", "alter", "t1", "--cluster", "c3", "--partitions", "4");
     Result described = runSuccessfully("topic", "describe", "t1", "--cluster", "c3");
     runSuccessfully("broker", "stop", "c3", "2", "--mode", "crash");

@@ -45,14 +45,14 @@ class ClusterCommandsTest {
             "c1",
             "--brokers=2",
             "--partitions=3",
-            "--retention-hours=0.5",
+            "--retention=30m",
             "--log-directory=logs/c1");
 
     assertThat(shell.server.received())
         .extracting(RecordedRequest::body)
         .containsExactly(
             "{\"name\":\"c1\",\"num_brokers\":2,\"partitions\":3,"
-                + "\"retention_policies\":0.5,\"log_directory\":\"logs/c1\"}");
+                + "\"retention_ms\":1800000,\"log_directory\":\"logs/c1\"}");
     assertThat(result.exitCode()).isZero();
     assertThat(result.out())
         .isEqualTo(

@@ -62,7 +62,7 @@ class CompletionTest {
             "alter",
             "--partitions",
             "lz4",
-            "beginning end",
+            "earliest latest",
             "topic-names",
             "group-names",
             "offset");

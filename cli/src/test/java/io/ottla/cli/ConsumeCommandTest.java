@@ -161,8 +161,8 @@ class ConsumeCommandTest {
     assertThat(shell.run("consume", "liked", "-o", "-1").out())
         .isEqualTo("\"last\"\n\"last too\"\n");
     assertThat(shell.run("consume", "liked", "-p0", "-o", "1").out()).isEqualTo("\"last\"\n");
-    assertThat(shell.run("consume", "liked", "-o", "end").out()).isEmpty();
-    assertThat(shell.run("consume", "liked", "-p0", "-o", "@2026-01-01T00:00:00Z").out())
+    assertThat(shell.run("consume", "liked", "-o", "latest").out()).isEmpty();
+    assertThat(shell.run("consume", "liked", "-p0", "-o", "2026-01-01T00:00:00Z").out())
         .isEqualTo("\"late\"\n");
   }
 
@@ -187,10 +187,11 @@ class ConsumeCommandTest {
   void stopsAtRequestedPosition() {
     stubBothPartitions();
 
-    assertThat(shell.run("consume", "liked", "--until", "@25").out()).isEqualTo("\"a\"\n\"b\"\n");
+    assertThat(shell.run("consume", "liked", "--until", "1970-01-01T00:00:00.025Z").out())
+        .isEqualTo("\"a\"\n\"b\"\n");
     assertThat(shell.run("consume", "liked", "-p0", "--until", "1").out()).isEqualTo("\"a\"\n");
     assertThat(shell.run("consume", "liked", "--until", "-1").out()).isEqualTo("\"a\"\n\"b\"\n");
-    assertThat(shell.run("consume", "liked", "--until", "beginning").out()).isEmpty();
+    assertThat(shell.run("consume", "liked", "--until", "earliest").out()).isEmpty();
   }
 
   @Test
@@ -307,7 +308,14 @@ class ConsumeCommandTest {
     stubFetch(
         query + "&partition=1&from=10", 7, eventJson(1, 5, 25, "5"), eventJson(1, 6, 24, "6"));
 
-    assertThat(shell.run("consume", "mixed", "-o", "@10", "--until", "@25"))
+    assertThat(
+            shell.run(
+                "consume",
+                "mixed",
+                "-o",
+                "1970-01-01T00:00:00.010Z",
+                "--until",
+                "1970-01-01T00:00:00.025Z"))
         .isEqualTo(new Result(0, "0\n6\n", ""));
   }
 
@@ -335,7 +343,8 @@ class ConsumeCommandTest {
         "{\"events\":[],\"next_offset\":5,\"last_stable_offset\":5,\"end_offset\":5,\"leader\":false}");
     stubFetch(query, 7, eventJson(1, 6, 30, "6"));
 
-    assertThat(shell.run("consume", "liked", "-p1", "-o", "@25").out()).isEqualTo("6\n");
+    assertThat(shell.run("consume", "liked", "-p1", "-o", "1970-01-01T00:00:00.025Z").out())
+        .isEqualTo("6\n");
   }
 
   @Test
@@ -347,7 +356,7 @@ class ConsumeCommandTest {
     shell.server.stub(startOffsetQuery, 503, "{\"code\":\"no_leader\",\"retriable\":true}");
     stubFetch(startOffsetQuery, 2, eventJson(0, 1, 1, "\"left\""));
 
-    assertThat(shell.run("consume", "liked", "-p0", "-o", "@2026-01-01T00:00:00Z"))
+    assertThat(shell.run("consume", "liked", "-p0", "-o", "2026-01-01T00:00:00Z"))
         .isEqualTo(new Result(0, "\"left\"\n", ""));
   }
 
@@ -359,7 +368,11 @@ class ConsumeCommandTest {
             List.of("--follow", "--until", "7"),
             List.of("--json", "-d", ","),
             List.of("-d", "\\q"),
-            List.of("-o", "@soon"),
+            List.of("-o", "soon"),
+            List.of("-o", "beginning"),
+            List.of("--until", "end"),
+            List.of("-o", "@2026-01-01"),
+            List.of("-o", "2026-01-01T12:00"),
             List.of("-g", "g", "-p", "0"),
             List.of("-g", "g", "-o", "-5"),
             List.of("--json", "-f", "%v"),
@@ -396,7 +409,7 @@ class ConsumeCommandTest {
     shell.server.stub("POST /offset", 200, "{\"group\":\"g\",\"committed\":[]}");
     shell.server.stub("DELETE /consumer/9", 204, "");
 
-    Result result = shell.run("consume", "liked", "-g", "g", "-o", "end");
+    Result result = shell.run("consume", "liked", "-g", "g", "-o", "latest");
 
     assertThat(result).isEqualTo(new Result(0, "1\n", ""));
     assertThat(shell.server.requests())

@@ -60,7 +60,7 @@ class HelpTest {
   void connectionOptionsComeLast() throws IOException {
     try (Shell shell = new Shell()) {
       assertThat(shell.run("queue", "create", "--help").out())
-          .containsSubsequence("  --lease-ms", "  --url");
+          .containsSubsequence("  --lease", "  --url");
     }
   }
 

@@ -66,14 +66,14 @@ class JobsAndWebhooksIT {
   void reminderIsListedRescheduledAndCancelledByItsId() throws IOException {
     createQueue("reminders", "");
     for (int i = 0; i < 2; i++) {
-      pipe("ada:1\n".repeat(101), "produce reminders -k : --id r --delay-ms 86400000");
+      pipe("ada:1\n".repeat(101), "produce reminders -k : --id r --delay 24h");
     }
 
     assertThat(run("job list reminders scheduled --limit 1000"))
         .hasLineCount(102)
         .contains("r#101 ada");
     assertThat(attempt("", "job list reminders scheduled").err()).contains("--limit");
-    run("job reschedule reminders r --delay-ms 3600000");
+    run("job reschedule reminders r --delay 1h");
     run("job cancel reminders r");
     run("job run-now reminders --topic reminders --partition 0 --offset 1");
 
@@ -85,7 +85,7 @@ class JobsAndWebhooksIT {
   @Test
   void blockedKeyIsShownAndCleared() throws IOException {
     createQueue("keyed", "--order key --filter value>0");
-    pipe("ada:1\nada:2\nada:0\n", "produce keyed -k : --delay-ms 86400000");
+    pipe("ada:1\nada:2\nada:0\n", "produce keyed -k : --delay 24h");
     awaitOutput("queue describe keyed", "ada 1 keyed 0 0");
 
     run("queue clear-key keyed ada");
@@ -97,13 +97,13 @@ class JobsAndWebhooksIT {
 
   @Test
   void commandReceivesTheEventAndCanPostponeIt() throws Exception {
-    createQueue("postponed", "--max-deliveries 1 --lease-ms 600000");
+    createQueue("postponed", "--max-deliveries 1 --lease 10m");
     pipe("ada:1\n", "produce postponed -k : --id p -H color=red");
     Path output = directory.resolve("postponed");
 
     work(
         "postponed",
-        "--json --postpone-ms 3600000",
+        "--json --postpone 1h",
         "{ env; cat; } >\"$0\"; exit 75",
         () ->
             assertThat(run("job describe postponed p --json")).contains("\"type\":\"postponed\""));
@@ -116,7 +116,7 @@ class JobsAndWebhooksIT {
 
   @Test
   void timeLimitEndsACommandThatIgnoresItsInputAndSigterm() throws Exception {
-    createQueue("limited", "--time-limit-ms 1000 --retry-backoff-ms 0");
+    createQueue("limited", "--time-limit 1s --retry-backoff 0s");
     pipe("x".repeat(500_000) + "\n", "produce limited");
     Path pids = Files.createFile(directory.resolve("limited"));
 

@@ -59,7 +59,7 @@ class QueueCommandsTest {
         "job cancel q id --topic t --partition 0 --offset 0",
         "job cancel q --offset 0",
         "job reschedule q id",
-        "job reschedule q id --delay-ms 1 --due-at 1",
+        "job reschedule q id --delay 1ms --due-at 1",
         "job list q waiting",
         "job list q ready --limit 0",
         "webhook create w t",
@@ -70,8 +70,8 @@ class QueueCommandsTest {
         "webhook resend w",
         "webhook resend w --since 0 --partition 0",
         "webhook resend w --until 1 --partition 0 --offset 0",
-        "produce t --delay-ms 1 --due-at 1",
-        "work q --postpone-ms 0 -- true"
+        "produce t --delay 1ms --due-at 1",
+        "work q --postpone 0s -- true"
       })
   void incompleteOrContradictoryOptionsAreRejected(String command) {
     Result result = shell.run(command.split(" "));

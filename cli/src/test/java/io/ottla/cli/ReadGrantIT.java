@@ -57,7 +57,7 @@ class ReadGrantIT {
 
   @Test
   void printsOnlyTheGrantedEvents() throws IOException {
-    for (String options : List.of("", " --follow --lag -c 3", " -o @1", " -o -5")) {
+    for (String options : List.of("", " --follow --lag -c 3", " -o 1970-01-02", " -o -5")) {
       assertThat(run(ada, "consume notes" + options)).containsExactlyInAnyOrder("1", "3", "4");
     }
   }
@@ -67,7 +67,7 @@ class ReadGrantIT {
     assertThat(run(ada, "consume notes -p 1 -o -1")).containsExactly("4");
     assertThat(run(ada, "consume notes -p 1 --until 1")).containsExactly("3");
     assertThat(run(ada, "consume notes --filter value<3")).containsExactly("1");
-    assertThat(run(ada, "consume notes -o end")).isEmpty();
+    assertThat(run(ada, "consume notes -o latest")).isEmpty();
   }
 
   @Test

@@ -32,20 +32,20 @@ class TopicCommandsTest {
             "liked",
             "--cluster=c1",
             "--partitions=2",
-            "--retention-hours=-1",
-            "--retention-bytes=5",
-            "--segment-bytes=6",
+            "--retention=unlimited",
+            "--retention-size=5GiB",
+            "--segment-size=6B",
             "--compression=zstd",
             "--cleanup-policy=compact",
-            "--max-record-bytes=7",
+            "--max-record-size=7KiB",
             "--timestamp-type=log_append_time");
 
     assertThat(shell.server.received().getFirst().body())
         .isEqualTo(
             """
-            {"name":"liked","cluster":"c1","partitions":2,"retention_policies":-1.0,\
-            "retention_bytes":5,"segment_bytes":6,"compression":"zstd",\
-            "cleanup_policy":"compact","max_record_bytes":7,"timestamp_type":"log_append_time"}\
+            {"name":"liked","cluster":"c1","partitions":2,"retention_ms":-1,\
+            "retention_bytes":5368709120,"segment_bytes":6,"compression":"zstd",\
+            "cleanup_policy":"compact","max_record_bytes":7168,"timestamp_type":"log_append_time"}\
             """);
     assertThat(result.exitCode()).isZero();
   }
@@ -110,7 +110,7 @@ class TopicCommandsTest {
   void alterChangesCleanupPolicyAndSegmentSize() {
     shell.server.stub("PATCH /topic/liked", 200, Shell.TOPIC);
 
-    shell.run("topic", "alter", "liked", "--cleanup-policy", "delete", "--segment-bytes", "4096");
+    shell.run("topic", "alter", "liked", "--cleanup-policy", "delete", "--segment-size", "4KiB");
 
     assertThat(shell.server.received().getFirst().body())
         .isEqualTo("{\"segment_bytes\":4096,\"cleanup_policy\":\"delete\"}");

@@ -50,7 +50,7 @@ class TransactionCommandsTest {
 
     assertThat(shell.run("transaction", "delete-id", "job-1").err())
         .isEqualTo("deleted transactional id job-1\n");
-    assertThat(shell.run("transaction", "delete-id", "job-", "--prefix", "--idle-ms=5").err())
+    assertThat(shell.run("transaction", "delete-id", "job-", "--prefix", "--idle=5ms").err())
         .isEqualTo("deleted finished transactional ids that start with job-\n");
   }
 }

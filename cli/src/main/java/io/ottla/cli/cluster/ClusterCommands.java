@@ -5,6 +5,7 @@ import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
 import io.ottla.cli.terminal.NamesOption;
+import io.ottla.cli.terminal.QuantityConverter;
 import io.ottla.client.admin.ClusterDescription;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.client.admin.Settings;
@@ -63,10 +64,11 @@ public final class ClusterCommands {
     private @Nullable Integer partitions;
 
     @Option(
-        names = "--retention-hours",
-        paramLabel = "HOURS",
-        description = "Default retention time for new topics; -1 for unlimited. Default: 168.")
-    private @Nullable Double retentionHours;
+        names = "--retention",
+        paramLabel = "DURATION",
+        converter = QuantityConverter.MillisOrUnlimited.class,
+        description = "Default retention time for new topics, or unlimited. Default: 7d.")
+    private @Nullable Long retentionMs;
 
     @Option(
         names = "--log-directory",
@@ -93,7 +95,7 @@ public final class ClusterCommands {
               Settings.NONE
                   .with("num_brokers", brokers)
                   .with("partitions", partitions)
-                  .with("retention_policies", retentionHours)
+                  .with("retention_ms", retentionMs)
                   .with("log_directory", logDirectory)
                   .with("kafka_port", kafkaPort == null ? null : KafkaPort.parse(kafkaPort)));
       print(cluster.json(), () -> ClusterTables.printList(console(), List.of(cluster)));

@@ -1,4 +1,7 @@
-/** {@code ./ottla cluster}, {@code broker} and {@code limits}. Commands run on the main thread. */
+/**
+ * {@code ./ottla cluster}, {@code broker}, {@code limits} and {@code producer}. Commands run on the
+ * main thread.
+ */
 @NullMarked
 package io.ottla.cli.cluster;
 

@@ -59,25 +59,25 @@ public final class ConsumeCommand extends ServerCommand {
   @Option(
       names = {"-o", "--offset"},
       paramLabel = "WHERE",
-      defaultValue = "beginning",
+      defaultValue = "earliest",
       converter = ReadPosition.Converter.class,
       completionCandidates = Completions.Positions.class,
       description =
-          "Start position: beginning, end, -10 (the last ten events of each partition), @TIME"
-              + " (2026-01-31, 2026-01-31T12:00Z, or epoch milliseconds) or an offset in a"
+          "Start position: earliest, latest, -10 (the last ten events of each partition), a time"
+              + " (2026-01-31 or 2026-01-31T12:00Z), or an offset in a"
               + " single partition. With --group, applies only if no offset is committed, and"
-              + " must be beginning, end or @TIME. Default: beginning.")
+              + " must be earliest, latest or a time. Default: earliest.")
   private ReadPosition start;
 
   @Option(
       names = "--until",
       paramLabel = "WHERE",
-      defaultValue = "end",
+      defaultValue = "latest",
       converter = ReadPosition.Converter.class,
       completionCandidates = Completions.Positions.class,
       description =
-          "Stop before this position; same syntax as --offset. Without --group, @TIME selects"
-              + " events by timestamp, even if they are out of order. Default: end.")
+          "Stop before this position; same syntax as --offset. Without --group, a time selects"
+              + " events by timestamp, even if they are out of order. Default: latest.")
   private ReadPosition end;
 
   @Option(
@@ -236,7 +236,7 @@ public final class ConsumeCommand extends ServerCommand {
     if (count < 0) {
       throw CommandFailure.usage("--count must not be negative");
     }
-    if (follow && !(end instanceof ReadPosition.End)) {
+    if (follow && !(end instanceof ReadPosition.Latest)) {
       throw CommandFailure.usage("--follow and --until are mutually exclusive");
     }
     if (lag && !follow) {
@@ -248,7 +248,7 @@ public final class ConsumeCommand extends ServerCommand {
     }
     if (group != null
         && (start instanceof ReadPosition.Offset || start instanceof ReadPosition.Last)) {
-      throw CommandFailure.usage("with --group, --offset must be beginning, end or @TIME");
+      throw CommandFailure.usage("with --group, --offset must be earliest, latest or a time");
     }
   }
 
@@ -402,7 +402,7 @@ public final class ConsumeCommand extends ServerCommand {
             console());
     String from =
         switch (start) {
-          case ReadPosition.End() -> "latest";
+          case ReadPosition.Latest() -> "latest";
           case ReadPosition.Timestamp(long timestampMs) -> Long.toString(timestampMs);
           default -> "earliest";
         };

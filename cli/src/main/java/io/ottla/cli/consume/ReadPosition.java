@@ -8,10 +8,10 @@ import picocli.CommandLine.TypeConversionException;
 /** A position in a topic's partitions at which consuming starts or stops. Immutable. */
 sealed interface ReadPosition {
   /** The log start offset. */
-  record Beginning() implements ReadPosition {}
+  record Earliest() implements ReadPosition {}
 
   /** The last stable offset as a start position, and the log end offset as a stop position. */
-  record End() implements ReadPosition {}
+  record Latest() implements ReadPosition {}
 
   /** The last {@code count} events of each partition. */
   record Last(long count) implements ReadPosition {}
@@ -28,8 +28,8 @@ sealed interface ReadPosition {
    */
   default long offsetIn(PartitionBounds partition) {
     return switch (this) {
-      case Beginning() -> partition.startOffset();
-      case End() -> partition.lastStableOffset();
+      case Earliest() -> partition.startOffset();
+      case Latest() -> partition.lastStableOffset();
       case Last(long count) ->
           Math.max(partition.startOffset(), partition.lastStableOffset() - count);
       case Timestamp(_) -> throw new IllegalStateException("a timestamp has no known offset");
@@ -42,24 +42,28 @@ sealed interface ReadPosition {
    * event.
    */
   default long stopOffsetIn(PartitionBounds partition) {
-    return this instanceof End ? partition.endOffset() : offsetIn(partition);
+    return this instanceof Latest ? partition.endOffset() : offsetIn(partition);
   }
 
-  /** Parses {@code beginning}, {@code end}, {@code -10}, {@code @time} or an offset. */
+  /**
+   * Parses {@code earliest}, {@code latest}, {@code -10}, an ISO 8601 time or an offset. A number
+   * is an offset, and never epoch milliseconds.
+   */
   final class Converter implements ITypeConverter<ReadPosition> {
     private static final Pattern LAST = Pattern.compile("-[0-9]{1,18}");
+    private static final Pattern TIME = Pattern.compile("[0-9]{4}-");
     private static final Pattern OFFSET = Pattern.compile("[0-9]{1,18}");
 
     @Override
     public ReadPosition convert(String text) {
-      if (text.equals("beginning")) {
-        return new Beginning();
+      if (text.equals("earliest")) {
+        return new Earliest();
       }
-      if (text.equals("end")) {
-        return new End();
+      if (text.equals("latest")) {
+        return new Latest();
       }
-      if (text.startsWith("@")) {
-        return new Timestamp(TimestampConverter.parseMillis(text.substring(1)));
+      if (TIME.matcher(text).lookingAt()) {
+        return new Timestamp(TimestampConverter.parseMillis(text));
       }
       if (LAST.matcher(text).matches()) {
         return new Last(Long.parseLong(text.substring(1)));
@@ -68,7 +72,9 @@ sealed interface ReadPosition {
         return new Offset(Long.parseLong(text));
       }
       throw new TypeConversionException(
-          "invalid position '" + text + "'; use beginning, end, -COUNT, @TIME or an offset");
+          "invalid position '"
+              + text
+              + "'; use earliest, latest, -COUNT, an offset, or a time such as 2026-01-31T12:00Z");
     }
   }
 }

@@ -9,6 +9,7 @@ import io.ottla.cli.terminal.Escapes;
 import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.JsonObject;
 import io.ottla.cli.terminal.LowerCaseEnumConverter;
+import io.ottla.cli.terminal.QuantityConverter;
 import io.ottla.cli.terminal.ServerCommand;
 import io.ottla.cli.terminal.TimestampConverter;
 import io.ottla.cli.terminal.TraceVariables;
@@ -137,9 +138,10 @@ public final class ProduceCommand extends ServerCommand {
   private @Nullable String id;
 
   @Option(
-      names = "--delay-ms",
-      paramLabel = "MS",
-      description = "Delay before queues and webhooks deliver the events, up to 30 days.")
+      names = "--delay",
+      paramLabel = "DURATION",
+      converter = QuantityConverter.Millis.class,
+      description = "Delay before queues and webhooks deliver the events, up to 30d.")
   private @Nullable Long delayMs;
 
   @Option(
@@ -224,10 +226,7 @@ public final class ProduceCommand extends ServerCommand {
 
   private ProducerRecord createTemplate() {
     if (delayMs != null && dueAtMs != null) {
-      throw CommandFailure.usage("--delay-ms and --due-at are mutually exclusive");
-    }
-    if (delayMs != null && delayMs < 0) {
-      throw CommandFailure.usage("--delay-ms must not be negative");
+      throw CommandFailure.usage("--delay and --due-at are mutually exclusive");
     }
     // A copy of a topic must not gain headers.
     List<Header> common =

@@ -1,6 +1,7 @@
 package io.ottla.cli.queue;
 
 import io.ottla.cli.terminal.Completions;
+import io.ottla.cli.terminal.QuantityConverter;
 import io.ottla.client.admin.Settings;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -24,18 +25,18 @@ abstract class DeliveryOptions {
   private @Nullable Integer maxDeliveries;
 
   @Option(
-      names = "--retry-backoff-ms",
-      paramLabel = "MS",
-      description =
-          "Delay before an event's first retry. It doubles with each retry. Default: 1000.")
-  private @Nullable Integer retryBackoffMs;
+      names = "--retry-backoff",
+      paramLabel = "DURATION",
+      converter = QuantityConverter.Millis.class,
+      description = "Delay before an event's first retry. It doubles with each retry. Default: 1s.")
+  private @Nullable Long retryBackoffMs;
 
   @Option(
-      names = "--retry-backoff-max-ms",
-      paramLabel = "MS",
-      description =
-          "Longest delay before a retry. Default: 3600000, or 60000 with --order partition.")
-  private @Nullable Integer retryBackoffMaxMs;
+      names = "--retry-backoff-max",
+      paramLabel = "DURATION",
+      converter = QuantityConverter.Millis.class,
+      description = "Longest delay before a retry. Default: 1h, or 1m with --order partition.")
+  private @Nullable Long retryBackoffMaxMs;
 
   @Option(
       names = "--order",

@@ -1,6 +1,7 @@
 package io.ottla.cli.queue;
 
 import io.ottla.cli.terminal.CommandFailure;
+import io.ottla.cli.terminal.Console;
 import io.ottla.client.admin.Settings;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -14,17 +15,19 @@ import picocli.CommandLine.Option;
 /** The options that determine how a webhook's requests are sent. */
 final class EndpointOptions {
   @Option(
-      names = "--secret",
-      paramLabel = "SECRET",
+      names = "--secret-file",
+      paramLabel = "FILE",
       description =
-          "Signing secret: whsec_ followed by 24 to 64 bytes in base64. Default: a random one.")
-  private @Nullable String secret;
+          "File with the signing secret, or - for standard input: whsec_ followed by 24 to 64"
+              + " bytes in base64. Default: a random secret.")
+  private @Nullable String secretFile;
 
   @Option(
       names = {"-H", "--header"},
       paramLabel = "NAME=VALUE",
       description =
-          "Header to send with every request; may be repeated. Replaces all previous ones.")
+          "Header to send with every request; may be repeated. Replaces all previous ones. For"
+              + " a credential, write the option to a file, and pass @FILE.")
   private List<String> headers = List.of();
 
   @Option(names = "--no-headers", description = "Remove the headers that were set with --header.")
@@ -51,9 +54,9 @@ final class EndpointOptions {
   private @Nullable Boolean restricted;
 
   /** Returns the settings with the options that were given. */
-  Settings addTo(Settings settings) {
+  Settings addTo(Settings settings, Console console) {
     return settings
-        .with("secret", secret)
+        .with("secret", secretFile == null ? null : SecretFile.read(secretFile, console))
         .with("headers", parseHeaders())
         .with("forward_headers", parseForwardHeaders())
         .with("ca_certificate", readCertificates())

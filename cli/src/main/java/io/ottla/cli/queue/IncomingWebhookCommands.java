@@ -1,21 +1,16 @@
 package io.ottla.cli.queue;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
+import io.ottla.cli.terminal.QuantityConverter;
 import io.ottla.cli.terminal.Table;
 import io.ottla.client.admin.IncomingWebhookDescription;
 import io.ottla.client.admin.IncomingWebhooks;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.client.admin.Settings;
-import java.io.IOException;
-import java.io.InputStream;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -38,7 +33,6 @@ import picocli.CommandLine.Parameters;
 public final class IncomingWebhookCommands {
   private static final String SECRET_FILE_HELP =
       "File with the provider's secret, or - for standard input.";
-  private static final int MAX_SECRET_FILE_BYTES = 4096;
 
   private IncomingWebhookCommands() {}
 
@@ -67,16 +61,6 @@ public final class IncomingWebhookCommands {
 
     IncomingWebhooks webhooks(OttlaAdmin admin) {
       return admin.incomingWebhooks(cluster.name());
-    }
-
-    /** A secret is not an argument, because other users of the machine can see arguments. */
-    String readSecret(String file) {
-      try (InputStream in =
-          file.equals("-") ? console().in() : Files.newInputStream(Path.of(file))) {
-        return new String(in.readNBytes(MAX_SECRET_FILE_BYTES), UTF_8).strip();
-      } catch (IOException e) {
-        throw CommandFailure.usage("--secret-file must name a readable file");
-      }
     }
 
     void printWebhook(IncomingWebhookDescription webhook) {
@@ -129,10 +113,11 @@ public final class IncomingWebhookCommands {
     private @Nullable List<String> keepHeaders;
 
     @Option(
-        names = "--tolerance-ms",
-        paramLabel = "MS",
-        description = "Maximum age of a signed timestamp. Default: 300000.")
-    private @Nullable Integer toleranceMs;
+        names = "--tolerance",
+        paramLabel = "DURATION",
+        converter = QuantityConverter.Millis.class,
+        description = "Maximum age of a signed timestamp. Default: 5m.")
+    private @Nullable Long toleranceMs;
 
     Settings settings() {
       return Settings.NONE
@@ -177,7 +162,12 @@ public final class IncomingWebhookCommands {
     protected void run(OttlaAdmin admin) {
       printWebhook(
           webhooks(admin)
-              .create(name, topic, verification, readSecret(secretFile), options.settings()));
+              .create(
+                  name,
+                  topic,
+                  verification,
+                  SecretFile.read(secretFile, console()),
+                  options.settings()));
     }
   }
 
@@ -221,11 +211,11 @@ public final class IncomingWebhookCommands {
     private @Nullable String secretFile;
 
     @Option(
-        names = "--previous-secret-ttl-ms",
-        paramLabel = "MS",
-        description =
-            "How much longer the previous secret is valid. 0 revokes it. Default: 24 hours.")
-    private @Nullable Integer previousSecretTtlMs;
+        names = "--previous-secret-ttl",
+        paramLabel = "DURATION",
+        converter = QuantityConverter.Millis.class,
+        description = "How much longer the previous secret is valid. 0s revokes it. Default: 24h.")
+    private @Nullable Long previousSecretTtlMs;
 
     @Mixin private IncomingOptions options;
 
@@ -235,7 +225,7 @@ public final class IncomingWebhookCommands {
           options
               .settings()
               .with("topic", topic)
-              .with("secret", secretFile == null ? null : readSecret(secretFile))
+              .with("secret", secretFile == null ? null : SecretFile.read(secretFile, console()))
               .with("previous_secret_ttl_ms", previousSecretTtlMs);
       if (changes.isEmpty()) {
         throw CommandFailure.usage("specify at least one setting to change for " + name);

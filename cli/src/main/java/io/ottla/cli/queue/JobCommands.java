@@ -3,6 +3,7 @@ package io.ottla.cli.queue;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Confirmation;
 import io.ottla.cli.terminal.LowerCaseEnumConverter;
+import io.ottla.cli.terminal.QuantityConverter;
 import io.ottla.cli.terminal.TimestampConverter;
 import io.ottla.client.admin.ChangedJobs;
 import io.ottla.client.admin.JobDescription;
@@ -172,7 +173,11 @@ public final class JobCommands {
       name = "reschedule",
       description = {"Changes a job's due time.", "Stability: stable."})
   static final class JobReschedule extends JobSubcommand {
-    @Option(names = "--delay-ms", paramLabel = "MS", description = "Delay from now, up to 30 days.")
+    @Option(
+        names = "--delay",
+        paramLabel = "DURATION",
+        converter = QuantityConverter.Millis.class,
+        description = "Delay from now, up to 30d.")
     private @Nullable Long delayMs;
 
     @Option(
@@ -190,7 +195,7 @@ public final class JobCommands {
       } else if (dueAtMs != null && delayMs == null) {
         reportChange(jobs.reschedule(name, selector(), Instant.ofEpochMilli(dueAtMs)));
       } else {
-        throw CommandFailure.usage("specify either --delay-ms or --due-at");
+        throw CommandFailure.usage("specify either --delay or --due-at");
       }
     }
   }

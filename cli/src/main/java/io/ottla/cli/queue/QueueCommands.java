@@ -7,6 +7,7 @@ import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
+import io.ottla.cli.terminal.QuantityConverter;
 import io.ottla.client.admin.ClearedKey;
 import io.ottla.client.admin.Listing;
 import io.ottla.client.admin.OttlaAdmin;
@@ -55,19 +56,21 @@ public final class QueueCommands {
 
   static final class LeaseOptions {
     @Option(
-        names = "--lease-ms",
-        paramLabel = "MS",
+        names = "--lease",
+        paramLabel = "DURATION",
+        converter = QuantityConverter.Millis.class,
         description =
             "How long an event is leased to a worker before it can be redelivered. Default:"
-                + " 30000.")
-    private @Nullable Integer leaseMs;
+                + " 30s.")
+    private @Nullable Long leaseMs;
 
     @Option(
-        names = "--time-limit-ms",
-        paramLabel = "MS",
+        names = "--time-limit",
+        paramLabel = "DURATION",
+        converter = QuantityConverter.Millis.class,
         description =
-            "Time after which a delivery fails, even if its lease is renewed; 0 for none. Default:"
-                + " 0.")
+            "Time after which a delivery fails, even if its lease is renewed; 0s for none. Default:"
+                + " none.")
     private @Nullable Long timeLimitMs;
 
     Settings addTo(Settings settings) {

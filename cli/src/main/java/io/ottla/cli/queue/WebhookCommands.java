@@ -75,7 +75,7 @@ public final class WebhookCommands {
 
     @Override
     protected void run(OttlaAdmin admin) {
-      Settings settings = options.addTo(delivery.settings());
+      Settings settings = options.addTo(delivery.settings(), console());
       printWebhook(admin.webhooks(cluster.name()).create(name, topics, endpoint, settings), true);
     }
   }
@@ -153,7 +153,7 @@ public final class WebhookCommands {
     protected void run(OttlaAdmin admin) {
       Settings changes =
           options
-              .addTo(delivery.settings())
+              .addTo(delivery.settings(), console())
               .with("url", endpoint)
               .with("new_secret", newSecret ? true : null);
       if (changes.isEmpty()) {

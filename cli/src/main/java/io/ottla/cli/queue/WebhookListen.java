@@ -31,22 +31,25 @@ final class WebhookListen extends ConsoleCommand {
   private int port = 9000;
 
   @Option(
-      names = "--secret",
-      paramLabel = "SECRET",
-      description = "Signing secret of the webhook. Without it, signatures are not verified.")
-  private @Nullable String secret;
+      names = "--secret-file",
+      paramLabel = "FILE",
+      description =
+          "File with the webhook's signing secret, or - for standard input. Without it, signatures"
+              + " are not verified.")
+  private @Nullable String secretFile;
 
   @Override
   public Integer call() throws InterruptedException {
     try {
-      WebhookVerifier verifier = secret == null ? null : new WebhookVerifier(secret);
+      WebhookVerifier verifier =
+          secretFile == null ? null : new WebhookVerifier(SecretFile.read(secretFile, console()));
       var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
       HttpServer server = HttpServer.create(address, 0, "/", request -> receive(request, verifier));
       server.start();
       console().printMessage("listening at http://127.0.0.1:" + server.getAddress().getPort());
     } catch (IllegalArgumentException e) {
       throw CommandFailure.usage(
-          "--secret must be whsec_ followed by base64, and --port must be from 0 to 65535");
+          "the secret must be whsec_ followed by base64, and --port must be from 0 to 65535");
     } catch (IOException e) {
       throw CommandFailure.failed("cannot listen on port " + port + ": " + e.getMessage());
     }

@@ -3,6 +3,7 @@ package io.ottla.cli.queue;
 import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.ExitCode;
+import io.ottla.cli.terminal.QuantityConverter;
 import io.ottla.cli.terminal.ServerCommand;
 import io.ottla.client.consumer.Job;
 import io.ottla.client.consumer.OttlaWorker;
@@ -77,11 +78,12 @@ public final class WorkCommand extends ServerCommand {
   private int parallel = 1;
 
   @Option(
-      names = "--postpone-ms",
-      paramLabel = "MS",
+      names = "--postpone",
+      paramLabel = "DURATION",
+      converter = QuantityConverter.Millis.class,
       description =
-          "If the command exits with 75, redeliver its event after this time, without using an"
-              + " attempt. Default: 75 is a failure like any other.")
+          "If the command exits with 75, redeliver its event after this time, such as 10m, without"
+              + " using an attempt. Default: 75 is a failure like any other.")
   private @Nullable Long postponeMs;
 
   @Option(
@@ -104,7 +106,7 @@ public final class WorkCommand extends ServerCommand {
       throw CommandFailure.usage("--parallel must be from 1 to 1000");
     }
     if (postponeMs != null && (postponeMs < 1 || postponeMs > MAX_POSTPONE_MS)) {
-      throw CommandFailure.usage("--postpone-ms must be from 1 to " + MAX_POSTPONE_MS);
+      throw CommandFailure.usage("--postpone must be from 1ms to 30d");
     }
     OttlaWorker worker =
         OttlaWorker.of(server(), queue).cluster(cluster.name()).parallel(parallel).raw(raw);

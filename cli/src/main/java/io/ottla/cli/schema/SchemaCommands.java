@@ -350,6 +350,10 @@ public final class SchemaCommands {
     }
 
     private ServerAddress sourceAddress() {
+      if (source.toString().contains("@")) {
+        throw CommandFailure.usage(
+            "SOURCE must not contain a password; set OTTLA_SOURCE_USER_INFO instead");
+      }
       String userInfo = console().env("OTTLA_SOURCE_USER_INFO");
       String prefix =
           userInfo == null ? "" : URLEncoder.encode(userInfo, UTF_8).replace("+", "%20") + "@";

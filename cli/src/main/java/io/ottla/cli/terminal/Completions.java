@@ -43,7 +43,7 @@ public final class Completions {
   public static final class Positions implements Iterable<String> {
     @Override
     public Iterator<String> iterator() {
-      return List.of("beginning", "end").iterator();
+      return List.of("earliest", "latest").iterator();
     }
   }
 

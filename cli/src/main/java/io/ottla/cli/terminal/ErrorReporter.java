@@ -89,8 +89,7 @@ public final class ErrorReporter
     private static final Map<String, String> REPLACEMENTS = new LinkedHashMap<>();
 
     static {
-      REPLACEMENTS.put(
-          "Send a token as \"Authorization: Bearer TOKEN\"", "Set OTTLA_TOKEN, or pass --token");
+      REPLACEMENTS.put("Send a token as \"Authorization: Bearer TOKEN\"", "Set OTTLA_TOKEN");
       REPLACEMENTS.put("ServerAddress.withCertificates", "OTTLA_CACERT or --cacert");
       REPLACEMENTS.put("create it with POST /topic", "create it with `./ottla topic create`");
       REPLACEMENTS.put(
@@ -98,12 +97,12 @@ public final class ErrorReporter
       REPLACEMENTS.put("\"num_brokers\"", "--brokers");
       REPLACEMENTS.put("\"allow_shorter_id_window\"", "--allow-shorter-id-window");
       REPLACEMENTS.put("\"partitions\"", "--partitions");
-      REPLACEMENTS.put("\"retention_policies\"", "--retention-hours");
-      REPLACEMENTS.put("\"retention_bytes\"", "--retention-bytes");
-      REPLACEMENTS.put("\"segment_bytes\"", "--segment-bytes");
+      REPLACEMENTS.put("\"retention_ms\"", "--retention in milliseconds");
+      REPLACEMENTS.put("\"retention_bytes\"", "--retention-size in bytes");
+      REPLACEMENTS.put("\"segment_bytes\"", "--segment-size in bytes");
       REPLACEMENTS.put("\"compression\"", "--compression");
       REPLACEMENTS.put("\"cleanup_policy\"", "--cleanup-policy");
-      REPLACEMENTS.put("\"max_record_bytes\"", "--max-record-bytes");
+      REPLACEMENTS.put("\"max_record_bytes\"", "--max-record-size in bytes");
       REPLACEMENTS.put("\"timestamp_type\"", "--timestamp-type");
       REPLACEMENTS.put("\"schema_validation\"", "--schema-validation");
       REPLACEMENTS.put("\"replication_factor\"", "--replication-factor");

@@ -22,9 +22,9 @@ public abstract class ServerCommand extends ConsoleCommand {
       order = CONNECTION_ORDER,
       paramLabel = "URL",
       description = {
-        "Server URL. Use https://NAME:PASSWORD@HOST for Basic authentication.",
-        "Separate the URLs of multiple nodes with commas.",
-        "Default: OTTLA_URL, or " + DEFAULT_URL + "."
+        "Server URL. Separate the URLs of multiple nodes with commas.",
+        "Default: OTTLA_URL, or " + DEFAULT_URL + ".",
+        "To authenticate, set OTTLA_TOKEN, or put NAME:PASSWORD@ before the host in OTTLA_URL."
       })
   private @Nullable String url;
 
@@ -37,16 +37,6 @@ public abstract class ServerCommand extends ConsoleCommand {
         "Default: OTTLA_CACERT."
       })
   private @Nullable Path caCertificates;
-
-  @Option(
-      names = "--token",
-      order = CONNECTION_ORDER,
-      paramLabel = "TOKEN",
-      description = {
-        "Access token. Other users of this machine may see it in the process list.",
-        "Default: OTTLA_TOKEN."
-      })
-  private @Nullable String token;
 
   @Option(
       names = "--cert",
@@ -73,11 +63,14 @@ public abstract class ServerCommand extends ConsoleCommand {
 
   /** Returns the server address and credentials. Options override environment variables. */
   protected final ServerAddress server() {
+    if (url != null && url.contains("@")) {
+      throw CommandFailure.usage(
+          "--url must not contain a password, which other users could see; set OTTLA_URL instead");
+    }
     String effectiveUrl = url != null ? url : console().env("OTTLA_URL");
-    String effectiveToken = token != null ? token : console().env("OTTLA_TOKEN");
     try {
       return ServerAddress.of(effectiveUrl == null ? DEFAULT_URL : effectiveUrl)
-          .withToken(effectiveToken)
+          .withToken(console().env("OTTLA_TOKEN"))
           .withCertificates(resolvePath(caCertificates, "OTTLA_CACERT"))
           .withClientCertificate(
               resolvePath(clientCertificate, "OTTLA_CERT"),

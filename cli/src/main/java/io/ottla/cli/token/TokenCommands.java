@@ -1,7 +1,7 @@
 package io.ottla.cli.token;
 
 import io.ottla.cli.terminal.CommandFailure;
-import io.ottla.cli.terminal.Durations;
+import io.ottla.cli.terminal.QuantityConverter;
 import io.ottla.cli.terminal.Table;
 import io.ottla.client.admin.NewToken;
 import io.ottla.client.admin.TokenDescription;
@@ -67,17 +67,19 @@ public final class TokenCommands {
     private @Nullable Long requests;
 
     @Option(
-        names = "--received-bytes-per-second",
-        paramLabel = "N",
+        names = "--received-per-second",
+        paramLabel = "SIZE",
+        converter = QuantityConverter.Bytes.class,
         description =
-            "Limit on the bytes that the server receives, at least 1024. Default: unlimited.")
+            "Limit on the bytes that the server receives, at least 1KiB. Default: unlimited.")
     private @Nullable Long receivedBytes;
 
     @Option(
-        names = "--sent-bytes-per-second",
-        paramLabel = "N",
+        names = "--sent-per-second",
+        paramLabel = "SIZE",
+        converter = QuantityConverter.Bytes.class,
         description =
-            "Limit on the bytes that the server sends, at least 1024. Default: unlimited.")
+            "Limit on the bytes that the server sends, at least 1KiB. Default: unlimited.")
     private @Nullable Long sentBytes;
 
     @Option(
@@ -89,9 +91,10 @@ public final class TokenCommands {
 
     @Option(
         names = "--lifetime",
-        paramLabel = "TIME",
+        paramLabel = "DURATION",
+        converter = QuantityConverter.Millis.class,
         description = "Time until the token expires, such as 12h or 90d. Default: no expiry.")
-    private @Nullable String lifetime;
+    private @Nullable Long lifetimeMs;
 
     @Override
     void run(TokenAdmin tokenAdmin) throws IOException {
@@ -105,21 +108,8 @@ public final class TokenCommands {
                   role,
                   grants,
                   new TokenLimits(requests, receivedBytes, sentBytes, concurrentRequests),
-                  parseLifetime()));
+                  lifetimeMs == null ? null : Duration.ofMillis(lifetimeMs)));
       console().printLine(json() ? created.json() : String.valueOf(created.token()));
-    }
-
-    private @Nullable Duration parseLifetime() {
-      if (lifetime == null) {
-        return null;
-      }
-      String text = lifetime;
-      return Durations.parse(text)
-          .orElseThrow(
-              () ->
-                  CommandFailure.usage(
-                      "--lifetime must be a number followed by s, m, h or d, such as 90d, not "
-                          + text));
     }
   }
 

@@ -2,6 +2,7 @@ package io.ottla.cli.topic;
 
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
+import io.ottla.cli.terminal.QuantityConverter;
 import io.ottla.client.admin.Settings;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -13,22 +14,27 @@ import picocli.CommandLine.Option;
 /** The options that {@code topic create} and {@code topic alter} have in common. */
 final class TopicSettingOptions {
   @Option(
-      names = "--retention-hours",
-      paramLabel = "HOURS",
+      names = "--retention",
+      paramLabel = "DURATION",
+      converter = QuantityConverter.MillisOrUnlimited.class,
       description =
-          "Retention time; -1 for unlimited. Default for a new topic: the cluster's setting.")
-  private @Nullable Double retentionHours;
+          "Retention time, such as 7d, or unlimited. Default for a new topic: the cluster's"
+              + " setting.")
+  private @Nullable Long retentionMs;
 
   @Option(
-      names = "--retention-bytes",
-      paramLabel = "BYTES",
-      description = "Retention size per partition; -1 for unlimited. Default for a new topic: -1.")
+      names = "--retention-size",
+      paramLabel = "SIZE",
+      converter = QuantityConverter.BytesOrUnlimited.class,
+      description =
+          "Retention size per partition, such as 10GiB. Default for a new topic: unlimited.")
   private @Nullable Long retentionBytes;
 
   @Option(
-      names = "--segment-bytes",
-      paramLabel = "BYTES",
-      description = "Size at which a log segment is rolled. Default for a new topic: 128 MiB.")
+      names = "--segment-size",
+      paramLabel = "SIZE",
+      converter = QuantityConverter.Bytes.class,
+      description = "Size at which a log segment is rolled. Default for a new topic: 128MiB.")
   private @Nullable Long segmentBytes;
 
   @Option(
@@ -50,12 +56,13 @@ final class TopicSettingOptions {
   private @Nullable String cleanupPolicy;
 
   @Option(
-      names = "--max-record-bytes",
-      paramLabel = "BYTES",
+      names = "--max-record-size",
+      paramLabel = "SIZE",
+      converter = QuantityConverter.Bytes.class,
       description =
-          "Maximum size of new events, and of a Kafka client's batches, up to 3 MiB. Default for a"
-              + " new topic: 1 MiB.")
-  private @Nullable Integer maxRecordBytes;
+          "Maximum size of new events, and of a Kafka client's batches, up to 3MiB. Default for a"
+              + " new topic: 1MiB.")
+  private @Nullable Long maxRecordBytes;
 
   @Option(
       names = "--timestamp-type",
@@ -96,7 +103,7 @@ final class TopicSettingOptions {
       changes.put(name, Optional.empty());
     }
     return settings
-        .with("retention_policies", retentionHours)
+        .with("retention_ms", retentionMs)
         .with("retention_bytes", retentionBytes)
         .with("segment_bytes", segmentBytes)
         .with("compression", compression)

@@ -4,6 +4,7 @@ import io.ottla.cli.produce.TransactionPublish;
 import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.Confirmation;
+import io.ottla.cli.terminal.QuantityConverter;
 import io.ottla.cli.terminal.Table;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.client.admin.TransactionListing;
@@ -82,9 +83,10 @@ public final class TransactionCommands {
     private boolean isPrefix;
 
     @Option(
-        names = "--idle-ms",
-        paramLabel = "MS",
-        description = "Delete only ids that have been unused for this long.")
+        names = "--idle",
+        paramLabel = "DURATION",
+        converter = QuantityConverter.Millis.class,
+        description = "Delete only ids that have been unused for this long, such as 1h.")
     private long idleMs;
 
     @Mixin private ClusterOption cluster;

@@ -212,7 +212,7 @@ class MachinesIT {
 
       awaitSuccess(
           shell,
-          "./ottla consume orders -o beginning --until end | sort | cmp - <(sort"
+          "./ottla consume orders -o earliest --until latest | sort | cmp - <(sort"
               + " examples/earthquakes.ndjson)");
     }
   }

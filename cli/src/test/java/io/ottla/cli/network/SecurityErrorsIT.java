@@ -114,8 +114,9 @@ class SecurityErrorsIT {
         server.machine().secondAddress());
     assertOutputContains(
         listCommand + " --url " + server.url().replace("https:", "http:"), "Use https://");
-    assertOutputContains("OTTLA_TOKEN= " + listCommand, "Set OTTLA_TOKEN, or pass --token");
-    assertOutputContains(listCommand + " --token " + INVALID_TOKEN, "unknown, revoked or expired");
+    assertOutputContains("OTTLA_TOKEN= " + listCommand, "Set OTTLA_TOKEN");
+    assertOutputContains(
+        "OTTLA_TOKEN=" + INVALID_TOKEN + " " + listCommand, "unknown, revoked or expired");
     assertOutputContains(
         "OTTLA_TOKEN=" + readerToken + " ./ottla topic create t",
         "does not have the required permission");

@@ -47,6 +47,7 @@ class PackageDependenciesTest {
           allow("platform.json", "platform.memory"),
           allow("platform.memory"),
           allow("platform.metrics"),
+          allow("platform.quantity"),
           allow("platform.result"),
           allow("platform.stability"),
           allow("platform.yaml"),
@@ -87,19 +88,19 @@ class PackageDependenciesTest {
               "security storage.record replication.api state cluster service"),
           allow(
               "server",
-              "platform.disk platform.memory platform.result platform.yaml storage.bucket",
-              "platform.stability",
+              "platform.disk platform.memory platform.quantity platform.result platform.yaml",
+              "platform.stability storage.bucket",
               "security storage.record replication content cluster service http kafka"),
           allow("client"),
           allow("junit", "client"),
           allow(
               "cli",
               "client platform.disk platform.result security storage.bucket cluster.restore",
-              "storage.record storage.segment"),
+              "platform.quantity storage.record storage.segment"),
           allow("ratis"),
           allow("testkit"),
           allow("demo", "testkit"),
-          allow("benchmarks", "testkit client platform.disk security.tls"),
+          allow("benchmarks", "testkit client platform.disk platform.quantity security.tls"),
           allow("torture", "testkit platform.disk security"));
 
   /** The order within a layer. A package may not import one from a later element of its list. */

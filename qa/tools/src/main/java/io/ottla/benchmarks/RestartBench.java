@@ -5,6 +5,7 @@ import io.ottla.benchmarks.load.LoadLoop;
 import io.ottla.benchmarks.load.LoadResult;
 import io.ottla.benchmarks.load.RequestRing;
 import io.ottla.benchmarks.load.Scenario;
+import io.ottla.platform.quantity.Units;
 import io.ottla.testkit.Api;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -25,7 +26,9 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.TypeConversionException;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
@@ -65,10 +68,24 @@ final class RestartBench implements Callable<Integer> {
   private double gigabytes;
 
   @Option(
-      names = "--segment-bytes",
-      defaultValue = "1048576",
+      names = "--segment-size",
+      paramLabel = "SIZE",
+      defaultValue = "1MiB",
+      converter = SizeConverter.class,
       description = "Size at which a segment is rolled. Default: ${DEFAULT-VALUE}.")
-  private int segmentBytes;
+  private long segmentBytes;
+
+  /** Converts a size with a unit to bytes. */
+  static final class SizeConverter implements ITypeConverter<Long> {
+    @Override
+    public Long convert(String text) {
+      try {
+        return Units.SIZES.parse(text);
+      } catch (IllegalArgumentException e) {
+        throw new TypeConversionException("'" + text + "' is not a size such as 1MiB");
+      }
+    }
+  }
 
   @Option(
       names = "--restarts",
