@@ -15,6 +15,17 @@ function markUntyped(schema) {
   [...Object.values(schema.properties ?? {}), ...(schema.oneOf ?? []), ...(schema.anyOf ?? [])].forEach(markUntyped);
 }
 
+/** Shows each `x-stability`: as a badge on an operation, and in the description of a parameter or field. */
+function showStability(node) {
+  const level = node['x-stability'];
+  if (level && node.operationId) {
+    node['x-badges'] = [{ name: level, position: 'before' }];
+  } else if (level) {
+    node.description = `**Stability: ${level}.** ${node.description ?? ''}`;
+  }
+  Object.values(node).filter((child) => child instanceof Object).forEach(showStability);
+}
+
 const api = await (await fetch('docs/openapi.json')).json();
 
 // The section is added here, because a generator would turn a second tag in the document into a duplicate class.
@@ -32,6 +43,7 @@ for (const operation of Object.values(api.paths).flatMap(Object.values)) {
   }
 }
 Object.values(api.components.schemas).forEach(markUntyped);
+showStability(api);
 api.servers = [{ url: new URL('.', location.href).href.slice(0, -1) }];
 
 Scalar.createApiReference('#app', {

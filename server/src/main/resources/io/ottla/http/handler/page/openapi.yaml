@@ -23,6 +23,9 @@ info:
     versions may add response fields, so clients should ignore unknown ones. Large responses are compressed if `Accept-Encoding` includes
     `gzip`.
 
+    **Stability.** Each operation is `stable`, `experimental` or `internal` (`x-stability`). Only a major release changes a stable one
+    incompatibly. Parameters and fields have the level of their operation, unless they have their own. See "Stability" in the manual.
+
     **`HEAD`** is supported wherever `GET` has no side effects, which is everywhere except `/events`. `OPTIONS` lists the methods allowed
     for a path.
 
@@ -566,10 +569,12 @@ paths:
           schema: {type: string}
         - name: take_over
           in: query
+          x-stability: experimental
           description: 'Whether to resume a fenced backup, which fences any other server that writes it'
           schema: {type: boolean, default: false}
         - name: accept_loss
           in: query
+          x-stability: experimental
           description: 'Whether to give up, irrevocably, the offloaded events whose objects are missing or corrupt'
           schema: {type: boolean, default: false}
       responses:
@@ -2247,6 +2252,7 @@ paths:
           schema: {type: string}
         - name: topic
           in: query
+          x-stability: internal
           description: Only the groups that consume this topic, with their lag in it. Implies `view=summary`.
           schema: {type: string}
         - name: all
@@ -2274,24 +2280,32 @@ paths:
                         state: {$ref: '#/components/schemas/GroupState'}
                         generation: {type: integer}
                         members: {description: The number of active members, type: integer}
-                        topics: {description: 'With `view=summary`: the topics that the group reads', type: array, items: {type: string}}
+                        topics:
+                          x-stability: internal
+                          description: 'With `view=summary`: the topics that the group reads'
+                          type: array
+                          items: {type: string}
                         lag:
+                          x-stability: internal
                           description: 'With `view=summary`: the number of events past the committed offsets; `null` if unknown'
                           type: [integer, 'null']
                           format: int64
                         lag_ms:
+                          x-stability: internal
                           description: |
                             With `view=summary`: the age of the oldest uncommitted event in milliseconds, sampled about every ten seconds;
                             `null` before the first sample
                           type: [integer, 'null']
                           format: int64
                         recent_lags:
+                          x-stability: internal
                           description: |
                             With `view=summary`: lag samples of the last three minutes, oldest first; none if any of the group's topics is
                             filtered out
                           type: array
                           items: {type: integer, format: int64}
                         idle_ms:
+                          x-stability: internal
                           description: 'With `view=summary`: milliseconds since the group last had an active member or committed an offset'
                           type: integer
                           format: int64
@@ -3290,6 +3304,7 @@ paths:
           schema: {type: string, enum: [sending, throttled, down, suspended, paused]}
         - name: condition
           in: query
+          x-stability: experimental
           description: Only webhooks in this condition, which is their `state`, or their `status` while they are sending or lose work. Implies `with_summary`.
           schema:
             type: string
@@ -5952,6 +5967,7 @@ components:
           type: [string, 'null']
         created_at: {type: string, format: date-time}
         quarantined:
+          x-stability: experimental
           description: |
             Directories that were found at a broker's path but are not its current directory. The server never deletes them automatically.
             Returned only when describing a single cluster. Covers all reachable nodes, with at most 300 directories for each.
@@ -6324,6 +6340,7 @@ components:
         partitions: {type: array, items: {$ref: '#/components/schemas/Partition'}}
 
     TopicSummary:
+      x-stability: internal
       type: object
       required:
         - name
@@ -7804,6 +7821,7 @@ components:
         total: {description: The number of matches on all pages, type: integer}
         states: {description: The number of webhooks in each state that match `search` and `topic`, type: object, additionalProperties: {type: integer}}
         summary:
+          x-stability: internal
           description: Covers all webhooks that match `search` and `topic`. Null unless it was requested.
           type: [object, 'null']
           required: [conditions, backlog, lag_by_topic]
