@@ -5,6 +5,7 @@ import { addTraceContext, traceContextOf, withTraceContext } from './trace.js';
 import { commitTransaction, type TransactionEvent } from './transaction.js';
 import { OttlaError, type Transport } from './transport.js';
 
+/** @stable */
 export interface ConsumeOptions extends ReadOptions {
   /** The consumer group, among whose members the partitions are divided. They must all have the same filter. */
   group: string;
@@ -14,7 +15,7 @@ export interface ConsumeOptions extends ReadOptions {
   sessionTimeoutMs?: number;
 }
 
-/** Application code that returns the results of one event. It may be called again for the same event. */
+/** Application code that returns the results of one event. It may be called again for the same event. @stable */
 export type Transformer<T> = (event: StoredEvent<T>) => TransactionEvent[] | Promise<TransactionEvent[]>;
 
 type GroupPage<T> = Page<T> & { consumer_id: number };

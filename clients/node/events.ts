@@ -1,4 +1,4 @@
-/** An event to publish. The field names match the HTTP API. */
+/** An event to publish. The field names match the HTTP API. @stable */
 export interface NewEvent {
   /** The deduplication id, 1 to 256 bytes. A partition drops duplicates within its deduplication window. Default: a random UUID. */
   id?: string;
@@ -25,7 +25,7 @@ export interface NewEvent {
   due_at_ms?: number;
 }
 
-/** An event read from a topic. A non-JSON value is in `value_base64`. The type of `value` is not checked at run time. */
+/** An event read from a topic. A non-JSON value is in `value_base64`. The type of `value` is not checked at run time. @stable */
 export interface StoredEvent<T = unknown> extends NewEvent {
   /** An opaque identifier that every event has. It is the same on every read and after a restore, so it can be an idempotency key. */
   uid: string;
@@ -40,7 +40,7 @@ export interface StoredEvent<T = unknown> extends NewEvent {
   readonly rawValue: string | undefined;
 }
 
-/** The position of a published event. `repeated` is true if it was a duplicate of an event that an earlier request appended. */
+/** The position of a published event. `repeated` is true if it was a duplicate of an event that an earlier request appended. @stable */
 export type Receipt = { partition: number; offset: number; repeated: boolean };
 
 /** Returns the last value of a header, if it is text. */

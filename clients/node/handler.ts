@@ -1,7 +1,7 @@
 import type { NewEvent } from './events.js';
 import { traceContextOf, withTraceContext } from './trace.js';
 
-/** Application code that processes one event. It may return a promise or an array of promises, which is awaited. */
+/** Application code that processes one event. It may return a promise or an array of promises, which is awaited. @stable */
 export type Handler<E> = (event: E) => unknown;
 
 /** Reports a handler whose code does not run when it is called. This is no fault of the event. */

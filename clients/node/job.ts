@@ -1,7 +1,7 @@
 import type { StoredEvent } from './events.js';
 import type { TransactionEvent } from './transaction.js';
 
-/** An event that a queue has leased to this worker. */
+/** An event that a queue has leased to this worker. @stable */
 export interface Job<T = unknown> extends StoredEvent<T> {
   /** The attempt number, starting at 1. */
   delivery: number;
@@ -19,12 +19,16 @@ export interface Job<T = unknown> extends StoredEvent<T> {
   acceptWith(events: TransactionEvent[]): Promise<void>;
 }
 
-/** Thrown by a queue handler to dead-letter its event without further retries. */
+/** Thrown by a queue handler to dead-letter its event without further retries. @stable */
 export class Rejected extends Error {
   override readonly name: string = 'Rejected';
 }
 
-/** Thrown by a queue handler to retry its event after `delayMs`, up to 30 days, instead of the queue's backoff. This uses an attempt. */
+/**
+ * Thrown by a queue handler to retry its event after `delayMs`, up to 30 days, instead of the queue's backoff. This uses an attempt.
+ *
+ * @stable
+ */
 export class RetryLater extends Error {
   override readonly name: string = 'RetryLater';
   readonly delayMs: number;
@@ -36,7 +40,7 @@ export class RetryLater extends Error {
   }
 }
 
-/** Thrown by a queue handler that cannot start yet, to get its event again after `delayMs`, up to 30 days. This uses no attempt. */
+/** Thrown by a queue handler that cannot start yet, to get its event again after `delayMs`, up to 30 days. This uses no attempt. @stable */
 export class Postpone extends Error {
   override readonly name: string = 'Postpone';
   readonly delayMs: number;

@@ -6,13 +6,15 @@ import { copyError, OttlaError, type Transport } from './transport.js';
 type Skipped = { unreadable?: { topic: string; partition: number; first_offset: number; last_offset: number; count: number }[] };
 type JobPage<T> = Skipped & { events: JobDescription<T>[]; cursor?: string | null };
 
-/** `dead` counts the new dead letters. If `complete` is false, the call must be repeated later. */
+/** `dead` counts the new dead letters. If `complete` is false, the call must be repeated later. @experimental */
 export type ClearedKey = { dead: number; complete: boolean };
 
 /**
  * Inspects and changes the jobs of queues and webhooks. See docs/queues.md. Unless a method says otherwise, it retries for `retryMs`.
  * A selector that matches nothing fails with `job_not_found`, and a change of a job in flight with `job_not_waiting`.
  * Jobs whose events the server cannot read are skipped with a warning.
+ *
+ * @experimental
  */
 export class Jobs {
   readonly #transport: Transport;

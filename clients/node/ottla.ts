@@ -26,12 +26,17 @@ export type { TransactionEvent, TransactionReceipt } from './transaction.js';
 export { type Options, OttlaError } from './transport.js';
 export type { WorkOptions } from './worker.js';
 
-/** A client for one deployment. It does not need to be closed. */
+/** A client for one deployment. It does not need to be closed. @stable */
 export class Ottla {
+  /** @experimental */
   readonly topics: Topics;
+  /** @experimental */
   readonly queues: Resources<types.Queue, types.NewQueue, types.QueueChanges>;
+  /** @experimental */
   readonly jobs: Jobs;
+  /** @experimental */
   readonly webhooks: Webhooks;
+  /** @experimental */
   readonly incomingWebhooks: Resources<types.IncomingWebhook, types.NewIncomingWebhook, types.IncomingWebhookChanges, { topic?: string }>;
   readonly #transport: Transport;
 
@@ -133,6 +138,7 @@ export class Ottla {
    *
    * @param yaml the text of the manifest
    * @throws OttlaError if the manifest is invalid, or could delete data and `allowDataLoss` is not set
+   * @experimental
    */
   apply(yaml: string, { dryRun = false, allowDataLoss = false } = {}): Promise<types.ManifestChanges> {
     return this.#transport.sendIdempotent('POST', ['manifest'], { yaml, dry_run: dryRun, allow_data_loss: allowDataLoss });

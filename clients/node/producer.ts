@@ -3,6 +3,7 @@ import { type Lane, Lanes, type Route, type Routed } from './lanes.js';
 import { addTraceContext, currentTraceContext } from './trace.js';
 import { copyError, OttlaError, type Problem, type Transport } from './transport.js';
 
+/** @stable */
 export interface ProducerOptions {
   /** How long to wait for more events before sending a batch, in milliseconds. Default: 5. */
   lingerMs?: number;
@@ -26,7 +27,7 @@ interface PendingEvent extends Routed {
 
 const PARTITION_COUNT_MAX_AGE_MS = 60_000;
 
-/** Publishes events in batches, in `send` order within each partition. With a backlog, up to five requests are in flight. */
+/** Publishes events in batches, in `send` order within each partition. With a backlog, up to five requests are in flight. @stable */
 export class Producer {
   readonly #transport: Transport;
   readonly #topic: string;
@@ -41,7 +42,7 @@ export class Producer {
   #partitionCount = 1;
   #partitionCountExpiresAtMs = -Infinity;
 
-  /** Use `Ottla.producer` to create a producer. */
+  /** Use `Ottla.producer` to create a producer. @internal */
   constructor(transport: Transport, topic: string, { lingerMs = 5, batchBytes = 256 << 10, bufferBytes = 8 << 20 }: ProducerOptions = {}) {
     this.#transport = transport;
     this.#topic = topic;

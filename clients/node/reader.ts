@@ -1,6 +1,7 @@
 import { extractId, type StoredEvent } from './events.js';
 import { OttlaError, type Transport } from './transport.js';
 
+/** @stable */
 export interface ReadOptions {
   /** The start position if there is no cursor or committed offset: `earliest`, `latest`, or an ISO 8601 time. Default: `earliest`. */
   from?: string;
@@ -14,17 +15,19 @@ export interface ReadOptions {
   signal?: AbortSignal;
 }
 
+/** @stable */
 export interface StreamOptions extends ReadOptions {
   /** The `cursor` of an earlier page, after which to continue. */
   cursor?: string;
 }
 
+/** @stable */
 export interface PageOptions extends StreamOptions {
   /** How long to wait if no event is available: 0 to 20,000 milliseconds. Default: 0. */
   waitMs?: number;
 }
 
-/** The events of one response, in order within each partition. */
+/** The events of one response, in order within each partition. @stable */
 export interface Page<T = unknown> {
   events: StoredEvent<T>[];
   /** The position after this page. It can be stored, and works on any node. */

@@ -2,9 +2,10 @@
 // Times in descriptions are ISO 8601 strings.
 import type { StoredEvent } from './events.js';
 
-/** The position of an event. */
+/** The position of an event. @experimental */
 export type Position = { topic: string; partition: number; offset: number };
 
+/** @experimental */
 export interface TopicSettings {
   partitions?: number;
   retention_hours?: number;
@@ -21,6 +22,7 @@ export interface TopicSettings {
   configs?: Record<string, string | null>;
 }
 
+/** @experimental */
 export interface Topic extends Required<Omit<TopicSettings, 'partitions' | 'replication_factor' | 'retention_ms'>> {
   name: string;
   cluster: string;
@@ -31,7 +33,7 @@ export interface Topic extends Required<Omit<TopicSettings, 'partitions' | 'repl
   partitions: { partition: number; leader: number | null; start_offset: number; end_offset: number }[];
 }
 
-/** The settings that queues and webhooks share. */
+/** The settings that queues and webhooks share. @experimental */
 export interface DeliverySettings {
   /** A CEL expression that selects events. See docs/filters.md. */
   filter?: string | null;
@@ -42,22 +44,26 @@ export interface DeliverySettings {
   retry_backoff_max_ms?: number;
 }
 
+/** @experimental */
 export interface QueueSettings extends DeliverySettings {
   lease_ms?: number;
   /** The longest duration of one attempt, or 0 for no limit. */
   time_limit_ms?: number;
 }
 
+/** @experimental */
 export interface Source {
   topics: string[];
   /** The first event to deliver: `earliest`, `latest`, or an ISO 8601 time. */
   from?: string;
 }
 
+/** @experimental */
 export type NewQueue = Source & QueueSettings;
+/** @experimental */
 export type QueueChanges = QueueSettings & { topics?: string[]; paused?: boolean; owner?: string };
 
-/** A queue's settings, health and numbers of events. See docs/queues.md. */
+/** A queue's settings, health and numbers of events. See docs/queues.md. @experimental */
 export interface Queue extends Required<QueueChanges> {
   name: string;
   cluster: string;
@@ -85,7 +91,7 @@ export interface Queue extends Required<QueueChanges> {
   blocked_keys: (Position & { blocked: number; key?: string; key_base64?: string })[];
 }
 
-/** See docs/queues.md. */
+/** See docs/queues.md. @experimental */
 export type QueueStatus =
   | 'no_topic'
   | 'losing_events'
@@ -101,12 +107,17 @@ export type QueueStatus =
   | 'retrying'
   | 'ok';
 
+/** @experimental */
 export type JobState = 'ready' | 'scheduled' | 'in_flight' | 'retrying' | 'blocked' | 'unscanned' | 'dead';
 
-/** Selects all pending and dead jobs that were published with an id, or the job at a position. An event is a valid position. */
+/**
+ * Selects all pending and dead jobs that were published with an id, or the job at a position. An event is a valid position.
+ *
+ * @experimental
+ */
 export type JobSelector = string | Position;
 
-/** An event as one queue sees it. */
+/** An event as one queue sees it. @experimental */
 export interface JobDescription<T = unknown> extends StoredEvent<T> {
   state: JobState | 'cancelled' | 'finished';
   /** The number of attempts so far. */
@@ -119,6 +130,7 @@ export interface JobDescription<T = unknown> extends StoredEvent<T> {
   history?: { at: string; type: string; delivery: number; reason: string | null }[];
 }
 
+/** @experimental */
 export interface WebhookSettings extends DeliverySettings {
   /** `whsec_` and 24 to 64 bytes in base64. Default: a generated one. Changing it starts a rotation. */
   secret?: string;
@@ -131,10 +143,12 @@ export interface WebhookSettings extends DeliverySettings {
   restricted?: boolean;
 }
 
+/** @experimental */
 export type NewWebhook = Source & WebhookSettings & { url: string };
+/** @experimental */
 export type WebhookChanges = WebhookSettings & { url?: string; topics?: string[]; paused?: boolean; new_secret?: boolean };
 
-/** An outgoing webhook. `url`, `secret`, `headers` and `ca_certificate` are null unless the caller manages it. */
+/** An outgoing webhook. `url`, `secret`, `headers` and `ca_certificate` are null unless the caller manages it. @experimental */
 export interface Webhook extends Queue {
   state: 'sending' | 'throttled' | 'down' | 'suspended' | 'paused';
   url: string | null;
@@ -149,7 +163,11 @@ export interface Webhook extends Queue {
   last_attempt: DeliveryAttempt | null;
 }
 
-/** A request that a webhook sent. A test has no event. Only the webhook's managers see `uid`, `id`, `response` and `error`. */
+/**
+ * A request that a webhook sent. A test has no event. Only the webhook's managers see `uid`, `id`, `response` and `error`.
+ *
+ * @experimental
+ */
 export interface DeliveryAttempt {
   at: string;
   succeeded: boolean;
@@ -169,8 +187,10 @@ export interface DeliveryAttempt {
   error: string | null;
 }
 
+/** @experimental */
 export type Verification = 'standard_webhooks' | 'github' | 'stripe' | 'shopify' | 'slack' | 'hmac' | 'gitlab' | 'password';
 
+/** @experimental */
 export interface IncomingWebhookSettings {
   /** For `hmac`: the header with the HMAC-SHA256 of the body. */
   signature_header?: string | null;
@@ -186,10 +206,12 @@ export interface IncomingWebhookSettings {
   tolerance_ms?: number | null;
 }
 
+/** @experimental */
 export type NewIncomingWebhook = IncomingWebhookSettings & { topic: string; verification: Verification; secret: string };
+/** @experimental */
 export type IncomingWebhookChanges = IncomingWebhookSettings & { topic?: string; secret?: string; previous_secret_ttl_ms?: number };
 
-/** An endpoint at which a provider posts into a topic. Its counts of requests start when the nodes start. */
+/** An endpoint at which a provider posts into a topic. Its counts of requests start when the nodes start. @experimental */
 export interface IncomingWebhook extends Required<IncomingWebhookSettings> {
   name: string;
   cluster: string;
@@ -204,7 +226,7 @@ export interface IncomingWebhook extends Required<IncomingWebhookSettings> {
   recent_rejections: { at: string; status: number; code: string; detail: string }[];
 }
 
-/** The result of applying a manifest. */
+/** The result of applying a manifest. @experimental */
 export interface ManifestChanges {
   changes: {
     action: 'create' | 'update';

@@ -3,7 +3,11 @@ import { copyError, OttlaError, type Transport } from './transport.js';
 
 type Kind = 'topic' | 'queue' | 'webhook' | 'incoming-webhook';
 
-/** Manages the resources of one kind. Unless a method says otherwise, it retries for `retryMs`. All reject with an `OttlaError`. */
+/**
+ * Manages the resources of one kind. Unless a method says otherwise, it retries for `retryMs`. All reject with an `OttlaError`.
+ *
+ * @experimental
+ */
 export class Resources<Description, Settings extends object, Changes extends object, Conditions extends object = never> {
   protected readonly transport: Transport;
   readonly #kind: Kind;
@@ -63,7 +67,7 @@ export class Resources<Description, Settings extends object, Changes extends obj
   }
 }
 
-/** Manages topics. */
+/** Manages topics. @experimental */
 export class Topics extends Resources<Topic, TopicSettings, TopicSettings> {
   /** Deletes a topic, without retries. Without `force`, fails with `data_loss_not_allowed` while a queue has unfinished jobs in it. */
   override async delete(name: string, { force }: { force?: boolean } = {}): Promise<void> {
@@ -71,19 +75,23 @@ export class Topics extends Resources<Topic, TopicSettings, TopicSettings> {
   }
 }
 
-/** `search` is a part of the name or URL, and `limit` is the size of a page. */
+/** `search` is a part of the name or URL, and `limit` is the size of a page. @experimental */
 export type WebhookConditions = { search?: string; state?: Webhook['state']; topic?: string; limit?: number };
 
-/** `id` is the id that an event was published with, and `limit` is the size of a page. */
+/** `id` is the id that an event was published with, and `limit` is the size of a page. @experimental */
 export type AttemptConditions = Partial<Position> & { outcome?: 'succeeded' | 'failed'; id?: string; limit?: number };
 
-/** The event timestamps from `since` (inclusive) to `until` (exclusive). A number counts milliseconds since the Unix epoch. */
+/**
+ * The event timestamps from `since` (inclusive) to `until` (exclusive). A number counts milliseconds since the Unix epoch.
+ *
+ * @experimental
+ */
 export type TimeRange = { since: Date | string | number; until?: Date | string | number; topic?: string };
 
-/** `count` events were queued again. `pending` ones had not finished, and are sent anyway. */
+/** `count` events were queued again. `pending` ones had not finished, and are sent anyway. @experimental */
 export type ResentEvents = { count: number; pending: number };
 
-/** Manages outgoing webhooks. See docs/webhooks.md. */
+/** Manages outgoing webhooks. See docs/webhooks.md. @experimental */
 export class Webhooks extends Resources<Webhook, NewWebhook, WebhookChanges, WebhookConditions> {
   /** Yields the logged attempts, newest first. */
   attempts(name: string, conditions?: AttemptConditions): AsyncGenerator<DeliveryAttempt, void> {

@@ -14,6 +14,8 @@ const MAX_LOG_LINES = 200;
 /**
  * An empty server in development mode, running as a child process on free ports. It stops and deletes its data when it is closed, or when
  * this process ends in any way. It does not keep this process alive.
+ *
+ * @experimental
  */
 export interface TemporaryServer {
   /** The URL of the HTTP API. */
@@ -34,7 +36,7 @@ export interface TemporaryServer {
   close(): Promise<void>;
 }
 
-/** The context of a test in `node:test`, or the function `test` itself for the entire file. */
+/** The context of a test in `node:test`, or the function `test` itself for the entire file. @experimental */
 export interface TestScope {
   after(hook: (context: object) => unknown): void;
   afterEach(hook: (context: object) => unknown): void;
@@ -45,6 +47,7 @@ export interface TestScope {
  *
  * @param args additional options of `ottla serve`
  * @throws Error as {@link startServer} does
+ * @experimental
  */
 export async function useServer(scope: TestScope, ...args: string[]): Promise<TemporaryServer> {
   const server = await startServer(...args);
@@ -65,6 +68,7 @@ export async function useServer(scope: TestScope, ...args: string[]): Promise<Te
  *
  * @param args additional options of `ottla serve`
  * @throws Error if Ottla is not installed, or the server exits or is not ready within ten minutes; the message includes its log
+ * @experimental
  */
 export async function startServer(...args: string[]): Promise<TemporaryServer> {
   const child = launch(args);

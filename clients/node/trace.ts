@@ -1,18 +1,22 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { headerOf, type NewEvent } from './events.js';
 
-/** The headers of W3C Trace Context (https://www.w3.org/TR/trace-context/). */
+/** The headers of W3C Trace Context (https://www.w3.org/TR/trace-context/). @stable */
 export type TraceContext = { traceparent?: string; tracestate?: string };
 
 const handledTrace = new AsyncLocalStorage<TraceContext>();
 const HEADER_VALUE = /^[ -~]{1,512}$/;
 
-/** Returns the trace context of an event, which can be used as HTTP headers. It is empty if the event has none. */
+/** Returns the trace context of an event, which can be used as HTTP headers. It is empty if the event has none. @stable */
 export function traceContextOf(event: NewEvent): TraceContext {
   return sanitize({ traceparent: headerOf(event, 'traceparent'), tracestate: headerOf(event, 'tracestate') });
 }
 
-/** Calls `action`. Events that it publishes, even asynchronously, get the trace context. `headers` may be those of an HTTP request. */
+/**
+ * Calls `action`. Events that it publishes, even asynchronously, get the trace context. `headers` may be those of an HTTP request.
+ *
+ * @stable
+ */
 export function withTraceContext<R>(headers: Record<string, unknown>, action: () => R): R {
   const context = sanitize(headers);
   // Using the storage slows down all promises of the process, so applications without traces avoid it.

@@ -2,10 +2,10 @@ import type { NewEvent } from './events.js';
 import { currentTraceContext } from './trace.js';
 import { OttlaError, type Transport } from './transport.js';
 
-/** An event of a transaction. It has no `id`, because the transaction is deduplicated as a whole. */
+/** An event of a transaction. It has no `id`, because the transaction is deduplicated as a whole. @stable */
 export type TransactionEvent = Omit<NewEvent, 'id'> & { topic: string };
 
-/** `repeated` is true if an earlier request had committed the transaction. */
+/** `repeated` is true if an earlier request had committed the transaction. @stable */
 export type TransactionReceipt = { repeated: boolean };
 
 /**

@@ -1,6 +1,7 @@
 import { addRawValues } from './raw-values.js';
 import type { TraceContext } from './trace.js';
 
+/** @stable */
 export interface Options {
   token?: string;
   /** Needed only if several clusters have a topic of the same name. */
@@ -32,6 +33,8 @@ export interface Problem {
  * - `tls_failed`: the TLS handshake failed.
  * - `bad_response`: the response did not come from the Ottla API, for example an error page of a proxy.
  * - `buffer_full`: the producer's buffer is full.
+ *
+ * @stable
  */
 export class OttlaError extends Error {
   override readonly name = 'OttlaError';
@@ -49,6 +52,7 @@ export class OttlaError extends Error {
   /** The JSON Pointer to the part of a value that violates its schema. */
   readonly pointer: string | undefined;
 
+  /** @internal */
   constructor(problem: Problem) {
     super(problem.detail ?? problem.code);
     this.code = problem.code;

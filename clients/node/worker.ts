@@ -5,6 +5,7 @@ import { type AckResponse, Lease, QueueClient } from './lease.js';
 import { partitionOf, TakeCombiner } from './takes.js';
 import { OttlaError, type Transport } from './transport.js';
 
+/** @stable */
 export interface WorkOptions {
   /** The number of events processed at the same time, 1 to 1,000. Each uses at most one connection. Default: 1. */
   concurrency?: number;

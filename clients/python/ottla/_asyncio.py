@@ -25,7 +25,10 @@ from ._trace import Tracer
 
 @dataclass(frozen=True)
 class AsyncJob(Event):
-    """An event that a queue has leased to this worker. Its handler is cancelled if the lease is lost, and at the queue's time limit."""
+    """An event that a queue has leased to this worker. Its handler is cancelled if the lease is lost, and at the queue's time limit.
+
+    Stability: experimental.
+    """
 
     #: The attempt number, starting at 1.
     delivery: int
@@ -38,7 +41,10 @@ class AsyncJob(Event):
 
 
 class AsyncProducer:
-    """Publishes events in batches, in the order of the calls to `send`. Leaving an `async with` block flushes it."""
+    """Publishes events in batches, in the order of the calls to `send`. Leaving an `async with` block flushes it.
+
+    Stability: experimental.
+    """
 
     def __init__(self, producer: Producer) -> None:
         self._producer = producer
@@ -84,7 +90,7 @@ class AsyncProducer:
 
 
 class AsyncTopics:
-    """`Topics` for asyncio."""
+    """`Topics` for asyncio. Stability: experimental."""
 
     def __init__(self, topics: Topics, pool: RequestPool) -> None:
         self.create = pool.wrap(topics.create)
@@ -95,7 +101,7 @@ class AsyncTopics:
 
 
 class AsyncQueues:
-    """`Queues` for asyncio."""
+    """`Queues` for asyncio. Stability: experimental."""
 
     def __init__(self, queues: Queues, pool: RequestPool) -> None:
         self.create = pool.wrap(queues.create)
@@ -106,7 +112,7 @@ class AsyncQueues:
 
 
 class AsyncJobs:
-    """`Jobs` for asyncio."""
+    """`Jobs` for asyncio. Stability: experimental."""
 
     def __init__(self, jobs: Jobs, pool: RequestPool) -> None:
         self.list = pool.wrap_iterator(jobs.list)
@@ -120,7 +126,7 @@ class AsyncJobs:
 
 
 class AsyncWebhooks:
-    """`Webhooks` for asyncio."""
+    """`Webhooks` for asyncio. Stability: experimental."""
 
     def __init__(self, webhooks: Webhooks, pool: RequestPool) -> None:
         self.create = pool.wrap(webhooks.create)
@@ -135,7 +141,7 @@ class AsyncWebhooks:
 
 
 class AsyncIncomingWebhooks:
-    """`IncomingWebhooks` for asyncio."""
+    """`IncomingWebhooks` for asyncio. Stability: experimental."""
 
     def __init__(self, webhooks: IncomingWebhooks, pool: RequestPool) -> None:
         self.create = pool.wrap(webhooks.create)
@@ -150,6 +156,8 @@ class AsyncOttla:
 
     Requests run on threads, and handlers as tasks of the caller's event loop. Leases and sessions are therefore renewed even while that
     loop is blocked. A cancelled call may still take effect.
+
+    Stability: experimental.
 
     Args:
         max_requests: The number of calls that run at the same time; others wait. Workers, consumers, streams and producers do not count.

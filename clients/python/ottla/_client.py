@@ -27,6 +27,8 @@ _MAX_WAIT_SECONDS = 20
 class Ottla:
     """A client for one deployment. Thread-safe. Retried requests, failed jobs and lost leases are logged to the logger `ottla`.
 
+    Stability: stable.
+
     Args:
         urls: The server URL, or comma-separated node URLs. After a retriable error, the client switches to the next one.
         token: The access token, if the server requires one.
@@ -51,10 +53,15 @@ class Ottla:
         trace_context: Tracer | None = None,
     ) -> None:
         self._transport = Transport(urls, token, tls, cluster, retry_for, trace_context)
+        #: Stability: experimental.
         self.topics = Topics(self._transport)
+        #: Stability: experimental.
         self.queues = Queues(self._transport)
+        #: Stability: experimental.
         self.jobs = Jobs(self._transport)
+        #: Stability: experimental.
         self.webhooks = Webhooks(self._transport)
+        #: Stability: experimental.
         self.incoming_webhooks = IncomingWebhooks(self._transport)
 
     def __enter__(self) -> Self:
@@ -250,6 +257,8 @@ class Ottla:
 
     def apply(self, yaml: str, *, dry_run: bool = False, allow_data_loss: bool = False) -> ManifestChanges:
         """Creates or updates the resources in the text of a manifest, like `ottla apply`. Requires the operator role.
+
+        Stability: experimental.
 
         Raises:
             OttlaError: If the manifest is invalid, or could delete data and `allow_data_loss` is not set.

@@ -18,7 +18,7 @@ _REJOIN_CODES = "stale_cursor", "not_assigned", "consumer_not_found"
 
 
 class GroupOptions(TypedDict, total=False):
-    """See `Ottla.consume`."""
+    """See `Ottla.consume`. Stability: stable."""
 
     start: str
     filter: str | None

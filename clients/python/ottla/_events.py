@@ -9,12 +9,16 @@ from typing import Any
 
 from ._trace import trace_context_of
 
+#: Stability: stable.
 Headers = Mapping[str, str | bytes | None]
 
 
 @dataclass(frozen=True)
 class Event:
-    """An event read from a topic. `value` is parsed JSON, or bytes if it is not JSON. For duplicate header names, the last one wins."""
+    """An event read from a topic. `value` is parsed JSON, or bytes if it is not JSON. For duplicate header names, the last one wins.
+
+    Stability: stable.
+    """
 
     topic: str
     partition: int
@@ -50,7 +54,7 @@ class Event:
 
 @dataclass(frozen=True)
 class NewEvent:
-    """An event to publish in a transaction. See `Ottla.publish` for the fields."""
+    """An event to publish in a transaction. See `Ottla.publish` for the fields. Stability: stable."""
 
     topic: str
     value: object
@@ -66,7 +70,10 @@ class NewEvent:
 
 @dataclass(frozen=True)
 class Receipt:
-    """The position of a published event. `repeated` is true if it was a duplicate of an event that an earlier request appended."""
+    """The position of a published event. `repeated` is true if it was a duplicate of an event that an earlier request appended.
+
+    Stability: stable.
+    """
 
     partition: int
     offset: int

@@ -11,7 +11,7 @@ from ._lease import Lease
 
 @dataclass(frozen=True)
 class Job(Event):
-    """An event that a queue has leased to this worker."""
+    """An event that a queue has leased to this worker. Stability: stable."""
 
     #: The attempt number, starting at 1.
     delivery: int
@@ -35,10 +35,12 @@ class Job(Event):
 
 
 class Rejected(Exception):
-    """Raised by a queue handler to dead-letter its event without further retries."""
+    """Raised by a queue handler to dead-letter its event without further retries. Stability: stable."""
 
 
 class _Delayed(Exception):
+    """Stability: stable."""
+
     def __init__(self, delay: float, reason: str = "") -> None:
         """Takes a delay in seconds, up to 30 days. Raises `ValueError` if it is negative or not finite."""
         if not 0 <= delay < math.inf:
@@ -48,8 +50,14 @@ class _Delayed(Exception):
 
 
 class RetryLater(_Delayed):
-    """Raised by a queue handler to retry its event after `delay` seconds, instead of the queue's backoff. This uses an attempt."""
+    """Raised by a queue handler to retry its event after `delay` seconds, instead of the queue's backoff. This uses an attempt.
+
+    Stability: stable.
+    """
 
 
 class Postpone(_Delayed):
-    """Raised by a queue handler that cannot start yet, to get its event again after `delay` seconds. This uses no attempt."""
+    """Raised by a queue handler that cannot start yet, to get its event again after `delay` seconds. This uses no attempt.
+
+    Stability: stable.
+    """

@@ -14,7 +14,7 @@ from .models import ClearedKey, HistoryEntry, JobState, Position
 
 @dataclass(frozen=True)
 class JobDescription(Event):
-    """An event as one queue sees it."""
+    """An event as one queue sees it. Stability: experimental."""
 
     state: JobState | Literal["cancelled", "finished"]
     #: The number of attempts so far.
@@ -33,6 +33,8 @@ class Jobs:
     The argument `job` is an event, a position, or an id, which selects all pending and dead jobs that were published with it. If nothing
     matches, the error is `job_not_found`. A change of a job in flight fails with `job_not_waiting`. Unless a method says otherwise, it
     retries for `retry_for`. Jobs whose events the server cannot read are skipped with a warning in the log.
+
+    Stability: experimental.
     """
 
     def __init__(self, transport: Transport) -> None:

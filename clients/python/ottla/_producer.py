@@ -87,9 +87,12 @@ class Producer:
 
     It preserves the `send` order within each partition. With a backlog, up to five requests are in flight. The sender threads keep the
     process alive while events are buffered. Future callbacks run on those threads, and must not call `send` or `flush`.
+
+    Stability: stable.
     """
 
     def __init__(self, transport: Transport, topic: str, linger: float, batch_bytes: int, buffer_bytes: int) -> None:
+        """Stability: internal."""
         self._transport = transport
         self._topic = topic
         self._sender = Sender(transport, topic)

@@ -10,14 +10,14 @@ from .testing import TemporaryServer
 
 @pytest.fixture
 def ottla_server() -> Iterator[TemporaryServer]:
-    """A new, empty Ottla server for this test."""
+    """A new, empty Ottla server for this test. Stability: experimental."""
     with TemporaryServer() as server:
         yield server
 
 
 @pytest.fixture(scope="session")
 def shared_ottla_server() -> Iterator[TemporaryServer]:
-    """One Ottla server for all tests of the session."""
+    """One Ottla server for all tests of the session. Stability: experimental."""
     with TemporaryServer() as server:
         yield server
 

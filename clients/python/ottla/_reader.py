@@ -15,7 +15,7 @@ _MAX_QUERY_CURSOR_CHARS = 2000
 
 @dataclass(frozen=True)
 class Page:
-    """The events of one response, in order within each partition."""
+    """The events of one response, in order within each partition. Stability: stable."""
 
     events: list[Event]
     #: The position after this page. It can be stored, and works on any node.

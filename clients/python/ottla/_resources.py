@@ -60,7 +60,7 @@ class _Resources(Generic[_D]):
 
 
 class Topics(_Resources[models.Topic]):
-    """Manages topics."""
+    """Manages topics. Stability: experimental."""
 
     _KIND = "topic"
     _EXISTS_CODE = "topic_exists"
@@ -83,7 +83,7 @@ class Topics(_Resources[models.Topic]):
 
 
 class Queues(_Resources[models.Queue]):
-    """Manages queues. See docs/queues.md."""
+    """Manages queues. See docs/queues.md. Stability: experimental."""
 
     _KIND = "queue"
     _EXISTS_CODE = "queue_exists"
@@ -110,7 +110,7 @@ class Queues(_Resources[models.Queue]):
 
 
 class Webhooks(_Resources[models.Webhook]):
-    """Manages outgoing webhooks. See docs/webhooks.md."""
+    """Manages outgoing webhooks. See docs/webhooks.md. Stability: experimental."""
 
     _KIND = "webhook"
     _EXISTS_CODE = "queue_exists"
@@ -177,7 +177,7 @@ class Webhooks(_Resources[models.Webhook]):
 
 
 class IncomingWebhooks(_Resources[models.IncomingWebhook]):
-    """Manages the endpoints at which providers post into topics. See docs/incoming-webhooks.md."""
+    """Manages the endpoints at which providers post into topics. See docs/incoming-webhooks.md. Stability: experimental."""
 
     _KIND = "incoming-webhook"
     _EXISTS_CODE = "incoming_webhook_exists"

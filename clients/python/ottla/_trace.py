@@ -5,6 +5,7 @@ from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from contextvars import ContextVar
 
+#: Stability: stable.
 Tracer = Callable[[], Mapping[str, str]]
 
 _CURRENT: ContextVar[Mapping[str, str]] = ContextVar("ottla_trace_context", default={})
@@ -13,7 +14,7 @@ _HEADER_VALUE = re.compile("[ -~]{1,512}")
 
 @contextmanager
 def use_trace_context(headers: Mapping[str, object]) -> Iterator[None]:
-    """Gives the events that are published in this block a trace context. `headers` may be those of an HTTP request."""
+    """Gives the events that are published in this block a trace context. `headers` may be those of an HTTP request. Stability: stable."""
     token = _CURRENT.set(trace_context_of(headers))
     try:
         yield

@@ -11,7 +11,7 @@ from ._transport import OttlaError, Transport
 
 @dataclass(frozen=True)
 class TransactionReceipt:
-    """The result of a transaction. `repeated` is true if an earlier request had committed it."""
+    """The result of a transaction. `repeated` is true if an earlier request had committed it. Stability: stable."""
 
     repeated: bool
 

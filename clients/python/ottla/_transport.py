@@ -30,6 +30,8 @@ class OttlaError(Exception):
     - `no_response`: the connection failed or the request timed out.
     - `tls_failed`: the TLS handshake failed.
     - `bad_response`: the response did not come from the Ottla API, for example an error page of a proxy.
+
+    Stability: stable.
     """
 
     def __init__(self, code: str, detail: str = "", **problem: Any) -> None:

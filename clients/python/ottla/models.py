@@ -6,13 +6,16 @@ Their keys match the HTTP API, whose reference at /docs gives defaults and bound
 from collections.abc import Mapping, Sequence
 from typing import Literal, NotRequired, TypedDict
 
+#: Stability: experimental.
 JobState = Literal["ready", "scheduled", "in_flight", "retrying", "blocked", "unscanned", "dead"]
+#: Stability: experimental.
 WebhookState = Literal["sending", "throttled", "down", "suspended", "paused"]
+#: Stability: experimental.
 Verification = Literal["standard_webhooks", "github", "stripe", "shopify", "slack", "hmac", "gitlab", "password"]
 
 
 class Position(TypedDict):
-    """The position of an event."""
+    """The position of an event. Stability: experimental."""
 
     topic: str
     partition: int
@@ -20,6 +23,8 @@ class Position(TypedDict):
 
 
 class TopicSettings(TypedDict, total=False):
+    """Stability: experimental."""
+
     partitions: int
     retention_hours: float
     retention_ms: int
@@ -36,6 +41,8 @@ class TopicSettings(TypedDict, total=False):
 
 
 class Partition(TypedDict):
+    """Stability: experimental."""
+
     partition: int
     leader: int | None
     start_offset: int
@@ -43,6 +50,8 @@ class Partition(TypedDict):
 
 
 class Topic(TypedDict):
+    """Stability: experimental."""
+
     name: str
     cluster: str
     internal: bool
@@ -62,7 +71,7 @@ class Topic(TypedDict):
 
 
 class DeliverySettings(TypedDict, total=False):
-    """The settings that queues and webhooks share."""
+    """The settings that queues and webhooks share. Stability: experimental."""
 
     #: A CEL expression that selects events. See docs/filters.md.
     filter: str | None
@@ -74,41 +83,53 @@ class DeliverySettings(TypedDict, total=False):
 
 
 class QueueSettings(DeliverySettings, total=False):
+    """Stability: experimental."""
+
     lease_ms: int
     #: The longest duration of one attempt, or 0 for no limit.
     time_limit_ms: int
 
 
 class QueueChanges(QueueSettings, total=False):
+    """Stability: experimental."""
+
     topics: list[str]
     paused: bool
     owner: str
 
 
 class Failure(Position):
+    """Stability: experimental."""
+
     delivery: int
     at: str
     reason: str
 
 
 class FilterError(Position):
+    """Stability: experimental."""
+
     at: str
     reason: str
 
 
 class BlockingEvent(Position):
+    """Stability: experimental."""
+
     deliveries: int
     due_at: str | None
 
 
 class BlockedKey(Position):
+    """Stability: experimental."""
+
     blocked: int
     key: NotRequired[str]
     key_base64: NotRequired[str]
 
 
 class Queue(QueueChanges):
-    """A queue's settings, health and numbers of events. See docs/queues.md."""
+    """A queue's settings, health and numbers of events. See docs/queues.md. Stability: experimental."""
 
     name: str
     cluster: str
@@ -151,6 +172,8 @@ class Queue(QueueChanges):
 
 
 class HistoryEntry(TypedDict):
+    """Stability: experimental."""
+
     at: str
     type: Literal["failed", "dead_lettered", "postponed", "rescheduled", "cancelled", "redriven", "accepted"]
     delivery: int
@@ -158,6 +181,8 @@ class HistoryEntry(TypedDict):
 
 
 class ClearedKey(TypedDict):
+    """Stability: experimental."""
+
     #: The number of new dead letters.
     dead: int
     #: False if the call must be repeated later.
@@ -165,6 +190,8 @@ class ClearedKey(TypedDict):
 
 
 class WebhookSettings(DeliverySettings, total=False):
+    """Stability: experimental."""
+
     #: `whsec_` and 24 to 64 bytes in base64. Default: a generated one. Changing it starts a rotation.
     secret: str
     #: Custom request headers.
@@ -177,6 +204,8 @@ class WebhookSettings(DeliverySettings, total=False):
 
 
 class WebhookChanges(WebhookSettings, total=False):
+    """Stability: experimental."""
+
     url: str
     topics: list[str]
     paused: bool
@@ -184,7 +213,10 @@ class WebhookChanges(WebhookSettings, total=False):
 
 
 class DeliveryAttempt(TypedDict):
-    """A request that a webhook sent. A test has no event. Only the webhook's managers see `uid`, `id`, `response` and `error`."""
+    """A request that a webhook sent. A test has no event. Only the webhook's managers see `uid`, `id`, `response` and `error`.
+
+    Stability: experimental.
+    """
 
     at: str
     succeeded: bool
@@ -205,7 +237,10 @@ class DeliveryAttempt(TypedDict):
 
 
 class Webhook(Queue):
-    """An outgoing webhook. `url`, `secret`, `headers` and `ca_certificate` are None unless the caller manages it."""
+    """An outgoing webhook. `url`, `secret`, `headers` and `ca_certificate` are None unless the caller manages it.
+
+    Stability: experimental.
+    """
 
     state: WebhookState
     url: str | None
@@ -221,6 +256,8 @@ class Webhook(Queue):
 
 
 class ResentEvents(TypedDict):
+    """Stability: experimental."""
+
     #: The number of events that were queued again.
     count: int
     #: The number of events that had not finished, and are sent anyway.
@@ -228,6 +265,8 @@ class ResentEvents(TypedDict):
 
 
 class IncomingWebhookSettings(TypedDict, total=False):
+    """Stability: experimental."""
+
     #: For `hmac`: the header with the HMAC-SHA256 of the body.
     signature_header: str | None
     #: For `hmac`. Default: `hex`.
@@ -243,12 +282,16 @@ class IncomingWebhookSettings(TypedDict, total=False):
 
 
 class IncomingWebhookChanges(IncomingWebhookSettings, total=False):
+    """Stability: experimental."""
+
     topic: str
     secret: str
     previous_secret_ttl_ms: int
 
 
 class Rejection(TypedDict):
+    """Stability: experimental."""
+
     at: str
     status: int
     code: str
@@ -256,7 +299,7 @@ class Rejection(TypedDict):
 
 
 class IncomingWebhook(IncomingWebhookSettings):
-    """An endpoint at which a provider posts into a topic. Its counts of requests start when the nodes start."""
+    """An endpoint at which a provider posts into a topic. Its counts of requests start when the nodes start. Stability: experimental."""
 
     name: str
     cluster: str
@@ -272,6 +315,8 @@ class IncomingWebhook(IncomingWebhookSettings):
 
 
 class FieldChange(TypedDict):
+    """Stability: experimental."""
+
     name: str
     before: str | None
     after: str | None
@@ -279,6 +324,8 @@ class FieldChange(TypedDict):
 
 
 class ResourceChange(TypedDict):
+    """Stability: experimental."""
+
     action: Literal["create", "update"]
     kind: Literal["topic", "queue", "webhook", "incoming_webhook", "schema"]
     name: str
@@ -286,5 +333,7 @@ class ResourceChange(TypedDict):
 
 
 class ManifestChanges(TypedDict):
+    """Stability: experimental."""
+
     changes: list[ResourceChange]
     unchanged: int

@@ -25,6 +25,8 @@ class TemporaryServer:
     The constructor blocks until the server is ready. The server stops and deletes its data when it is closed, or when this process ends in
     any way. The program is `ottla` on the PATH, unless the environment variable OTTLA_COMMAND has its path.
 
+    Stability: experimental.
+
     Args:
         arguments: Additional options of `ottla serve`.
 

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param value the value; may be null
  */
 @SuppressWarnings("ArrayRecordComponent")
+@Stable
 public record Header(String name, byte @Nullable [] value) {
   /**
    * Creates a header. The value is not copied.

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * invalid_record}, {@code producer_failed}, {@code worker_failed}, {@code source_failed}, {@code
  * closed} and {@code wakeup}.
  */
+@Stable
 public final class OttlaException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param otherUrls the URLs of other nodes of the same deployment. Any node can serve any request;
  *     the client fails over to the next one if a node does not respond
  */
+@Stable
 public record ServerAddress(
     URI url,
     @Nullable String token,

@@ -8,6 +8,7 @@ import java.util.Objects;
  * @param topic the topic name
  * @param partition the partition number, starting at 0
  */
+@Stable
 public record TopicPartition(String topic, int partition) {
   /** Rejects a null topic. */
   public TopicPartition {

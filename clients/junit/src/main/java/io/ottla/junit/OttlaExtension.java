@@ -1,5 +1,6 @@
 package io.ottla.junit;
 
+import io.ottla.client.Experimental;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashSet;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  * class and its nested classes share one server. With an instance field, each test instance has its
  * own.
  */
+@Experimental
 public final class OttlaExtension
     implements BeforeAllCallback, AfterAllCallback, BeforeEachCallback, AfterEachCallback {
   private final List<String> arguments;

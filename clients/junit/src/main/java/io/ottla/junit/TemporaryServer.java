@@ -1,5 +1,6 @@
 package io.ottla.junit;
 
+import io.ottla.client.Experimental;
 import io.ottla.client.OttlaException;
 import io.ottla.client.admin.OttlaAdmin;
 import java.io.BufferedReader;
@@ -25,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The program is {@code ottla} on the {@code PATH}, unless the environment variable {@code
  * OTTLA_COMMAND} has its path. This class does not require JUnit.
  */
+@Experimental
 public final class TemporaryServer implements AutoCloseable {
   private static final Pattern READY_LINE =
       Pattern.compile("Ottla is ready at (\\S+)(?:.*Kafka.*?([^\\s,;()]+:\\d+))?");

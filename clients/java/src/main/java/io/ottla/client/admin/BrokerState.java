@@ -1,5 +1,6 @@
 package io.ottla.client.admin;
 
+import io.ottla.client.Experimental;
 import io.ottla.client.wire.Fields;
 
 /**
@@ -9,6 +10,7 @@ import io.ottla.client.wire.Fields;
  * @param state the state, such as {@code running} or {@code stopped}
  * @param json the JSON returned by the server
  */
+@Experimental
 public record BrokerState(int id, String state, String json) {
   /** How to stop a broker. */
   public enum StopMode {

@@ -1,5 +1,6 @@
 package io.ottla.client.admin;
 
+import io.ottla.client.Experimental;
 import io.ottla.client.wire.Fields;
 import java.time.Instant;
 import java.util.List;
@@ -13,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param unreadable the jobs that a search for an id has skipped. Some of them may have the id too
  * @param json the JSON document that the server returned
  */
+@Experimental
 public record ChangedJobs(
     List<Position> jobs, @Nullable Instant dueAt, List<UnreadableJobs> unreadable, String json) {
 

@@ -1,5 +1,6 @@
 package io.ottla.client.admin;
 
+import io.ottla.client.Experimental;
 import io.ottla.client.wire.Fields;
 
 /**
@@ -9,6 +10,7 @@ import io.ottla.client.wire.Fields;
  * @param complete false if the call must be repeated later
  * @param json the JSON document that the server returned
  */
+@Experimental
 public record ClearedKey(long dead, boolean complete, String json) {
   static ClearedKey of(Fields fields) {
     return new ClearedKey(fields.number("dead"), fields.flag("complete"), fields.json());

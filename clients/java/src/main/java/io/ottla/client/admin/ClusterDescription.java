@@ -1,5 +1,6 @@
 package io.ottla.client.admin;
 
+import io.ottla.client.Experimental;
 import io.ottla.client.wire.Fields;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param topics the topics, sorted by name; empty in a cluster listing
  * @param json the JSON returned by the server
  */
+@Experimental
 public record ClusterDescription(
     String clusterId,
     String name,

@@ -1,5 +1,6 @@
 package io.ottla.client.admin;
 
+import io.ottla.client.Experimental;
 import io.ottla.client.TopicPartition;
 import io.ottla.client.wire.Fields;
 import java.util.Collections;
@@ -13,6 +14,7 @@ import java.util.Map;
  * @param offsets the committed offset (the next offset to read) of each affected partition
  * @param json the JSON returned by the server
  */
+@Experimental
 public record CommittedOffsets(String group, Map<TopicPartition, Long> offsets, String json) {
   static CommittedOffsets of(Fields fields) {
     Map<TopicPartition, Long> offsets = new LinkedHashMap<>();

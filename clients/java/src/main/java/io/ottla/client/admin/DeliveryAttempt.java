@@ -1,5 +1,6 @@
 package io.ottla.client.admin;
 
+import io.ottla.client.Experimental;
 import io.ottla.client.wire.Fields;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param error why there was no response, or null
  * @param json the JSON document that the server returned
  */
+@Experimental
 public record DeliveryAttempt(
     Instant at,
     boolean succeeded,

@@ -1,5 +1,6 @@
 package io.ottla.client.admin;
 
+import io.ottla.client.Experimental;
 import io.ottla.client.TopicPartition;
 import io.ottla.client.wire.Fields;
 import java.util.List;
@@ -19,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param offsetsPartition the group's partition in that topic
  * @param json the JSON returned by the server
  */
+@Experimental
 public record GroupDescription(
     String group,
     String cluster,

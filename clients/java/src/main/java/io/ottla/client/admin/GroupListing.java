@@ -1,5 +1,6 @@
 package io.ottla.client.admin;
 
+import io.ottla.client.Experimental;
 import io.ottla.client.wire.Fields;
 
 /**
@@ -12,6 +13,7 @@ import io.ottla.client.wire.Fields;
  * @param members the number of members
  * @param json the JSON returned by the server
  */
+@Experimental
 public record GroupListing(
     String group, String cluster, String state, long generation, int members, String json) {
 

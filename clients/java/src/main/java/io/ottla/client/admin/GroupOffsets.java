@@ -1,5 +1,6 @@
 package io.ottla.client.admin;
 
+import io.ottla.client.Experimental;
 import io.ottla.client.wire.Fields;
 import java.util.List;
 
@@ -10,6 +11,7 @@ import java.util.List;
  * @param partitions the offsets and lag of each partition of the requested topics
  * @param json the JSON returned by the server
  */
+@Experimental
 public record GroupOffsets(String group, List<PartitionProgress> partitions, String json) {
   static GroupOffsets of(Fields fields) {
     return new GroupOffsets(

@@ -1,5 +1,6 @@
 package io.ottla.client.admin;
 
+import io.ottla.client.Experimental;
 import io.ottla.client.wire.Fields;
 import java.time.Instant;
 import java.util.List;
@@ -19,6 +20,7 @@ import java.util.List;
  * @param recentRejections the latest rejections, newest first
  * @param json the JSON document that the server returned
  */
+@Experimental
 public record IncomingWebhookDescription(
     String name,
     String cluster,

@@ -1,5 +1,6 @@
 package io.ottla.client.admin;
 
+import io.ottla.client.Experimental;
 import io.ottla.client.wire.Request;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -8,6 +9,7 @@ import org.jspecify.annotations.Nullable;
  * Manages incoming webhooks, as described in {@code docs/incoming-webhooks.md}. Obtained from
  * {@link OttlaAdmin#incomingWebhooks}, whose rules for timeouts and errors apply. Thread-safe.
  */
+@Experimental
 public final class IncomingWebhooks {
   private final ClusterClient client;
 

@@ -1,5 +1,6 @@
 package io.ottla.client.admin;
 
+import io.ottla.client.Experimental;
 import io.ottla.client.consumer.ConsumerRecord;
 import io.ottla.client.consumer.JsonEvent;
 import io.ottla.client.wire.Fields;
@@ -20,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param history what has happened to the job, oldest first; empty in a listing
  * @param json the JSON document that the server returned
  */
+@Experimental
 public record JobDescription(
     ConsumerRecord event,
     String state,

@@ -1,8 +1,10 @@
 package io.ottla.client.admin;
 
+import io.ottla.client.Experimental;
 import org.jspecify.annotations.Nullable;
 
 /** Selects jobs of a queue, by id or by position. Immutable. */
+@Experimental
 public final class JobSelector {
   private final Settings fields;
 

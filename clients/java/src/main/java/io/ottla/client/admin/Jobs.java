@@ -1,5 +1,6 @@
 package io.ottla.client.admin;
 
+import io.ottla.client.Experimental;
 import io.ottla.client.consumer.JsonEvent;
 import io.ottla.client.wire.Fields;
 import io.ottla.client.wire.Request;
@@ -17,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * selector that matches nothing fails with {@code job_not_found}. Obtained from {@link
  * OttlaAdmin#jobs}, whose rules for timeouts and errors apply. Thread-safe.
  */
+@Experimental
 public final class Jobs {
   private final ClusterClient client;
 

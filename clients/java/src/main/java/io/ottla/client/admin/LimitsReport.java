@@ -1,5 +1,6 @@
 package io.ottla.client.admin;
 
+import io.ottla.client.Experimental;
 import io.ottla.client.wire.Fields;
 import java.util.List;
 
@@ -10,6 +11,7 @@ import java.util.List;
  * @param unavailableGroups the data groups that are not listed, because they have no leader
  * @param json the JSON returned by the server
  */
+@Experimental
 public record LimitsReport(List<Limit> limits, List<Integer> unavailableGroups, String json) {
   /**
    * The usage of one kind of state in one Raft group.

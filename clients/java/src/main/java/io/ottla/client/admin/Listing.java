@@ -1,5 +1,6 @@
 package io.ottla.client.admin;
 
+import io.ottla.client.Experimental;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -10,4 +11,5 @@ import org.jspecify.annotations.Nullable;
  * @param items the items of this page
  * @param next the cursor of the next page; null on the last page
  */
+@Experimental
 public record Listing<T>(List<T> items, @Nullable String next) {}

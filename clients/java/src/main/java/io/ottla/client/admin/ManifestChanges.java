@@ -1,5 +1,6 @@
 package io.ottla.client.admin;
 
+import io.ottla.client.Experimental;
 import io.ottla.client.wire.Fields;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -11,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param unchanged the number of declared resources that do not differ
  * @param json the JSON returned by the server
  */
+@Experimental
 public record ManifestChanges(List<Change> changes, int unchanged, String json) {
   /**
    * The creation or update of a resource.

@@ -1,5 +1,6 @@
 package io.ottla.client.admin;
 
+import io.ottla.client.Experimental;
 import io.ottla.client.OttlaException;
 import io.ottla.client.wire.Fields;
 import io.ottla.client.wire.Request;
@@ -14,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Each call blocks for up to 30 minutes, because a manifest may create thousands of topics. An
  * {@link OttlaException} about the manifest has the attribute {@code line}.
  */
+@Experimental
 public final class Manifests {
   private static final Duration TIMEOUT = Duration.ofMinutes(30);
 

@@ -1,5 +1,6 @@
 package io.ottla.client.admin;
 
+import io.ottla.client.Experimental;
 import io.ottla.client.wire.Request;
 import java.time.Duration;
 import java.util.List;
@@ -15,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param limits the token's quotas
  * @param lifetime the time until the token expires; null for no expiry
  */
+@Experimental
 public record NewToken(
     String name,
     @Nullable String role,

@@ -1,5 +1,6 @@
 package io.ottla.client.admin;
 
+import io.ottla.client.Experimental;
 import io.ottla.client.OttlaException;
 import io.ottla.client.ServerAddress;
 import io.ottla.client.TopicPartition;
@@ -23,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * requests are not retried; they throw {@link OttlaException}. Methods that take a topic, queue or
  * group accept a null cluster name if the cluster is unambiguous.
  */
+@Experimental
 public final class OttlaAdmin implements AutoCloseable {
   private static final Duration TIMEOUT = ClusterClient.TIMEOUT;
   private static final int NOT_READY = 503;

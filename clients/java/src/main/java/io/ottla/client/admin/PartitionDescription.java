@@ -1,5 +1,6 @@
 package io.ottla.client.admin;
 
+import io.ottla.client.Experimental;
 import io.ottla.client.wire.Fields;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -17,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param replicaDetails the state of each replica; empty if the response omits it
  * @param unavailable the offloaded events whose object is known to be missing or corrupt
  */
+@Experimental
 public record PartitionDescription(
     int partition,
     @Nullable Integer leader,

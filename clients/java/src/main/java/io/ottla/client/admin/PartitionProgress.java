@@ -1,5 +1,6 @@
 package io.ottla.client.admin;
 
+import io.ottla.client.Experimental;
 import io.ottla.client.wire.Fields;
 import org.jspecify.annotations.Nullable;
 
@@ -16,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  *     endOffset} while a Kafka transaction is open; null if unknown
  * @param lag the distance from the committed offset to the last stable offset; null if unknown
  */
+@Experimental
 public record PartitionProgress(
     String topic,
     int partition,

@@ -1,5 +1,6 @@
 package io.ottla.client.admin;
 
+import io.ottla.client.Experimental;
 import io.ottla.client.wire.Fields;
 import java.time.Instant;
 import java.util.List;
@@ -38,6 +39,7 @@ import org.jspecify.annotations.Nullable;
  * @param blockedKeys the keys with the most blocked events
  * @param json the JSON document that the server returned
  */
+@Experimental
 public record QueueDescription(
     String name,
     String cluster,

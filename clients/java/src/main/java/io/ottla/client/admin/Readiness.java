@@ -1,5 +1,6 @@
 package io.ottla.client.admin;
 
+import io.ottla.client.Experimental;
 import java.util.List;
 
 /**
@@ -8,6 +9,7 @@ import java.util.List;
  * @param reasons why the server is not ready, one sentence each; empty if it is ready
  * @param warnings problems of a server that is nevertheless ready, one sentence each
  */
+@Experimental
 public record Readiness(List<String> reasons, List<String> warnings) {
   /** {@return whether the server is ready} */
   public boolean isReady() {

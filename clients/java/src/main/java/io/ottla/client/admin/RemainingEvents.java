@@ -1,5 +1,6 @@
 package io.ottla.client.admin;
 
+import io.ottla.client.Experimental;
 import io.ottla.client.wire.Fields;
 import java.util.List;
 
@@ -10,6 +11,7 @@ import java.util.List;
  * @param partitions the affected partitions, sorted by number
  * @param json the JSON returned by the server
  */
+@Experimental
 public record RemainingEvents(String topic, List<Partition> partitions, String json) {
   /**
    * The remaining range of a partition, {@code [startOffset, endOffset)}. Immutable.

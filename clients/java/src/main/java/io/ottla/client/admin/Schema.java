@@ -1,5 +1,6 @@
 package io.ottla.client.admin;
 
+import io.ottla.client.Experimental;
 import io.ottla.client.wire.Fields;
 import io.ottla.client.wire.Request;
 import java.util.List;
@@ -13,6 +14,7 @@ import java.util.Objects;
  * @param text the schema, of at most 256 KiB
  * @param references the registered schemas that the text refers to
  */
+@Experimental
 public record Schema(String type, String text, List<Reference> references) {
   /**
    * A dependency of a schema.

@@ -1,5 +1,6 @@
 package io.ottla.client.admin;
 
+import io.ottla.client.Experimental;
 import io.ottla.client.wire.Fields;
 
 /**
@@ -11,6 +12,7 @@ import io.ottla.client.wire.Fields;
  * @param schema its definition
  * @param json the JSON returned by the server
  */
+@Experimental
 public record SchemaVersion(String subject, int version, int id, Schema schema, String json) {
   static SchemaVersion of(Fields fields) {
     return new SchemaVersion(

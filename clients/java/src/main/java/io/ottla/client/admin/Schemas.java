@@ -1,5 +1,6 @@
 package io.ottla.client.admin;
 
+import io.ottla.client.Experimental;
 import io.ottla.client.ServerAddress;
 import io.ottla.client.wire.Fields;
 import io.ottla.client.wire.Request;
@@ -16,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * {@link OttlaAdmin#schemas}, whose rules for timeouts and errors apply to each request.
  * Thread-safe.
  */
+@Experimental
 public final class Schemas {
   private final Transport transport;
   private final String cluster;

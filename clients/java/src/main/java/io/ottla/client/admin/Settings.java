@@ -1,5 +1,6 @@
 package io.ottla.client.admin;
 
+import io.ottla.client.Experimental;
 import io.ottla.client.wire.Request;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -12,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * HTTP API field names. The server validates them; its {@code /docs} page lists their units and
  * bounds. Immutable.
  */
+@Experimental
 public final class Settings {
   /** Empty settings, with which a new topic, queue or cluster gets the defaults. */
   public static final Settings NONE = new Settings(Map.of());

@@ -1,5 +1,6 @@
 package io.ottla.client.admin;
 
+import io.ottla.client.Experimental;
 import io.ottla.client.wire.Fields;
 import java.util.List;
 import java.util.Map;
@@ -17,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param expiresAt the expiry time, in ISO 8601; null for no expiry
  * @param json the JSON returned by the server
  */
+@Experimental
 public record TokenDescription(
     String name,
     String id,

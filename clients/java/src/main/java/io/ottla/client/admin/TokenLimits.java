@@ -1,5 +1,6 @@
 package io.ottla.client.admin;
 
+import io.ottla.client.Experimental;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param sentBytes bytes per second sent by the server, at least 1,024
  * @param concurrentRequests concurrent requests including streams, at least 1
  */
+@Experimental
 public record TokenLimits(
     @Nullable Long requests,
     @Nullable Long receivedBytes,

@@ -1,5 +1,6 @@
 package io.ottla.client.admin;
 
+import io.ottla.client.Experimental;
 import io.ottla.client.wire.Fields;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param partitions the partitions, sorted by number
  * @param json the JSON returned by the server
  */
+@Experimental
 public record TopicDescription(
     String topicId,
     String name,

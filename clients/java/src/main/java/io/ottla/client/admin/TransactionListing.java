@@ -1,5 +1,6 @@
 package io.ottla.client.admin;
 
+import io.ottla.client.Experimental;
 import io.ottla.client.wire.Fields;
 import java.time.Instant;
 import java.util.List;
@@ -13,6 +14,7 @@ import java.util.List;
  * @param partitions the partitions whose readers it blocks, each as {@code topic-partition}
  * @param json the JSON returned by the server
  */
+@Experimental
 public record TransactionListing(
     String transactionalId, String cluster, Instant since, List<String> partitions, String json) {
 

@@ -1,5 +1,6 @@
 package io.ottla.client.admin;
 
+import io.ottla.client.Experimental;
 import io.ottla.client.wire.Fields;
 import java.util.List;
 import java.util.Map;
@@ -21,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param lastAttempt the latest attempt, or null
  * @param json the JSON document that the server returned
  */
+@Experimental
 public record WebhookDescription(
     QueueDescription queue,
     String state,

@@ -1,5 +1,6 @@
 package io.ottla.client.admin;
 
+import io.ottla.client.Experimental;
 import io.ottla.client.wire.Fields;
 import io.ottla.client.wire.Request;
 import java.time.Instant;
@@ -10,6 +11,7 @@ import org.jspecify.annotations.Nullable;
  * Manages outgoing webhooks, as described in {@code docs/webhooks.md}. Obtained from {@link
  * OttlaAdmin#webhooks}, whose rules for timeouts and errors apply. Thread-safe.
  */
+@Experimental
 public final class Webhooks {
 
   private final ClusterClient client;

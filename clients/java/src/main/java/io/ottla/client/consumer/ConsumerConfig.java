@@ -1,10 +1,12 @@
 package io.ottla.client.consumer;
 
 import io.ottla.client.ServerAddress;
+import io.ottla.client.Stable;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /** The configuration of an {@link OttlaConsumer}. Immutable. */
+@Stable
 public final class ConsumerConfig {
   final ServerAddress server;
   final @Nullable String cluster;

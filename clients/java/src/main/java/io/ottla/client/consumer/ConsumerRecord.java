@@ -1,6 +1,7 @@
 package io.ottla.client.consumer;
 
 import io.ottla.client.Header;
+import io.ottla.client.Stable;
 import io.ottla.client.TopicPartition;
 import io.ottla.client.wire.Json;
 import io.ottla.client.wire.Utf8;
@@ -29,6 +30,7 @@ import tools.jackson.core.JsonToken;
  * @param keySchemaId the schema with which the server decoded the key; null if it did not
  */
 @SuppressWarnings("ArrayRecordComponent")
+@Stable
 public record ConsumerRecord(
     String topic,
     int partition,

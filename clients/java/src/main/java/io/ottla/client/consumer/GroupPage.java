@@ -1,5 +1,6 @@
 package io.ottla.client.consumer;
 
+import io.ottla.client.Experimental;
 import io.ottla.client.TopicPartition;
 import java.util.List;
 import java.util.Set;
@@ -14,6 +15,7 @@ import java.util.Set;
  * @param filterErrors see {@link Page#filterErrors}
  * @param scanLimitReached see {@link Page#scanLimitReached}
  */
+@Experimental
 public record GroupPage(
     List<JsonEvent> events,
     long consumerId,

@@ -1,11 +1,13 @@
 package io.ottla.client.consumer;
 
 import io.ottla.client.OttlaException;
+import io.ottla.client.Stable;
 import io.ottla.client.producer.ProducerRecord;
 import java.util.List;
 import java.util.Map;
 
 /** An event that a queue has leased to an {@link OttlaWorker}. Thread-safe. */
+@Stable
 public final class Job {
   private final ConsumerRecord event;
   private final byte[] json;

@@ -1,5 +1,6 @@
 package io.ottla.client.consumer;
 
+import io.ottla.client.Experimental;
 import io.ottla.client.OttlaException;
 import java.util.List;
 
@@ -12,6 +13,7 @@ import java.util.List;
  *     value, which appears exactly as stored
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared
+@Experimental
 public record JsonEvent(ConsumerRecord record, byte[] json) {
   /**
    * {@return the events of a response of the HTTP API, in order}

@@ -3,6 +3,7 @@ package io.ottla.client.consumer;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import io.ottla.client.OttlaException;
+import io.ottla.client.Stable;
 import io.ottla.client.TopicPartition;
 import io.ottla.client.producer.ProducerRecord;
 import io.ottla.client.wire.Backoff;
@@ -29,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Not thread-safe: concurrent use throws {@link ConcurrentModificationException}. Only {@link
  * #wakeup} may be called from any thread.
  */
+@Stable
 public final class OttlaConsumer implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger(OttlaConsumer.class.getName());
   private static final Duration MAX_POLL_WAIT = Duration.ofSeconds(30);

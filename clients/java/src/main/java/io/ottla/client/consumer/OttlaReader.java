@@ -1,5 +1,6 @@
 package io.ottla.client.consumer;
 
+import io.ottla.client.Experimental;
 import io.ottla.client.OttlaException;
 import io.ottla.client.ServerAddress;
 import io.ottla.client.wire.Fields;
@@ -17,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Each call sends one request and does not retry. An empty response that did not come from the
  * partition leader fails with the retriable error {@code no_leader}.
  */
+@Experimental
 public final class OttlaReader implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 

@@ -2,6 +2,7 @@ package io.ottla.client.consumer;
 
 import io.ottla.client.OttlaException;
 import io.ottla.client.ServerAddress;
+import io.ottla.client.Stable;
 import io.ottla.client.wire.Transport;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -26,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A worker must be configured and run by a single thread, and can run only once. Any thread may
  * close it.
  */
+@Stable
 public final class OttlaWorker implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger(OttlaWorker.class.getName());
 

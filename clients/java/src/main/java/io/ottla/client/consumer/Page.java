@@ -1,8 +1,10 @@
 package io.ottla.client.consumer;
 
+import io.ottla.client.Experimental;
 import java.util.List;
 
 /** The events of one read or poll. Immutable. */
+@Experimental
 public sealed interface Page permits PartitionPage, TopicPage, GroupPage {
   /** {@return the events, in order within each partition} */
   List<JsonEvent> events();

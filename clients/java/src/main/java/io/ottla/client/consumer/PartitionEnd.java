@@ -1,5 +1,7 @@
 package io.ottla.client.consumer;
 
+import io.ottla.client.Experimental;
+
 /**
  * The end of a partition. Immutable.
  *
@@ -7,4 +9,5 @@ package io.ottla.client.consumer;
  * @param lastStableOffset the exclusive end of the readable records
  * @param fromLeader whether the leader reported the offsets; otherwise they may be too low
  */
+@Experimental
 public record PartitionEnd(long endOffset, long lastStableOffset, boolean fromLeader) {}

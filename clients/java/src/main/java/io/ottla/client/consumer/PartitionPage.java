@@ -1,5 +1,6 @@
 package io.ottla.client.consumer;
 
+import io.ottla.client.Experimental;
 import java.util.List;
 
 /**
@@ -12,6 +13,7 @@ import java.util.List;
  * @param filterErrors see {@link Page#filterErrors}
  * @param scanLimitReached see {@link Page#scanLimitReached}
  */
+@Experimental
 public record PartitionPage(
     List<JsonEvent> events,
     long nextOffset,

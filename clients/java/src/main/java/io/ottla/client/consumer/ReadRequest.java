@@ -1,5 +1,6 @@
 package io.ottla.client.consumer;
 
+import io.ottla.client.Experimental;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -15,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param filter a CEL expression, as described in {@code docs/filters.md}; null for all events
  * @param raw whether values with a schema id are returned as stored, instead of as JSON
  */
+@Experimental
 public record ReadRequest(
     @Nullable String cluster,
     String topic,

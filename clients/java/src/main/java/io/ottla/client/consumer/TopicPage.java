@@ -1,5 +1,6 @@
 package io.ottla.client.consumer;
 
+import io.ottla.client.Experimental;
 import java.util.List;
 
 /**
@@ -10,6 +11,7 @@ import java.util.List;
  * @param filterErrors see {@link Page#filterErrors}
  * @param scanLimitReached see {@link Page#scanLimitReached}
  */
+@Experimental
 public record TopicPage(
     List<JsonEvent> events, String cursor, long filterErrors, boolean scanLimitReached)
     implements Page {}

@@ -1,6 +1,7 @@
 package io.ottla.client.producer;
 
 import io.ottla.client.OttlaException;
+import io.ottla.client.Stable;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -8,6 +9,7 @@ import org.jspecify.annotations.Nullable;
  * next request. Callbacks for different partitions may run concurrently.
  */
 @FunctionalInterface
+@Stable
 public interface Callback {
   /**
    * Called when the record has been appended or has permanently failed.

@@ -1,6 +1,7 @@
 package io.ottla.client.producer;
 
 import io.ottla.client.OttlaException;
+import io.ottla.client.Stable;
 import io.ottla.client.producer.TopicQueue.Lane;
 import io.ottla.client.wire.Request;
 import io.ottla.client.wire.Transactions;
@@ -33,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  * {@code send}, which never blocks there, but must not call {@link #flush}. Exceptions that they
  * throw do not affect other records.
  */
+@Stable
 public final class OttlaProducer implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger(OttlaProducer.class.getName());
 

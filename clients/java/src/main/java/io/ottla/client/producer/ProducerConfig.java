@@ -1,11 +1,13 @@
 package io.ottla.client.producer;
 
 import io.ottla.client.ServerAddress;
+import io.ottla.client.Stable;
 import java.time.Duration;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** The configuration of an {@link OttlaProducer}. Immutable. */
+@Stable
 public final class ProducerConfig {
   /** The compression of request bodies. */
   public enum Compression {

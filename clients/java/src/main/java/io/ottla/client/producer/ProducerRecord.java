@@ -1,6 +1,7 @@
 package io.ottla.client.producer;
 
 import io.ottla.client.Header;
+import io.ottla.client.Stable;
 import io.ottla.client.wire.JsonText;
 import io.ottla.client.wire.Utf8;
 import java.time.Duration;
@@ -28,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param keySchemaId see {@link #withKeySchemaId}; null for none
  */
 @SuppressWarnings("ArrayRecordComponent")
+@Stable
 public record ProducerRecord(
     String topic,
     @Nullable Integer partition,

@@ -1,5 +1,7 @@
 package io.ottla.client.producer;
 
+import io.ottla.client.Stable;
+
 /**
  * The metadata of an appended record. Immutable.
  *
@@ -11,5 +13,6 @@ package io.ottla.client.producer;
  * @param repeated whether the record was a duplicate of one with the same id, possibly from a retry
  *     of this send. If so, the offset is that of the original
  */
+@Stable
 public record RecordMetadata(
     String topic, int partition, long offset, long timestamp, boolean repeated) {}

@@ -1,5 +1,6 @@
 package io.ottla.client.wire;
 
+import io.ottla.client.Internal;
 import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
@@ -11,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param initial the delay before the first retry
  * @param max the maximum delay
  */
+@Internal
 public record Backoff(Duration initial, Duration max) {
   public static final Backoff DEFAULT = new Backoff(Duration.ofMillis(100), Duration.ofSeconds(1));
 

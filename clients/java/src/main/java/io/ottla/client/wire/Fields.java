@@ -1,5 +1,6 @@
 package io.ottla.client.wire;
 
+import io.ottla.client.Internal;
 import io.ottla.client.OttlaException;
 import io.ottla.client.TopicPartition;
 import java.nio.charset.StandardCharsets;
@@ -17,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * Typed access to the fields of a JSON object in a response. Accessors throw {@link OttlaException}
  * if a required field is missing or a field has the wrong type. Immutable.
  */
+@Internal
 public record Fields(Map<String, Object> members) {
   public static Fields of(Response response) {
     return new Fields(response.json());

@@ -1,5 +1,6 @@
 package io.ottla.client.wire;
 
+import io.ottla.client.Internal;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -22,6 +23,7 @@ import tools.jackson.core.json.JsonFactory;
  * Converts between JSON and maps, lists, strings, numbers, booleans and null. Integers are parsed
  * as Long, or BigInteger if too large; other numbers as Double. Thread-safe.
  */
+@Internal
 public final class Json {
   private static final JsonFactory FACTORY =
       JsonFactory.builder()

@@ -1,5 +1,6 @@
 package io.ottla.client.wire;
 
+import io.ottla.client.Internal;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.StandardCharsets;
@@ -16,6 +17,7 @@ import tools.jackson.core.json.JsonFactory;
  * canonicalization is disabled, because the factories would otherwise retain names of any length.
  * Thread-safe.
  */
+@Internal
 public final class JsonText {
   /**
    * Accepts the values that are sent as inline JSON. Values beyond these limits are sent as base64

@@ -1,5 +1,6 @@
 package io.ottla.client.wire;
 
+import io.ottla.client.Internal;
 import io.ottla.client.TopicPartition;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -14,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * An HTTP request that can be sent repeatedly. Built by one thread, and not modified afterwards.
  */
+@Internal
 public final class Request {
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
 

@@ -1,5 +1,6 @@
 package io.ottla.client.wire;
 
+import io.ottla.client.Internal;
 import io.ottla.client.OttlaException;
 import java.net.http.HttpHeaders;
 import java.util.List;
@@ -13,6 +14,7 @@ import tools.jackson.core.JacksonException;
  * @param body the body, which is not copied
  */
 @SuppressWarnings("ArrayRecordComponent")
+@Internal
 public record Response(int status, HttpHeaders headers, byte[] body) {
   /**
    * Returns this response if it is successful.

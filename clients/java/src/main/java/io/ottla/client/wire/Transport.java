@@ -2,6 +2,7 @@ package io.ottla.client.wire;
 
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
+import io.ottla.client.Internal;
 import io.ottla.client.OttlaException;
 import io.ottla.client.ServerAddress;
 import java.io.ByteArrayInputStream;
@@ -52,6 +53,7 @@ import org.jspecify.annotations.Nullable;
  * OttlaException} with status 0. A request with a body is never resent by this class; one without a
  * body may be.
  */
+@Internal
 public final class Transport implements AutoCloseable {
 
   private static final Duration CLOSE_TIMEOUT = Duration.ofMillis(500);

@@ -1,5 +1,6 @@
 package io.ottla.client.wire;
 
+import io.ottla.client.Internal;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CharsetDecoder;
@@ -7,6 +8,7 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /** UTF-8 encoding, validation and display helpers. */
+@Internal
 public final class Utf8 {
 
   private static final int MAX_PREVIEW_BYTES = 200;
