@@ -4,7 +4,7 @@ import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.cluster.archive.BackupManifest;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.GroupCut;
 import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.restore.ReplayEquality;
@@ -195,7 +195,7 @@ class ReplayEqualityTest {
     }
   }
 
-  private BackupManifest backUp() {
+  private RestorePoint backUp() {
     return value(cluster.backup().backUpNow(false));
   }
 

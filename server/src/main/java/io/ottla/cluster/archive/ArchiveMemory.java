@@ -7,7 +7,7 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The heap that one operation has reserved for the contents of manifests and snapshots.
+ * The heap that one operation has reserved for the contents of restore points and snapshots.
  * Thread-safe.
  *
  * <p>All archives of a process share two pools, each a quarter of the heap. A read reserves from

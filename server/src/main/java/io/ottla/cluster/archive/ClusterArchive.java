@@ -61,7 +61,7 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
     return new ClusterArchive(store, identity.name(), identity.backupId());
   }
 
-  /** Returns the archives in a store, sorted by directory. Some may have no manifest yet. */
+  /** Returns the archives in a store, sorted by directory. Some may have no restore point yet. */
   public static List<ClusterArchive> list(ObjectStore store) throws IOException {
     return store.listDirectories("").stream()
         .map(DIRECTORY::matcher)
@@ -93,13 +93,13 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
     return object.key().substring(directory().length() + 1);
   }
 
-  /** Returns the number of the newest manifest, or 0 if there is none. */
+  /** Returns the number of the newest restore point, or 0 if there is none. */
   public long newestNumber() throws IOException {
-    return lastNumberUpTo(ObjectKeys.MAX_MANIFEST);
+    return lastNumberUpTo(ObjectKeys.MAX_RESTORE_POINT);
   }
 
   /**
-   * Returns the highest number of a manifest that is at most {@code last}, or 0 if there is none. A
+   * Returns the highest number of a restore point that is at most {@code last}, or 0 if there is none. A
    * search must not try each number instead, because one stray key can leave a gap of billions.
    */
   public long lastNumberUpTo(long last) throws IOException {
@@ -107,13 +107,13 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
       return 0;
     }
     String startAfter =
-        last < ObjectKeys.MAX_MANIFEST ? absolute(ObjectKeys.manifest(last + 1)) : "";
+        last < ObjectKeys.MAX_RESTORE_POINT ? absolute(ObjectKeys.restorePoint(last + 1)) : "";
     while (true) {
-      List<ObjectInfo> page = store.list(absolute(ObjectKeys.MANIFESTS), startAfter, 1);
+      List<ObjectInfo> page = store.list(absolute(ObjectKeys.RESTORE_POINTS), startAfter, 1);
       if (page.isEmpty()) {
         return 0;
       }
-      OptionalLong number = ObjectKeys.manifestNumber(relative(page.getFirst()));
+      OptionalLong number = ObjectKeys.restorePointNumber(relative(page.getFirst()));
       if (number.isPresent()) {
         return number.getAsLong();
       }
@@ -121,63 +121,63 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
     }
   }
 
-  /** Returns the newest manifest, if there is one. */
-  public Optional<BackupManifest> newest() throws IOException {
+  /** Returns the newest restore point, if there is one. */
+  public Optional<RestorePoint> newest() throws IOException {
     long number = newestNumber();
-    return number == 0 ? Optional.empty() : Optional.of(manifest(number));
+    return number == 0 ? Optional.empty() : Optional.of(restorePoint(number));
   }
 
   /**
-   * Reads the manifest with this number. A caller that keeps it must either reserve {@link
-   * ArchiveMemory}, or use {@link BackupManifest#withoutWal}.
+   * Reads the restore point with this number. A caller that keeps it must either reserve {@link
+   * ArchiveMemory}, or use {@link RestorePoint#withoutWal}.
    */
-  public BackupManifest manifest(long number) throws IOException {
-    String key = ObjectKeys.manifest(number);
-    BackupManifest manifest = UnreadableObjects.read(this, key, source -> source.readManifest(key));
-    if (manifest.number() != number || manifest.parent() >= number) {
+  public RestorePoint restorePoint(long number) throws IOException {
+    String key = ObjectKeys.restorePoint(number);
+    RestorePoint restorePoint = UnreadableObjects.read(this, key, source -> source.readRestorePoint(key));
+    if (restorePoint.number() != number || restorePoint.parent() >= number) {
       throw new DamagedArchiveException(key, "has an invalid number or parent");
     }
-    return manifest;
+    return restorePoint;
   }
 
-  /** Reads the manifest with this number, or returns empty if it is missing or corrupt. */
-  public Optional<BackupManifest> intactManifest(long number) throws IOException {
+  /** Reads the restore point with this number, or returns empty if it is missing or corrupt. */
+  public Optional<RestorePoint> intactRestorePoint(long number) throws IOException {
     try {
-      return Optional.of(manifest(number));
+      return Optional.of(restorePoint(number));
     } catch (DamagedArchiveException e) {
       return Optional.empty();
     }
   }
 
-  /** Returns the oldest intact manifest that has not expired. */
-  public BackupManifest oldest(BackupManifest newest) throws IOException {
+  /** Returns the oldest intact restore point that has not expired. */
+  public RestorePoint oldest(RestorePoint newest) throws IOException {
     return firstIntact(newest.lowWaterMark(), newest.number() - 1).orElse(newest);
   }
 
   /**
-   * Returns the last intact manifest whose time is at or before {@code timeMs}, or empty if all
+   * Returns the last intact restore point whose time is at or before {@code timeMs}, or empty if all
    * that have not expired are later. If the wall clock was set back, it may return an earlier one.
    */
-  public Optional<BackupManifest> findAt(BackupManifest newest, long timeMs) throws IOException {
-    return findLast(newest, manifest -> manifest.timeMs() <= timeMs);
+  public Optional<RestorePoint> findAt(RestorePoint newest, long timeMs) throws IOException {
+    return findLast(newest, restorePoint -> restorePoint.timeMs() <= timeMs);
   }
 
   /**
-   * Returns the last intact, unexpired manifest that satisfies a condition, by binary search. The
+   * Returns the last intact, unexpired restore point that satisfies a condition, by binary search. The
    * condition must hold for all earlier ones too. The result may lack its WAL.
    */
-  public Optional<BackupManifest> findLast(
-      BackupManifest newest, Predicate<BackupManifest> condition) throws IOException {
+  public Optional<RestorePoint> findLast(
+      RestorePoint newest, Predicate<RestorePoint> condition) throws IOException {
     if (condition.test(newest)) {
       return Optional.of(newest);
     }
-    Optional<BackupManifest> found = Optional.empty();
+    Optional<RestorePoint> found = Optional.empty();
     long low = newest.lowWaterMark();
     long high = newest.number() - 1;
     while (low <= high) {
       long middle = (low + high) >>> 1;
-      Optional<BackupManifest> candidate =
-          firstIntact(middle, high).map(BackupManifest::withoutWal);
+      Optional<RestorePoint> candidate =
+          firstIntact(middle, high).map(RestorePoint::withoutWal);
       if (candidate.isPresent() && condition.test(candidate.get())) {
         found = candidate;
         low = candidate.get().number() + 1;
@@ -188,27 +188,27 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
     return found;
   }
 
-  /** Returns the last intact manifest whose number is at most {@code last}. */
-  public Optional<BackupManifest> lastIntact(long last) throws IOException {
+  /** Returns the last intact restore point whose number is at most {@code last}. */
+  public Optional<RestorePoint> lastIntact(long last) throws IOException {
     for (long number = last; number > 0; number = lastNumberUpTo(number - 1)) {
-      Optional<BackupManifest> manifest = intactManifest(number);
-      if (manifest.isPresent()) {
-        return manifest;
+      Optional<RestorePoint> restorePoint = intactRestorePoint(number);
+      if (restorePoint.isPresent()) {
+        return restorePoint;
       }
     }
     return Optional.empty();
   }
 
-  private Optional<BackupManifest> firstIntact(long first, long last) throws IOException {
+  private Optional<RestorePoint> firstIntact(long first, long last) throws IOException {
     if (first > last) {
       return Optional.empty();
     }
     List<Long> numbers = List.of(first);
     while (!numbers.isEmpty()) {
       for (long number : numbers) {
-        Optional<BackupManifest> manifest = intactManifest(number);
-        if (manifest.isPresent()) {
-          return manifest;
+        Optional<RestorePoint> restorePoint = intactRestorePoint(number);
+        if (restorePoint.isPresent()) {
+          return restorePoint;
         }
       }
       numbers = lowestNumbersBetween(numbers.getLast() + 1, last);
@@ -216,13 +216,13 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
     return Optional.empty();
   }
 
-  /** Returns up to one page of the manifests' numbers in an inclusive range, in ascending order. */
+  /** Returns up to one page of the restore points' numbers in an inclusive range, in ascending order. */
   private List<Long> lowestNumbersBetween(long first, long last) throws IOException {
     NavigableSet<Long> numbers = new TreeSet<>();
     forEachPage(
-        ObjectKeys.MANIFESTS,
+        ObjectKeys.RESTORE_POINTS,
         page -> {
-          page.forEach(object -> ObjectKeys.manifestNumber(object.key()).ifPresent(numbers::add));
+          page.forEach(object -> ObjectKeys.restorePointNumber(object.key()).ifPresent(numbers::add));
           numbers.removeIf(number -> number < first || number > last);
           while (numbers.size() > PAGE_KEYS) {
             numbers.removeLast();
@@ -232,22 +232,22 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
   }
 
   /**
-   * Creates a manifest. Idempotent, so the call can be repeated after an unknown outcome.
+   * Creates a restore point. Idempotent, so the call can be repeated after an unknown outcome.
    *
-   * @return false if a different manifest has that number
+   * @return false if a different restore point has that number
    */
-  public boolean commit(BackupManifest manifest) throws IOException {
+  public boolean commit(RestorePoint restorePoint) throws IOException {
     return store.create(
-            absolute(ObjectKeys.manifest(manifest.number())), ArchiveJson.encode(manifest))
-        || manifest(manifest.number()).equals(manifest);
+            absolute(ObjectKeys.restorePoint(restorePoint.number())), ArchiveJson.encode(restorePoint))
+        || restorePoint(restorePoint.number()).equals(restorePoint);
   }
 
   /**
-   * Like {@link #commit}, for a writer's first manifest. Its key may be free only because it was
-   * collected while the writer was paused, so this also checks that there is no later manifest.
+   * Like {@link #commit}, for a writer's first restore point. Its key may be free only because it was
+   * collected while the writer was paused, so this also checks that there is no later restore point.
    */
-  public boolean commitFirst(BackupManifest manifest) throws IOException {
-    return commit(manifest) && newestNumber() == manifest.number();
+  public boolean commitFirst(RestorePoint restorePoint) throws IOException {
+    return commit(restorePoint) && newestNumber() == restorePoint.number();
   }
 
   /** Uploads an object under an unused key from {@link ObjectKeys}. */
@@ -422,12 +422,12 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
     return bytes;
   }
 
-  /** Most manifests are small, and take one request. That of a copy lists the whole WAL. */
-  private BackupManifest readManifest(String key) throws IOException {
+  /** Most restore points are small, and take one request. That of a copy lists the whole WAL. */
+  private RestorePoint readRestorePoint(String key) throws IOException {
     try (InputStream in = openUnverified(key)) {
       byte[] bytes = in.readNBytes(ArchiveMemory.SMALL_DOCUMENT_BYTES);
       if (in.read() < 0) {
-        return ArchiveJson.decode(key, bytes, BackupManifest.class);
+        return ArchiveJson.decode(key, bytes, RestorePoint.class);
       }
     }
     long sizeBytes =
@@ -437,7 +437,7 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
             .sizeBytes();
     try (var _ = ArchiveMemory.reserveForParsing(this, key, sizeBytes);
         InputStream in = openUnverified(key)) {
-      return ArchiveJson.decode(key, readExactly(in, key, sizeBytes), BackupManifest.class);
+      return ArchiveJson.decode(key, readExactly(in, key, sizeBytes), RestorePoint.class);
     }
   }
 
@@ -498,13 +498,13 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
   }
 
   /**
-   * Deletes the whole backup, but no foreign object in its directory. The newest manifest is
+   * Deletes the whole backup, but no foreign object in its directory. The newest restore point is
    * deleted last, so an interrupted deletion remains visible and can be repeated.
    *
    * @param onDeleted receives the size in bytes of each object but the last, on several threads
    */
   public void deleteAll(LongConsumer onDeleted) throws IOException {
-    String newest = ObjectKeys.manifest(newestNumber());
+    String newest = ObjectKeys.restorePoint(newestNumber());
     forEachPage(
         page ->
             ParallelIo.forEach(

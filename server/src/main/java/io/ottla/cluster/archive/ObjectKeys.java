@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
  * Formats and parses the keys within a cluster's directory. Thread-safe.
  *
  * <pre>{@code
- * manifest/<999999999999 - number>.json               inverted, so that the newest is listed first
+ * restore-point/<999999999999 - number>.json               inverted, so that the newest is listed first
  * wal/<generation>-<random>
  * snapshot/<group>/<index>.json-<generation>-<random>
  * snapshot/<group>/<index>.checkpoint-<generation>-<random>
@@ -20,24 +20,24 @@ import java.util.regex.Pattern;
  * reserve                                             see SpaceReserve
  * }</pre>
  *
- * <p>The <em>generation</em> of an object is the number of the newest manifest when its upload
- * began, and that of a manifest is its own number. Garbage collection ignores the generations at or
- * above the low-water mark, which protects uploads that no manifest references yet.
+ * <p>The <em>generation</em> of an object is the number of the newest restore point when its upload
+ * began, and that of a restore point is its own number. Garbage collection ignores the generations at or
+ * above the low-water mark, which protects uploads that no restore point references yet.
  */
 public final class ObjectKeys {
-  static final String MANIFESTS = "manifest/";
+  static final String RESTORE_POINTS = "restore-point/";
   static final String SEGMENTS = "segment/";
 
-  static final long MAX_MANIFEST = 999_999_999_999L;
-  private static final Pattern MANIFEST = Pattern.compile("manifest/(\\d{12})\\.json");
+  static final long MAX_RESTORE_POINT = 999_999_999_999L;
+  private static final Pattern RESTORE_POINT = Pattern.compile("restore-point/(\\d{12})\\.json");
   private static final Pattern UPLOAD =
       Pattern.compile("(?:wal/|(?:snapshot|segment)/.+-)(\\d{1,12})-[0-9a-f]{32}");
 
   private ObjectKeys() {}
 
-  /** Returns the key of the manifest with this number. */
-  public static String manifest(long number) {
-    return String.format(Locale.ROOT, "%s%012d.json", MANIFESTS, MAX_MANIFEST - number);
+  /** Returns the key of the restore point with this number. */
+  public static String restorePoint(long number) {
+    return String.format(Locale.ROOT, "%s%012d.json", RESTORE_POINTS, MAX_RESTORE_POINT - number);
   }
 
   /** Returns an unused key for a WAL object. */
@@ -64,17 +64,17 @@ public final class ObjectKeys {
     return generation + "-" + UUID.randomUUID().toString().replace("-", "");
   }
 
-  /** Returns the number of a manifest, or empty for any other key. */
-  public static OptionalLong manifestNumber(String key) {
-    Matcher matcher = MANIFEST.matcher(key);
+  /** Returns the number of a restore point, or empty for any other key. */
+  public static OptionalLong restorePointNumber(String key) {
+    Matcher matcher = RESTORE_POINT.matcher(key);
     return matcher.matches()
-        ? OptionalLong.of(MAX_MANIFEST - Long.parseLong(matcher.group(1)))
+        ? OptionalLong.of(MAX_RESTORE_POINT - Long.parseLong(matcher.group(1)))
         : OptionalLong.empty();
   }
 
-  /** Returns whether a key is that of a manifest or a snapshot, which refer to other objects. */
+  /** Returns whether a key is that of a restore point or a snapshot, which refer to other objects. */
   public static boolean isDocument(String key) {
-    return key.startsWith(MANIFESTS) || (key.startsWith("snapshot/") && key.contains(".json-"));
+    return key.startsWith(RESTORE_POINTS) || (key.startsWith("snapshot/") && key.contains(".json-"));
   }
 
   /** Returns whether a key is that of a segment. */
@@ -87,6 +87,6 @@ public final class ObjectKeys {
     Matcher matcher = UPLOAD.matcher(key);
     return matcher.matches()
         ? OptionalLong.of(Long.parseLong(matcher.group(1)))
-        : manifestNumber(key);
+        : restorePointNumber(key);
   }
 }

@@ -19,7 +19,7 @@ import java.util.regex.Pattern;
  *     location
  * @param generation the owner's offloaded segments have at most this generation
  * @param expiresAtMs by the owner's wall clock, in epoch milliseconds
- * @param writer the {@link BackupManifest#writer} of the owner's next manifest. Empty if the owner
+ * @param writer the {@link RestorePoint#writer} of the owner's next restore point. Empty if the owner
  *     only reads the backup, because another cluster writes it
  */
 public record OwnerLease(UUID owner, long generation, long expiresAtMs, Optional<UUID> writer) {

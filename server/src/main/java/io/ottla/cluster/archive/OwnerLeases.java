@@ -46,7 +46,7 @@ public record OwnerLeases(ClusterArchive archive) {
   }
 
   /**
-   * Returns the writers that can have created the newest manifest: those of the leases with the
+   * Returns the writers that can have created the newest restore point: those of the leases with the
    * highest generation. Empty if no writer has a lease.
    */
   public List<UUID> lastWriters() throws IOException {

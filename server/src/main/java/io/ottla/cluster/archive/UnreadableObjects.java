@@ -51,11 +51,11 @@ final class UnreadableObjects {
     }
   }
 
-  /** Reads a byte of a recent manifest. Returns false if there is none, and throws in an outage. */
+  /** Reads a byte of a recent restore point. Returns false if there is none, and throws in an outage. */
   private static boolean readsOtherObject(ClusterArchive archive, String key) throws IOException {
     String directory = archive.directory() + "/";
     Optional<String> other =
-        archive.store().list(directory + ObjectKeys.MANIFESTS, "", 2).stream()
+        archive.store().list(directory + ObjectKeys.RESTORE_POINTS, "", 2).stream()
             .filter(object -> object.sizeBytes() > 0)
             .map(ObjectInfo::key)
             .filter(candidate -> !candidate.equals(directory + key))

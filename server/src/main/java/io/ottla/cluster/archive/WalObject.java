@@ -14,7 +14,7 @@ import java.util.List;
  *   int group | long index | long term | long appendTimeMs | int payloadBytes | payload
  * }</pre>
  *
- * The referencing manifest provides the checksum and the format level.
+ * The referencing restore point provides the checksum and the format level.
  *
  * @param ranges at most one for each group
  */

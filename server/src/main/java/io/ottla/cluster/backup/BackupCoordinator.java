@@ -1,6 +1,6 @@
 package io.ottla.cluster.backup;
 
-import io.ottla.cluster.archive.BackupManifest;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.GroupCut;
 import io.ottla.cluster.backup.BackupException.Failure;
@@ -134,7 +134,7 @@ final class BackupCoordinator {
    * @param takesOver whether to proceed even if the cluster is fenced
    * @return the new restore point, or empty if nothing has changed or snapshots are still needed
    */
-  Optional<BackupManifest> runRound(boolean isForced, boolean takesOver) throws IOException {
+  Optional<RestorePoint> runRound(boolean isForced, boolean takesOver) throws IOException {
     slowAtMs = host.clock().millis() + SLOW_ROUND.toMillis();
     try {
       if (session == null) {
@@ -144,13 +144,13 @@ final class BackupCoordinator {
         recollectAtMs = 0; // The other writer may have collected offloaded segments.
       }
       BackupSession current = session;
-      Optional<BackupManifest> manifest;
+      Optional<RestorePoint> restorePoint;
       try (var _ = Ticker.start(announcementInterval, this::repeatAnnouncement)) {
-        manifest = advance(current, isForced);
+        restorePoint = advance(current, isForced);
       }
       consecutiveFailures = 0;
       report(stateOf(current), collectionError.or(current::snapshotError));
-      return manifest;
+      return restorePoint;
     } catch (IOException | RuntimeException e) {
       onFailure(Failure.of(e));
       throw e;
@@ -165,7 +165,7 @@ final class BackupCoordinator {
   }
 
   private BackupSession openSession(boolean takesOver) throws IOException {
-    ManifestWriter writer = ManifestWriter.open(host, settings.bucket(), term, takesOver);
+    RestorePointWriter writer = RestorePointWriter.open(host, settings.bucket(), term, takesOver);
     if (takesOver) {
       lease.onTakeOver();
     }
@@ -178,7 +178,7 @@ final class BackupCoordinator {
     }
     if (writer
         .base()
-        .filter(newest -> newest.kind() != BackupManifest.Kind.CONTINUOUS)
+        .filter(newest -> newest.kind() != RestorePoint.Kind.CONTINUOUS)
         .isPresent()) {
       recollectAtMs = 0; // Finds missing offloaded segments, which a restore does not read.
     }
@@ -195,7 +195,7 @@ final class BackupCoordinator {
         : BackupStatus.State.STARTING;
   }
 
-  private Optional<BackupManifest> advance(BackupSession current, boolean isForced)
+  private Optional<RestorePoint> advance(BackupSession current, boolean isForced)
       throws IOException {
     long startMs = host.clock().millis();
     collectIfFailing(current);
@@ -216,14 +216,14 @@ final class BackupCoordinator {
     }
     OptionalLong newMark = nextLowWaterMark(current);
     if (newMark.isPresent()) {
-      recollectAtMs = 0; // Set first, because the manifest may be committed by a later round.
+      recollectAtMs = 0; // Set first, because the restore point may be committed by a later round.
     }
     if (current.hasNewSnapshot()) {
       lease.coverUploads(current.writer());
     }
-    Optional<BackupManifest> manifest = Optional.empty();
+    Optional<RestorePoint> restorePoint = Optional.empty();
     if (isForced || isBehind || current.hasNewSnapshot() || newMark.isPresent()) {
-      manifest = Optional.of(current.commit(newMark));
+      restorePoint = Optional.of(current.commit(newMark));
     }
     caughtUpAtMs = startMs;
     // After a slow round, the next one begins at once, and finds out whether anything has changed.
@@ -231,7 +231,7 @@ final class BackupCoordinator {
     isBehind = roundMs > Math.max(SLOW_ROUND.toMillis(), settings.backupInterval().toMillis());
     participants.local().damageReports().onUpToDate();
     startCollectionIfDue(current);
-    return manifest;
+    return restorePoint;
   }
 
   /**
@@ -248,11 +248,11 @@ final class BackupCoordinator {
       return;
     }
     checkedWhileFailingAtMs = nowMs;
-    BackupManifest newest = current.writer().base().orElse(null);
+    RestorePoint newest = current.writer().base().orElse(null);
     if (newest != null && !current.writer().isNewestCorrupt()) {
       long mark = lowWaterMarkAfter(retryInterval, newest, current).orElse(0);
       if (mark > newest.lowWaterMark()) {
-        recollectAtMs = 0; // Set first, because the manifest may be committed by a later round.
+        recollectAtMs = 0; // Set first, because the restore point may be committed by a later round.
         current.raiseMark(mark);
       }
     }
@@ -269,7 +269,7 @@ final class BackupCoordinator {
 
   /** Returns the last restore point from before the retention, if a garbage collection is due. */
   private OptionalLong nextLowWaterMark(BackupSession current) throws IOException {
-    BackupManifest newest = current.writer().own().orElse(null);
+    RestorePoint newest = current.writer().own().orElse(null);
     return newest == null || collection != null
         ? OptionalLong.empty()
         : lowWaterMarkAfter(period, newest, current);
@@ -277,8 +277,8 @@ final class BackupCoordinator {
 
   /** Returns empty unless the last garbage collection began at least the interval ago. */
   private OptionalLong lowWaterMarkAfter(
-      Duration interval, BackupManifest newest, BackupSession current) throws IOException {
-    ManifestWriter writer = current.writer();
+      Duration interval, RestorePoint newest, BackupSession current) throws IOException {
+    RestorePointWriter writer = current.writer();
     GuardedClock clock = host.clock();
     if (clock.millis() - newest.collectedAtMs() < interval.toMillis()) {
       return OptionalLong.empty();
@@ -291,15 +291,15 @@ final class BackupCoordinator {
     long mark =
         writer
             .archive()
-            .findLast(newest, manifest -> manifest.guardedTimeMs() <= cutoffMs)
-            .map(BackupManifest::number)
+            .findLast(newest, restorePoint -> restorePoint.guardedTimeMs() <= cutoffMs)
+            .map(RestorePoint::number)
             .orElse(0L);
     // Otherwise a snapshot that takes longer than the retention could never be committed.
     mark = Math.min(mark, current.oldestUncommittedGeneration());
     return OptionalLong.of(Math.max(mark, newest.lowWaterMark()));
   }
 
-  private void startCollection(ClusterArchive archive, BackupManifest newest) {
+  private void startCollection(ClusterArchive archive, RestorePoint newest) {
     recollectAtMs = Long.MAX_VALUE;
     collection = new CompletableFuture<>();
     var pass =
@@ -354,12 +354,12 @@ final class BackupCoordinator {
       LOG.info("backup is active: cluster={} bucket={}", name, settings.bucket().location());
     }
     Optional<BackupSession> current = Optional.ofNullable(session);
-    Optional<BackupManifest> newest = current.flatMap(open -> open.writer().base());
+    Optional<RestorePoint> newest = current.flatMap(open -> open.writer().base());
     status =
         new BackupStatus(
             state,
-            newest.map(BackupManifest::number).orElse(status.restorePoint()),
-            newest.map(BackupManifest::timeMs).orElse(status.restorePointTimeMs()),
+            newest.map(RestorePoint::number).orElse(status.restorePoint()),
+            newest.map(RestorePoint::timeMs).orElse(status.restorePointTimeMs()),
             0,
             error);
     announce();
@@ -377,7 +377,7 @@ final class BackupCoordinator {
         current
             .filter(_ -> state == BackupStatus.State.ACTIVE)
             .flatMap(open -> open.writer().own())
-            .map(BackupManifest::groups)
+            .map(RestorePoint::groups)
             .orElse(List.of());
     participants.announce(
         status(),

@@ -1,6 +1,6 @@
 package io.ottla.cluster.backup;
 
-import io.ottla.cluster.archive.BackupManifest;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.OwnerLeases;
 import io.ottla.cluster.archive.UnsupportedArchiveException;
@@ -64,7 +64,7 @@ public final class BackupNames {
       ObjectStore bucket, String name, ServiceError error) {
     try {
       boolean exists =
-          start(() -> hasBackup(bucket, name::equals, BackupManifest::isLive), TIMEOUT).join();
+          start(() -> hasBackup(bucket, name::equals, RestorePoint::isLive), TIMEOUT).join();
       return exists ? Optional.of(error) : Optional.empty();
     } catch (CompletionException e) {
       LOG.debug("the bucket is unavailable", e);
@@ -116,8 +116,8 @@ public final class BackupNames {
     if (!bucket.listings().tryAcquire(DEFAULT_CLUSTER_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
       throw new BucketException("earlier listings of the bucket have not ended");
     }
-    Predicate<BackupManifest> wasContinuous =
-        newest -> newest.kind() != BackupManifest.Kind.STANDALONE;
+    Predicate<RestorePoint> wasContinuous =
+        newest -> newest.kind() != RestorePoint.Kind.STANDALONE;
     try {
       return hasBackup(bucket, _ -> true, wasContinuous);
     } finally {
@@ -126,7 +126,7 @@ public final class BackupNames {
   }
 
   private static boolean hasBackup(
-      ObjectStore bucket, Predicate<String> matchesName, Predicate<BackupManifest> matchesNewest)
+      ObjectStore bucket, Predicate<String> matchesName, Predicate<RestorePoint> matchesNewest)
       throws IOException {
     for (ClusterArchive archive : ClusterArchive.list(bucket)) {
       if (matchesName.test(archive.name()) && archive.newest().filter(matchesNewest).isPresent()) {
@@ -137,7 +137,7 @@ public final class BackupNames {
   }
 
   /**
-   * Deletes the leases of a deleted cluster and writes its last manifest, unless the backup is not
+   * Deletes the leases of a deleted cluster and writes its last restore point, unless the backup is not
    * its own.
    *
    * @param writer a writer of this process. The writers in the metadata prove nothing, because a
@@ -146,8 +146,8 @@ public final class BackupNames {
   static void release(ClusterArchive archive, UUID ownerId, UUID writer, long nowMs) {
     Callable<Boolean> markDeleted =
         () -> {
-          Optional<BackupManifest> own;
-          do { // The last coordinator may still have had a manifest in flight.
+          Optional<RestorePoint> own;
+          do { // The last coordinator may still have had a restore point in flight.
             own = archive.newest().filter(newest -> newest.writer().equals(writer));
             if (own.isPresent()) {
               var leases = new OwnerLeases(archive);

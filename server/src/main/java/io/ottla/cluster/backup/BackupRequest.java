@@ -3,7 +3,7 @@ package io.ottla.cluster.backup;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.cluster.api.PeerQueries;
-import io.ottla.cluster.archive.BackupManifest;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.EventRange;
 import io.ottla.cluster.archive.ObjectRef;
 import io.ottla.cluster.archive.SnapshotRef;
@@ -95,7 +95,7 @@ sealed interface BackupRequest<R extends Record> extends PeerQueries.NodeQuery<R
    * Where objects are uploaded.
    *
    * @param url the store of a one-off backup, or empty for the node's bucket
-   * @param generation the number of the newest manifest
+   * @param generation the number of the newest restore point
    * @param lowWaterMark earlier uploads below this generation must not be reused
    */
   record Destination(Optional<String> url, long generation, long lowWaterMark) {}
@@ -138,7 +138,7 @@ sealed interface BackupRequest<R extends Record> extends PeerQueries.NodeQuery<R
   }
 
   /**
-   * A snapshot that no manifest references yet.
+   * A snapshot that no restore point references yet.
    *
    * @param oldestGeneration the lowest generation of the objects that its base does not have
    */
@@ -170,7 +170,7 @@ sealed interface BackupRequest<R extends Record> extends PeerQueries.NodeQuery<R
    * Tells every node the result of a round. Both lists have group k at index k.
    *
    * @param retainedIndexes the first journal entry that the backup needs; empty if it needs none
-   * @param snapshots the snapshots of the newest manifest; empty if nothing may be offloaded
+   * @param snapshots the snapshots of the newest restore point; empty if nothing may be offloaded
    */
   @JsonTypeName("backup_announce")
   record Announce(
@@ -204,9 +204,9 @@ sealed interface BackupRequest<R extends Record> extends PeerQueries.NodeQuery<R
   /** Asks the coordinator for a restore point whose cut begins after this request. */
   @JsonTypeName("backup_now")
   record BackUpNow(UUID cluster, UUID task, boolean takesOver)
-      implements BackupRequest<Outcome<BackupManifest>> {
+      implements BackupRequest<Outcome<RestorePoint>> {
     @Override
-    public Outcome<BackupManifest> execute(BackupParticipant participant)
+    public Outcome<RestorePoint> execute(BackupParticipant participant)
         throws InterruptedException {
       return participant.backUpNow(this);
     }

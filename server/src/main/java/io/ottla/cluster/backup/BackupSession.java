@@ -1,6 +1,6 @@
 package io.ottla.cluster.backup;
 
-import io.ottla.cluster.archive.BackupManifest;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.GroupCut;
 import io.ottla.cluster.archive.ObjectRef;
 import io.ottla.cluster.archive.SpaceReserve;
@@ -25,7 +25,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Produces the restore points of one {@link ManifestWriter}. A round calls {@link #prepare}, and
+ * Produces the restore points of one {@link RestorePointWriter}. A round calls {@link #prepare}, and
  * then {@link #commit} if a restore point is possible and wanted, or {@link #uploadWalAhead} while
  * it is not possible. Confined to one thread.
  */
@@ -35,7 +35,7 @@ final class BackupSession {
 
   private final BackupHost host;
   private final Participants participants;
-  private final ManifestWriter writer;
+  private final RestorePointWriter writer;
   private final Optional<String> url;
   private final ConsistentCuts cuts;
 
@@ -46,10 +46,10 @@ final class BackupSession {
   private final PendingWal wal;
   private final SpaceReserve reserve;
 
-  /** Whether the last manifest that this session has tried to create has no new cut. */
+  /** Whether the last restore point that this session has tried to create has no new cut. */
   private boolean hasOnlyRaisedMark;
 
-  /** When {@link #uploadWalAhead} is due, or empty if it has not been called since a manifest. */
+  /** When {@link #uploadWalAhead} is due, or empty if it has not been called since a restore point. */
   private OptionalLong uploadAheadAtMs = OptionalLong.empty();
 
   /** Whether a caller is waiting for the current round, which then ignores all backoffs. */
@@ -65,7 +65,7 @@ final class BackupSession {
    * @param onProgress called within a long round, when the {@link #retainedIndexes} have risen
    */
   BackupSession(
-      Participants participants, ManifestWriter writer, Optional<String> url, Runnable onProgress) {
+      Participants participants, RestorePointWriter writer, Optional<String> url, Runnable onProgress) {
     this.wal = new PendingWal(participants, writer.archive(), groups, onProgress);
     this.host = participants.host();
     this.participants = participants;
@@ -75,11 +75,11 @@ final class BackupSession {
     this.cuts = new ConsistentCuts(participants);
     continuedCut().forEach(cut -> groups.add(new GroupBackup(cut.group(), Optional.of(cut))));
     if (writer.isNewestCorrupt()) {
-      restartFromSnapshots(); // Segments may be offloaded to objects that only that manifest lists.
+      restartFromSnapshots(); // Segments may be offloaded to objects that only that restore point lists.
     }
   }
 
-  ManifestWriter writer() {
+  RestorePointWriter writer() {
     return writer;
   }
 
@@ -87,8 +87,8 @@ final class BackupSession {
   private List<GroupCut> continuedCut() {
     return writer
         .base()
-        .filter(manifest -> manifest.kind() == BackupManifest.Kind.CONTINUOUS)
-        .map(BackupManifest::groups)
+        .filter(restorePoint -> restorePoint.kind() == RestorePoint.Kind.CONTINUOUS)
+        .map(RestorePoint::groups)
         .orElse(List.of());
   }
 
@@ -105,8 +105,8 @@ final class BackupSession {
     writer.settle().filter(_ -> !hasOnlyRaisedMark).ifPresent(this::onCommitted);
   }
 
-  private void onCommitted(BackupManifest manifest) {
-    groups.forEach(group -> group.onCommitted(manifest));
+  private void onCommitted(RestorePoint restorePoint) {
+    groups.forEach(group -> group.onCommitted(restorePoint));
     wal.onCommitted();
     uploadAheadAtMs = OptionalLong.empty();
   }
@@ -209,18 +209,18 @@ final class BackupSession {
     return Optional.empty();
   }
 
-  /** A group that a split has created since the newest manifest reuses its parent's objects. */
+  /** A group that a split has created since the newest restore point reuses its parent's objects. */
   private Optional<ObjectRef> baseSnapshot(int group) {
     return writer
         .base()
-        .map(BackupManifest::groups)
+        .map(RestorePoint::groups)
         .map(cut -> cut.get(group < cut.size() ? group : 1 + (group - 1) % (cut.size() - 1)))
         .map(cut -> cut.snapshot().object());
   }
 
   private Destination destination() {
     return new Destination(
-        url, writer.newestNumber(), writer.newest().map(BackupManifest::lowWaterMark).orElse(0L));
+        url, writer.newestNumber(), writer.newest().map(RestorePoint::lowWaterMark).orElse(0L));
   }
 
   /** Returns whether each group has a snapshot from which its WAL can continue. */
@@ -232,7 +232,7 @@ final class BackupSession {
     return groups.stream().anyMatch(GroupBackup::isUploading);
   }
 
-  /** Returns the lowest generation of the uploads that no manifest references yet. */
+  /** Returns the lowest generation of the uploads that no restore point references yet. */
   long oldestUncommittedGeneration() {
     return groups.stream()
         .mapToLong(GroupBackup::uncommittedGeneration)
@@ -263,11 +263,11 @@ final class BackupSession {
   }
 
   /**
-   * Takes a cut, uploads the entries up to it, and creates its manifest. Requires {@link #isReady}.
+   * Takes a cut, uploads the entries up to it, and creates its restore point. Requires {@link #isReady}.
    *
    * @param newLowWaterMark present if a garbage collection is to follow
    */
-  BackupManifest commit(OptionalLong newLowWaterMark) throws IOException {
+  RestorePoint commit(OptionalLong newLowWaterMark) throws IOException {
     requireBucket(); // Also keeps proposals from being delayed during an outage.
     long timeMs = host.clock().millis();
     List<Position> cut = cuts.take(leaders);
@@ -284,11 +284,11 @@ final class BackupSession {
     List<WalObject> objects = wal.objects();
     List<GroupCut> groupCuts =
         cut.stream().map(end -> groups.get(end.group()).cutAt(end, objects)).toList();
-    participants.local().beforeManifest(writer.id());
+    participants.local().beforeRestorePoint(writer.id());
     hasOnlyRaisedMark = false;
-    BackupManifest manifest = writer.append(timeMs, groupCuts, objects, newLowWaterMark);
-    onCommitted(manifest);
-    return manifest;
+    RestorePoint restorePoint = writer.append(timeMs, groupCuts, objects, newLowWaterMark);
+    onCommitted(restorePoint);
+    return restorePoint;
   }
 
   /**
@@ -312,14 +312,14 @@ final class BackupSession {
 
   /**
    * Raises the low-water mark without an upload, in the space of the reserve. Requires a {@link
-   * ManifestWriter#base}.
+   * RestorePointWriter#base}.
    */
   void raiseMark(long newLowWaterMark) throws IOException {
     findLeaders();
     writer.requireNewestIntact();
     reserve.release();
     settle();
-    participants.local().beforeManifest(writer.id());
+    participants.local().beforeRestorePoint(writer.id());
     hasOnlyRaisedMark = true;
     writer.raiseMark(newLowWaterMark);
   }

@@ -7,7 +7,7 @@ import java.util.Optional;
 /**
  * The state of a cluster's continuous backup. Immutable.
  *
- * @param restorePoint the number of the cluster's newest manifest, or 0 if none is known
+ * @param restorePoint the number of the cluster's newest restore point, or 0 if none is known
  * @param restorePointTimeMs its time in epoch milliseconds, or 0
  * @param lagMs the time since a round last found everything to be backed up, or since the server
  *     started; 0 if the latest round did

@@ -2,7 +2,7 @@ package io.ottla.cluster.backup;
 
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.ObjectRef;
-import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.cluster.archive.RestoreChain;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -105,9 +105,9 @@ final class BucketScrubber {
   }
 
   private void chooseSlice(String afterKey) throws IOException {
-    try (RestorePoint point =
-        RestorePoint.load(archive, archive.manifest(archive.newestNumber()))) {
-      List<ObjectRef> objects = point.objects();
+    try (RestoreChain chain =
+        RestoreChain.load(archive, archive.restorePoint(archive.newestNumber()))) {
+      List<ObjectRef> objects = chain.objects();
       bytesPerSecond = bytesPerSecond(objects.stream().mapToLong(BucketScrubber::costBytes).sum());
       List<ObjectRef> unread =
           objects.stream()

@@ -1,11 +1,11 @@
 package io.ottla.cluster.backup;
 
-import io.ottla.cluster.archive.BackupManifest;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.DamagedArchiveException;
 import io.ottla.cluster.archive.ObjectKeys;
 import io.ottla.cluster.archive.ObjectRef;
-import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.cluster.archive.RestoreChain;
 import io.ottla.cluster.backup.BackupRequest.FindOffloaded;
 import io.ottla.cluster.backup.BackupRequest.OffloadedObject;
 import io.ottla.cluster.backup.BackupRequest.OffloadedObjects;
@@ -95,14 +95,14 @@ final class DamageCheck {
   /**
    * Runs the check.
    *
-   * @param restorePoint the number of a manifest that the cluster has written, or 0 if the bucket
+   * @param restorePoint the number of a restore point that the cluster has written, or 0 if the bucket
    *     may be the wrong one. Nothing is then examined
-   * @param unreadableDocuments the manifests and snapshots that stop the garbage collection, or
+   * @param unreadableDocuments the restore points and snapshots that stop the garbage collection, or
    *     empty to keep those that are known
    */
   BackupDamage run(long restorePoint, Optional<List<String>> unreadableDocuments)
       throws IOException {
-    Optional<BackupManifest> newest =
+    Optional<RestorePoint> newest =
         restorePoint == 0 ? Optional.empty() : compareWithListing(restorePoint);
     Map<String, OffloadedObject> offloaded = findOffloaded();
     for (String key : candidates) {
@@ -139,11 +139,11 @@ final class DamageCheck {
     return hasReadRestorePoint;
   }
 
-  /** Returns the newest manifest, unless it or one of its ancestors or snapshots is damaged. */
-  private Optional<BackupManifest> compareWithListing(long restorePoint) throws IOException {
+  /** Returns the newest restore point, unless it or one of its ancestors or snapshots is damaged. */
+  private Optional<RestorePoint> compareWithListing(long restorePoint) throws IOException {
     long number = Math.max(restorePoint, archive.newestNumber());
-    try (RestorePoint point = RestorePoint.load(archive, archive.manifest(number))) {
-      List<ObjectRef> objects = point.objects();
+    try (RestoreChain chain = RestoreChain.load(archive, archive.restorePoint(number))) {
+      List<ObjectRef> objects = chain.objects();
       for (String key : archive.findAbsent(objects)) {
         unlistedCount += addCandidate(key) ? 0 : 1;
       }
@@ -151,7 +151,7 @@ final class DamageCheck {
           .filter(object -> candidates.contains(object.key()))
           .forEach(object -> needed.put(object.key(), object));
       hasReadRestorePoint = true;
-      return Optional.of(point.manifest().withoutWal());
+      return Optional.of(chain.restorePoint().withoutWal());
     } catch (DamagedArchiveException e) {
       found.put(e.key(), describeDocument(e.key(), true));
       return Optional.empty();
@@ -236,11 +236,11 @@ final class DamageCheck {
   }
 
   /** The objects of a restore point that has expired during the check are rightly missing. */
-  private void requireUnexpired(BackupManifest checked) throws IOException {
-    if (archive.intactManifest(archive.newestNumber()).map(BackupManifest::lowWaterMark).orElse(0L)
+  private void requireUnexpired(RestorePoint checked) throws IOException {
+    if (archive.intactRestorePoint(archive.newestNumber()).map(RestorePoint::lowWaterMark).orElse(0L)
         > checked.number()) {
       throw BackupException.retriable(
-          ObjectKeys.manifest(checked.number()) + " has expired during its check");
+          ObjectKeys.restorePoint(checked.number()) + " has expired during its check");
     }
   }
 }

@@ -1,7 +1,7 @@
 package io.ottla.cluster.backup;
 
 import io.ottla.cluster.archive.ArchiveMemory;
-import io.ottla.cluster.archive.BackupManifest;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.DamagedArchiveException;
 import io.ottla.cluster.archive.GroupCut;
@@ -9,7 +9,7 @@ import io.ottla.cluster.archive.ObjectKeys;
 import io.ottla.cluster.archive.ObjectRef;
 import io.ottla.cluster.archive.OwnerLease;
 import io.ottla.cluster.archive.OwnerLeases;
-import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.cluster.archive.RestoreChain;
 import io.ottla.cluster.archive.WalObject;
 import io.ottla.platform.concurrent.ParallelIo;
 import io.ottla.storage.bucket.ObjectInfo;
@@ -32,26 +32,26 @@ import org.slf4j.LoggerFactory;
  * one exist. Single use; not thread-safe.
  *
  * <p>Invariant: an object is deleted only if its generation is below a committed low-water mark,
- * and no manifest from that mark on needs it. A later manifest references only objects of those
- * manifests, or of a generation at or above the mark. A deletion is therefore safe however late it
+ * and no restore point from that mark on needs it. A later restore point references only objects of those
+ * restore points, or of a generation at or above the mark. A deletion is therefore safe however late it
  * arrives, even from a writer that has been fenced.
  *
- * <p>An earlier owner of the backup may still read segments that no such manifest needs, so those
+ * <p>An earlier owner of the backup may still read segments that no such restore point needs, so those
  * that its {@link OwnerLease} protects are kept too.
  */
 final class GarbageCollection {
   private static final Logger LOG = LoggerFactory.getLogger(GarbageCollection.class);
-  private static final int MANIFESTS_PER_BATCH = 128;
+  private static final int RESTORE_POINTS_PER_BATCH = 128;
 
   private final ClusterArchive archive;
-  private final BackupManifest newest;
+  private final RestorePoint newest;
   private final UUID ownerId;
   private final BooleanSupplier isCancelled;
 
   /** The keys below the low-water mark that are still needed. */
   private final Set<String> needed = ConcurrentHashMap.newKeySet();
 
-  /** The snapshots of the preceding manifest, most of which the next one repeats. */
+  /** The snapshots of the preceding restore point, most of which the next one repeats. */
   private Set<String> visitedSnapshots = Set.of();
 
   private final ArchiveMemory memory;
@@ -60,11 +60,11 @@ final class GarbageCollection {
   /**
    * Creates a pass.
    *
-   * @param newest a committed manifest, whose low-water mark applies
+   * @param newest a committed restore point, whose low-water mark applies
    * @param ownerId the {@link OwnerLease#owner} of the cluster that wrote it
    */
   GarbageCollection(
-      ClusterArchive archive, BackupManifest newest, UUID ownerId, BooleanSupplier isCancelled) {
+      ClusterArchive archive, RestorePoint newest, UUID ownerId, BooleanSupplier isCancelled) {
     this.ownerId = ownerId;
     this.archive = archive;
     this.newest = newest;
@@ -73,7 +73,7 @@ final class GarbageCollection {
   }
 
   /**
-   * Runs the pass. It deletes nothing if a manifest or snapshot that has not expired is unreadable,
+   * Runs the pass. It deletes nothing if a restore point or snapshot that has not expired is unreadable,
    * because it is then unknown what that one needs.
    *
    * @return the keys of the objects that were found to be missing or corrupt
@@ -93,7 +93,7 @@ final class GarbageCollection {
       damaged.add(e.key());
     }
     if (archive.newest().orElse(newest).lowWaterMark() > newest.lowWaterMark()) {
-      // Some of the manifests may have been collected, and their keys reused by fenced writers.
+      // Some of the restore points may have been collected, and their keys reused by fenced writers.
       throw BackupException.retriable("a later garbage collection has begun");
     }
     boolean mayDelete = damaged.isEmpty();
@@ -131,9 +131,9 @@ final class GarbageCollection {
   }
 
   private void addNewestObjects(Set<ObjectInfo> objects) throws IOException {
-    String source = ObjectKeys.manifest(newest.number());
-    try (RestorePoint point = RestorePoint.load(archive, newest)) {
-      for (ObjectRef object : point.objects()) {
+    String source = ObjectKeys.restorePoint(newest.number());
+    try (RestoreChain chain = RestoreChain.load(archive, newest)) {
+      for (ObjectRef object : chain.objects()) {
         memory.retain(source, ArchiveMemory.heapBytesOf(object.key()));
         objects.add(new ObjectInfo(object.key(), object.sizeBytes()));
       }
@@ -143,44 +143,44 @@ final class GarbageCollection {
   private void markRetained() throws IOException {
     for (long first = newest.lowWaterMark();
         first <= newest.number();
-        first += MANIFESTS_PER_BATCH) {
+        first += RESTORE_POINTS_PER_BATCH) {
       requireNotCancelled();
       List<Long> numbers =
           LongStream.rangeClosed(first, newest.number())
-              .limit(MANIFESTS_PER_BATCH)
+              .limit(RESTORE_POINTS_PER_BATCH)
               .boxed()
               .toList();
-      for (BackupManifest manifest :
+      for (RestorePoint restorePoint :
           ParallelIo.map(numbers, ClusterArchive.PARALLEL_REQUESTS, this::markOwnWal)) {
-        markInheritedWal(manifest);
-        markSnapshots(manifest);
+        markInheritedWal(restorePoint);
+        markSnapshots(restorePoint);
       }
     }
   }
 
-  /** Runs on several threads. Returns the manifest without its WAL, so that a batch is small. */
-  private BackupManifest markOwnWal(long number) throws IOException {
-    BackupManifest manifest = archive.manifest(number);
-    keepWal(ObjectKeys.manifest(number), manifest.wal());
-    return manifest.withoutWal();
+  /** Runs on several threads. Returns the restore point without its WAL, so that a batch is small. */
+  private RestorePoint markOwnWal(long number) throws IOException {
+    RestorePoint restorePoint = archive.restorePoint(number);
+    keepWal(ObjectKeys.restorePoint(number), restorePoint.wal());
+    return restorePoint.withoutWal();
   }
 
-  private void markInheritedWal(BackupManifest manifest) throws IOException {
-    // Apart from its own WAL, a manifest needs none that its parent does not need.
-    if (manifest.parent() < newest.lowWaterMark()) {
-      String source = ObjectKeys.manifest(manifest.number());
-      try (RestorePoint point = RestorePoint.load(archive, archive.manifest(manifest.number()))) {
-        keepWal(source, point.wal());
-        for (long number : point.ancestors()) {
-          keep(source, ObjectKeys.manifest(number));
+  private void markInheritedWal(RestorePoint restorePoint) throws IOException {
+    // Apart from its own WAL, a restore point needs none that its parent does not need.
+    if (restorePoint.parent() < newest.lowWaterMark()) {
+      String source = ObjectKeys.restorePoint(restorePoint.number());
+      try (RestoreChain chain = RestoreChain.load(archive, archive.restorePoint(restorePoint.number()))) {
+        keepWal(source, chain.wal());
+        for (long number : chain.ancestors()) {
+          keep(source, ObjectKeys.restorePoint(number));
         }
       }
     }
   }
 
-  private void markSnapshots(BackupManifest manifest) throws IOException {
+  private void markSnapshots(RestorePoint restorePoint) throws IOException {
     Set<String> snapshots = new HashSet<>();
-    for (GroupCut group : manifest.groups()) {
+    for (GroupCut group : restorePoint.groups()) {
       String key = group.snapshot().object().key();
       if (snapshots.add(key) && !visitedSnapshots.contains(key)) {
         keep(key, key);
@@ -208,13 +208,13 @@ final class GarbageCollection {
     return ObjectKeys.generation(key).orElse(Long.MAX_VALUE) < newest.lowWaterMark();
   }
 
-  /** Keeps each writer's first manifest, and any corrupt one, which may be such a manifest. */
+  /** Keeps each writer's first restore point, and any corrupt one, which may be such a restore point. */
   private void deleteUnlessFence(String key) throws IOException {
-    OptionalLong number = ObjectKeys.manifestNumber(key);
+    OptionalLong number = ObjectKeys.restorePointNumber(key);
     if (number.isEmpty()
         || !archive
-            .intactManifest(number.getAsLong())
-            .map(BackupManifest::isFirstOfWriter)
+            .intactRestorePoint(number.getAsLong())
+            .map(RestorePoint::isFirstOfWriter)
             .orElse(true)) {
       archive.delete(key);
     }

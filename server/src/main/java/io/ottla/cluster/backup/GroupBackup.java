@@ -1,6 +1,6 @@
 package io.ottla.cluster.backup;
 
-import io.ottla.cluster.archive.BackupManifest;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.GroupCut;
 import io.ottla.cluster.archive.SnapshotRef;
@@ -19,7 +19,7 @@ import java.util.Optional;
  * Confined to the coordinator's thread.
  *
  * <p>Invariant: there is at most one uncommitted snapshot, and its base is the group's snapshot in
- * the newest manifest. So every object that it reuses is still referenced, and no closed segment
+ * the newest restore point. So every object that it reuses is still referenced, and no closed segment
  * changes its object.
  *
  * <p>Invariant: the group's ranges in the {@link PendingWal} have no gap and no overlap above the
@@ -28,8 +28,8 @@ import java.util.Optional;
 final class GroupBackup {
   private static final long MIN_WAL_BYTES_PER_SNAPSHOT = 256L << 20;
 
-  /** What a manifest counts as at least, because a restore reads each one since the snapshot. */
-  private static final long MIN_WAL_BYTES_PER_MANIFEST = 64L << 10;
+  /** What a restore point counts as at least, because a restore reads each one since the snapshot. */
+  private static final long MIN_WAL_BYTES_PER_RESTORE_POINT = 64L << 10;
 
   private final int group;
   private final UploadBackoff backoff = new UploadBackoff();
@@ -43,7 +43,7 @@ final class GroupBackup {
   /** The leader's commit index when the latest upload was requested. */
   private long requestedAtIndex;
 
-  /** The last entry in the {@link PendingWal}, if the next manifest can use the group's ranges. */
+  /** The last entry in the {@link PendingWal}, if the next restore point can use the group's ranges. */
   private Optional<Position> pendingEnd = Optional.empty();
 
   /** The WAL cannot continue a snapshot with a lower index. */
@@ -234,7 +234,7 @@ final class GroupBackup {
         .orElseGet(() -> previous.orElseThrow().snapshot());
   }
 
-  /** Returns the group's part of the next manifest. */
+  /** Returns the group's part of the next restore point. */
   GroupCut cutAt(Position position, List<WalObject> wal) {
     long addedBytes =
         wal.stream()
@@ -244,14 +244,14 @@ final class GroupBackup {
             .sum();
     long walBytes = uploaded.isPresent() ? 0 : previous.orElseThrow().walBytes();
     if (position.index() > snapshot().index()) {
-      walBytes += Math.max(addedBytes, MIN_WAL_BYTES_PER_MANIFEST);
+      walBytes += Math.max(addedBytes, MIN_WAL_BYTES_PER_RESTORE_POINT);
     }
     return new GroupCut(
         group, position.term(), position.index(), position.checksum(), snapshot(), walBytes);
   }
 
-  void onCommitted(BackupManifest manifest) {
-    previous = Optional.of(manifest.groups().get(group));
+  void onCommitted(RestorePoint restorePoint) {
+    previous = Optional.of(restorePoint.groups().get(group));
     uploaded = Optional.empty();
     pendingEnd = Optional.empty();
     minSnapshotIndex = 0;

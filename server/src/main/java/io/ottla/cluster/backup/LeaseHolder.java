@@ -14,11 +14,11 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Renews a cluster's {@link OwnerLease}. A renewal takes three requests: it checks that the newest
- * manifest is still the writer's, creates the next lease, and deletes the previous one. Confined to
+ * restore point is still the writer's, creates the next lease, and deletes the previous one. Confined to
  * the coordinator's thread.
  *
- * <p>Invariants: a writer has a lease with its id from before its first manifest on, and the lease
- * covers the generations of a snapshot before a manifest references it.
+ * <p>Invariants: a writer has a lease with its id from before its first restore point on, and the lease
+ * covers the generations of a snapshot before a restore point references it.
  */
 final class LeaseHolder {
   private static final Logger LOG = LoggerFactory.getLogger(LeaseHolder.class);
@@ -56,7 +56,7 @@ final class LeaseHolder {
    * Renews the lease and the brokers' locations if that is due. Ends the writer instead if the
    * backup is no longer its own.
    */
-  void renewIfDue(ManifestWriter writer) throws IOException {
+  void renewIfDue(RestorePointWriter writer) throws IOException {
     boolean isDue = isDue(Optional.of(writer.id()));
     if (isDue || ownership.lacksLocations()) {
       ownership.refresh();
@@ -67,8 +67,8 @@ final class LeaseHolder {
     }
   }
 
-  /** Extends the lease to all objects that the writer's next manifest can reference. */
-  void coverUploads(ManifestWriter writer) throws IOException {
+  /** Extends the lease to all objects that the writer's next restore point can reference. */
+  void coverUploads(RestorePointWriter writer) throws IOException {
     if (current.filter(lease -> lease.generation() >= writer.newestNumber()).isEmpty()) {
       writer.requireNoOtherWriter();
       replace(writer.newestNumber(), Optional.of(writer.id()), durationMs);
@@ -80,12 +80,12 @@ final class LeaseHolder {
    * is its only protection from a clone with the same owner id. Never fails.
    */
   void renewWhileFenced() {
-    long knownManifest = host.view().backupWriters().knownManifest();
+    long knownRestorePoint = host.view().backupWriters().knownRestorePoint();
     try {
       if (isDue(Optional.empty())
-          && knownManifest > 0
-          && leases.archive().newestNumber() >= knownManifest) {
-        replace(knownManifest, Optional.empty(), durationMs);
+          && knownRestorePoint > 0
+          && leases.archive().newestNumber() >= knownRestorePoint) {
+        replace(knownRestorePoint, Optional.empty(), durationMs);
       }
     } catch (IOException e) {
       LOG.debug("failed to renew the lease: cluster={}", host.identity().name(), e);

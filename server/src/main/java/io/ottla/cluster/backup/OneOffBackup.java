@@ -1,6 +1,6 @@
 package io.ottla.cluster.backup;
 
-import io.ottla.cluster.archive.BackupManifest;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.storage.bucket.Bucket;
 import java.io.IOException;
 import java.time.Duration;
@@ -32,12 +32,12 @@ final class OneOffBackup implements AutoCloseable {
    * Returns the restore point, or empty while its snapshots are being uploaded. A call after a
    * failure keeps the snapshots that are complete.
    */
-  Optional<BackupManifest> advance() throws IOException {
+  Optional<RestorePoint> advance() throws IOException {
     if (session == null || session.writer().hasEnded()) {
       session =
           new BackupSession(
               participants,
-              ManifestWriter.openOneOff(participants.host(), store),
+              RestorePointWriter.openOneOff(participants.host(), store),
               Optional.of(url),
               this::announce);
     }

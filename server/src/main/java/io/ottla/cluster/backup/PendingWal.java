@@ -19,12 +19,12 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /**
- * The WAL objects that have been uploaded since the newest manifest. They are kept across failures
+ * The WAL objects that have been uploaded since the newest restore point. They are kept across failures
  * and while snapshots are uploaded, so that the journals need not retain their entries (decision
  * 116). Confined to the coordinator's thread.
  */
 final class PendingWal {
-  /** Keeps the manifest that lists the objects at a few MiB. */
+  /** Keeps the restore point that lists the objects at a few MiB. */
   private static final int MAX_RANGES = 40_000;
 
   private final Participants participants;
@@ -59,7 +59,7 @@ final class PendingWal {
     return backoff;
   }
 
-  /** Returns the objects that the next manifest needs, and forgets those that it does not. */
+  /** Returns the objects that the next restore point needs, and forgets those that it does not. */
   List<WalObject> objects() {
     objects.removeIf(
         object ->
@@ -67,7 +67,7 @@ final class PendingWal {
     return List.copyOf(objects);
   }
 
-  /** Returns whether further objects should wait until a manifest can follow them. */
+  /** Returns whether further objects should wait until a restore point can follow them. */
   boolean isFull() {
     return objects().stream().mapToInt(object -> object.ranges().size()).sum() >= MAX_RANGES;
   }

@@ -11,11 +11,11 @@ import java.util.UUID;
 /**
  * Serves a {@link TransferSource} to a node that copies broker directories. Thread-safe.
  *
- * <p>Each request starts with the manifest id as an i32:
+ * <p>Each request starts with the file list id as an i32:
  *
  * <pre>{@code
  * kind       remaining fields                          response
- * FILES      i32 position                              manifest chunk; empty at the end
+ * FILES      i32 position                              file list chunk; empty at the end
  * READ       i32 file | i64 position | i32 max bytes   file content
  * CHECKSUM   i32 file | i64 position | i32 length      i32 CRC-32
  * }</pre>
@@ -54,31 +54,31 @@ public record FileTransferService(TransferSource source) implements PeerService 
       if (body.remaining() < minBytes) {
         throw new IOException("request is too short: " + body.remaining() + " bytes");
       }
-      int manifestId = body.getInt();
+      int fileListId = body.getInt();
       int fileOrPosition = body.getInt();
       return switch (request.kind()) {
-        case FILES -> files(manifestId, fileOrPosition);
-        case READ -> read(manifestId, fileOrPosition, body.getLong(), body.getInt());
-        case CHECKSUM -> checksum(manifestId, fileOrPosition, body.getLong(), body.getInt());
+        case FILES -> files(fileListId, fileOrPosition);
+        case READ -> read(fileListId, fileOrPosition, body.getLong(), body.getInt());
+        case CHECKSUM -> checksum(fileListId, fileOrPosition, body.getLong(), body.getInt());
         default -> throw new IOException("unknown request kind " + request.kind());
       };
     };
   }
 
-  private Frame files(int manifestId, int position) throws IOException {
-    byte[] manifest = TransferFile.toBytes(source.files(manifestId));
-    int start = Math.clamp(position, 0, manifest.length);
-    int count = Math.min(TransferSource.CHUNK_BYTES, manifest.length - start);
+  private Frame files(int fileListId, int position) throws IOException {
+    byte[] fileList = TransferFile.toBytes(source.files(fileListId));
+    int start = Math.clamp(position, 0, fileList.length);
+    int count = Math.min(TransferSource.CHUNK_BYTES, fileList.length - start);
     Frame response = Frame.allocate(FILES, count);
-    response.body().put(manifest, start, count);
+    response.body().put(fileList, start, count);
     return response;
   }
 
-  private Frame read(int manifestId, int fileIndex, long position, int maxBytes)
+  private Frame read(int fileListId, int fileIndex, long position, int maxBytes)
       throws IOException {
     int length = Math.clamp(maxBytes, 0, TransferSource.CHUNK_BYTES);
     Frame response = Frame.allocate(READ, length);
-    int count = source.read(manifestId, fileIndex, response.body(), Math.max(0, position));
+    int count = source.read(fileListId, fileIndex, response.body(), Math.max(0, position));
     if (count == length) {
       return response;
     }
@@ -87,14 +87,14 @@ public record FileTransferService(TransferSource source) implements PeerService 
     return Frame.of(READ, partial);
   }
 
-  private Frame checksum(int manifestId, int fileIndex, long position, int lengthBytes)
+  private Frame checksum(int fileListId, int fileIndex, long position, int lengthBytes)
       throws IOException {
     Frame response = Frame.allocate(CHECKSUM, Integer.BYTES);
     response
         .body()
         .putInt(
             source.checksum(
-                manifestId,
+                fileListId,
                 fileIndex,
                 Math.max(0, position),
                 Math.clamp(lengthBytes, 0, TransferSource.CHUNK_BYTES)));

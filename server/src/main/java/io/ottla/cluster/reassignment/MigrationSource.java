@@ -24,7 +24,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * Exposes the clusters of a standalone server that is being migrated to multiple nodes. Its brokers
  * are stopped during the transfer. Thread-safe.
  *
- * <p>Node k requests manifest k, which has the entire directory of broker k of each cluster:
+ * <p>Node k requests file list k, which has the entire directory of broker k of each cluster:
  * journals, votes, ack watermarks, checkpoints and partitions. Each broker thus keeps its vote and
  * all acknowledged entries, so the migration is invisible to Raft.
  */
@@ -34,7 +34,7 @@ public final class MigrationSource implements TransferSource {
   private final int nextClusterNumber;
   private final int featureLevel;
   private final List<IntactCluster> clusters;
-  private final Map<Integer, TransferManifest> manifests = new ConcurrentHashMap<>();
+  private final Map<Integer, FileList> fileLists = new ConcurrentHashMap<>();
 
   private MigrationSource(
       Disk disk, Path bootstrapFile, DeploymentFiles files, List<IntactCluster> clusters) {
@@ -130,42 +130,42 @@ public final class MigrationSource implements TransferSource {
 
   @Override
   public List<TransferFile> files(int node) throws IOException {
-    return manifestFor(node).files();
+    return fileListFor(node).files();
   }
 
-  private TransferManifest manifestFor(int node) throws IOException {
-    TransferManifest manifest = manifests.get(node);
-    if (manifest == null) {
-      manifest = buildManifest(node);
-      manifests.put(node, manifest);
+  private FileList fileListFor(int node) throws IOException {
+    FileList fileList = fileLists.get(node);
+    if (fileList == null) {
+      fileList = buildFileList(node);
+      fileLists.put(node, fileList);
     }
-    return manifest;
+    return fileList;
   }
 
-  private TransferManifest buildManifest(int node) throws IOException {
-    TransferManifest manifest = new TransferManifest(disk);
-    manifest.addTree(bootstrapFile, bootstrapFile.getFileName());
+  private FileList buildFileList(int node) throws IOException {
+    FileList fileList = new FileList(disk);
+    fileList.addTree(bootstrapFile, bootstrapFile.getFileName());
     for (IntactCluster cluster : clusters) {
       Path destination = Path.of(cluster.identity().logDirectory());
-      manifest.addDirectory(cluster.directory(), destination);
+      fileList.addDirectory(cluster.directory(), destination);
       for (Path child : disk.list(cluster.directory())) {
         if (!disk.isDirectory(child)) {
-          manifest.addTree(child, destination.resolve(child.getFileName().toString()));
+          fileList.addTree(child, destination.resolve(child.getFileName().toString()));
         }
       }
       if (node < 1 || node > cluster.brokers().size()) {
         throw new IOException("unknown node " + node);
       }
       Path brokerDirectory = cluster.brokers().get(node - 1);
-      manifest.addTree(
+      fileList.addTree(
           brokerDirectory, destination.resolve(brokerDirectory.getFileName().toString()));
     }
-    return manifest;
+    return fileList;
   }
 
   @Override
   public int read(int node, int fileIndex, ByteBuffer target, long positionBytes)
       throws IOException {
-    return manifestFor(node).read(fileIndex, target, positionBytes);
+    return fileListFor(node).read(fileIndex, target, positionBytes);
   }
 }

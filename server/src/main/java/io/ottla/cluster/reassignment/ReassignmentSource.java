@@ -17,10 +17,10 @@ import java.util.concurrent.ConcurrentHashMap;
 /** Exposes the directory of a broker that is being reassigned to the target node. Thread-safe. */
 public final class ReassignmentSource implements TransferSource {
   /**
-   * Id of the manifest that is available only once the broker has stopped. Requesting any new id
+   * Id of the file list that is available only once the broker has stopped. Requesting any new id
    * lists the directory again.
    */
-  public static final int FINAL_MANIFEST_ID = 0;
+  public static final int FINAL_FILE_LIST_ID = 0;
 
   /** Name prefixes of files that are not transferred, because each node creates its own. */
   private static final List<String> NODE_LOCAL_PREFIXES =
@@ -28,7 +28,7 @@ public final class ReassignmentSource implements TransferSource {
 
   private final Disk disk;
   private final Path directory;
-  private final Map<Integer, TransferManifest> manifests = new ConcurrentHashMap<>();
+  private final Map<Integer, FileList> fileLists = new ConcurrentHashMap<>();
   private volatile boolean isStopped;
 
   ReassignmentSource(Disk disk, Path directory) {
@@ -53,35 +53,35 @@ public final class ReassignmentSource implements TransferSource {
   }
 
   @Override
-  public List<TransferFile> files(int manifestId) throws IOException {
-    if (manifestId == FINAL_MANIFEST_ID && !isStopped) {
+  public List<TransferFile> files(int fileListId) throws IOException {
+    if (fileListId == FINAL_FILE_LIST_ID && !isStopped) {
       throw new IOException("the broker is still running");
     }
-    TransferManifest manifest = manifests.get(manifestId);
-    if (manifest == null) {
-      manifest = new TransferManifest(disk);
+    FileList fileList = fileLists.get(fileListId);
+    if (fileList == null) {
+      fileList = new FileList(disk);
       // List the journals last, because many of their files are deleted during a long pass.
       Comparator<Path> order = Comparator.comparing(ReplicaFiles.raft(directory)::equals);
       for (Path child : disk.list(directory).stream().sorted(order).toList()) {
         if (NODE_LOCAL_PREFIXES.stream().noneMatch(child.getFileName().toString()::startsWith)) {
-          manifest.addTree(child, child.getFileName());
+          fileList.addTree(child, child.getFileName());
         }
       }
-      manifests.clear();
-      manifests.put(manifestId, manifest);
+      fileLists.clear();
+      fileLists.put(fileListId, fileList);
     }
-    return manifest.files();
+    return fileList.files();
   }
 
   @Override
-  public int read(int manifestId, int fileIndex, ByteBuffer target, long positionBytes)
+  public int read(int fileListId, int fileIndex, ByteBuffer target, long positionBytes)
       throws IOException {
-    TransferManifest manifest = manifests.get(manifestId);
-    if (manifest == null) {
-      throw new IOException("the manifest has been superseded");
+    FileList fileList = fileLists.get(fileListId);
+    if (fileList == null) {
+      throw new IOException("the file list has been superseded");
     }
     try {
-      return manifest.read(fileIndex, target, positionBytes);
+      return fileList.read(fileIndex, target, positionBytes);
     } catch (NoSuchFileException e) {
       return 0; // Deleted by retention. The target detects the missing chunk.
     }

@@ -61,7 +61,7 @@ final class ReassignmentTarget {
   private final Map<Long, DirectoryCopy> copies = new HashMap<>();
   private final Map<Long, Integer> progressPercents = new ConcurrentHashMap<>();
   private final CopyThrottler throttler = new CopyThrottler();
-  private int lastManifestId;
+  private int lastFileListId;
 
   /** The last reassignment that was logged as stopped at the disk reserve. */
   private long lastStoppedId;
@@ -168,7 +168,7 @@ final class ReassignmentTarget {
                 || (passes < MAX_PASSES && lastPassBytes > HANDOVER_THRESHOLD_BYTES);
             passes++) {
           lastPassBytes =
-              copy.runPass(source, ++lastManifestId, false, progressListener(reassignment));
+              copy.runPass(source, ++lastFileListId, false, progressListener(reassignment));
           totalBytes += lastPassBytes;
         }
         LOG.info(
@@ -189,7 +189,7 @@ final class ReassignmentTarget {
             != reassignment.id()) {
       try (TransferSource source = context.connect(reassignment)) {
         copy.runPass(
-            source, ReassignmentSource.FINAL_MANIFEST_ID, true, progressListener(reassignment));
+            source, ReassignmentSource.FINAL_FILE_LIST_ID, true, progressListener(reassignment));
       }
       disk.rename(staging, completedPath(brokerDirectory, reassignment.id()));
     }

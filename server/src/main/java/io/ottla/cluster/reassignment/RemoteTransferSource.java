@@ -24,28 +24,28 @@ public final class RemoteTransferSource implements TransferSource {
   }
 
   @Override
-  public List<TransferFile> files(int manifestId) throws IOException {
-    ByteArrayOutputStream manifest = new ByteArrayOutputStream();
+  public List<TransferFile> files(int fileListId) throws IOException {
+    ByteArrayOutputStream fileList = new ByteArrayOutputStream();
     while (true) {
       Frame request = Frame.allocate(FileTransferService.FILES, 2 * Integer.BYTES);
-      request.body().putInt(manifestId).putInt(manifest.size());
+      request.body().putInt(fileListId).putInt(fileList.size());
       ByteBuffer chunk = connection.call(request, READ_TIMEOUT).body();
       if (!chunk.hasRemaining()) {
-        return TransferFile.parse(manifest.toByteArray());
+        return TransferFile.parse(fileList.toByteArray());
       }
       byte[] bytes = new byte[chunk.remaining()];
       chunk.get(bytes);
-      manifest.writeBytes(bytes);
+      fileList.writeBytes(bytes);
     }
   }
 
   @Override
-  public int read(int manifestId, int fileIndex, ByteBuffer target, long positionBytes)
+  public int read(int fileListId, int fileIndex, ByteBuffer target, long positionBytes)
       throws IOException {
     Frame request = Frame.allocate(FileTransferService.READ, 3 * Integer.BYTES + Long.BYTES);
     request
         .body()
-        .putInt(manifestId)
+        .putInt(fileListId)
         .putInt(fileIndex)
         .putLong(positionBytes)
         .putInt(target.remaining());
@@ -59,10 +59,10 @@ public final class RemoteTransferSource implements TransferSource {
   }
 
   @Override
-  public int checksum(int manifestId, int fileIndex, long positionBytes, int lengthBytes)
+  public int checksum(int fileListId, int fileIndex, long positionBytes, int lengthBytes)
       throws IOException {
     Frame request = Frame.allocate(FileTransferService.CHECKSUM, 3 * Integer.BYTES + Long.BYTES);
-    request.body().putInt(manifestId).putInt(fileIndex).putLong(positionBytes).putInt(lengthBytes);
+    request.body().putInt(fileListId).putInt(fileIndex).putLong(positionBytes).putInt(lengthBytes);
     return connection.call(request, READ_TIMEOUT).body().getInt();
   }
 

@@ -1,6 +1,6 @@
 package io.ottla.cluster.restore;
 
-import io.ottla.cluster.archive.BackupManifest;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.DamagedArchiveException;
 import io.ottla.cluster.archive.EventRange;
@@ -22,7 +22,7 @@ import java.util.function.Consumer;
 /**
  * Copies one restore point to another store, as an independent backup. Needs no server. Stateless.
  *
- * <p>Invariant: the manifest is written last, so an interrupted copy adds no restore point. The
+ * <p>Invariant: the restore point is written last, so an interrupted copy adds no restore point. The
  * next copy reads the objects that have arrived, and skips those that are intact.
  */
 public final class BackupCopier {
@@ -35,7 +35,7 @@ public final class BackupCopier {
    * that it copies. The target may already have earlier copies. See {@link SelectedBackup#use} for
    * {@code cluster} and {@code at}.
    *
-   * <p>A damaged segment is copied as it is. The copy then gets its manifest, but the result is
+   * <p>A damaged segment is copied as it is. The copy then gets its restore point, but the result is
    * {@code DAMAGED_BACKUP}.
    */
   public static ServiceResult<RestorePointSummary> copy(
@@ -65,13 +65,13 @@ public final class BackupCopier {
         cluster,
         at,
         backup -> {
-          ClusterArchive source = backup.point().archive();
+          ClusterArchive source = backup.chain().archive();
           Bucket bucket = new Bucket(to);
           bucket.probe();
           ClusterArchive target = new ClusterArchive(bucket, source.name(), source.id());
-          Optional<BackupManifest> newest = target.newest().map(BackupManifest::withoutWal);
+          Optional<RestorePoint> newest = target.newest().map(RestorePoint::withoutWal);
           if (newest.isPresent()) {
-            requireEarlierCopy(target, newest.get(), backup.point().manifest());
+            requireEarlierCopy(target, newest.get(), backup.chain().restorePoint());
           }
           var copied =
               new ProgressCounter(progress, "copying objects", backup.summary().sizeBytes());
@@ -87,13 +87,13 @@ public final class BackupCopier {
                 copied.add(object.sizeBytes());
               });
           copied.finish();
-          BackupManifest manifest =
-              backup.point().standaloneManifest(newest, backup.newest().counters());
+          RestorePoint restorePoint =
+              backup.chain().standaloneRestorePoint(newest, backup.newest().counters());
           boolean isRepeated =
               newest.isPresent()
-                  && newest.get().timeMs() == manifest.timeMs()
-                  && newest.get().groups().equals(manifest.groups());
-          if (!isRepeated && !target.commitFirst(manifest)) {
+                  && newest.get().timeMs() == restorePoint.timeMs()
+                  && newest.get().groups().equals(restorePoint.groups());
+          if (!isRepeated && !target.commitFirst(restorePoint)) {
             throw new RestoreRejectedException(
                 ErrorCode.BACKUP_RUNNING,
                 "another process has written to " + to.location() + " during the copy");
@@ -151,16 +151,16 @@ public final class BackupCopier {
    * A copy must neither fence a server nor break the order of times, which selects restore points.
    */
   private static void requireEarlierCopy(
-      ClusterArchive target, BackupManifest newest, BackupManifest copied)
+      ClusterArchive target, RestorePoint newest, RestorePoint copied)
       throws RestoreRejectedException {
-    if (newest.kind() != BackupManifest.Kind.STANDALONE || newest.timeMs() > copied.timeMs()) {
+    if (newest.kind() != RestorePoint.Kind.STANDALONE || newest.timeMs() > copied.timeMs()) {
       throw new RestoreRejectedException(
           ServiceError.invalid(
               "to",
               "%s has a %s backup of cluster %s: copy to another location"
                   .formatted(
                       target.store().location(),
-                      newest.kind() == BackupManifest.Kind.STANDALONE ? "later" : "continuous",
+                      newest.kind() == RestorePoint.Kind.STANDALONE ? "later" : "continuous",
                       target.name())));
     }
   }

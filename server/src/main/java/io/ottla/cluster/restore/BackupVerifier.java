@@ -58,7 +58,7 @@ public final class BackupVerifier {
                   .forEach(segment -> offloaded.add(ObjectRef.of(segment)));
             }
           }
-          verifyHashes(backup.point().archive(), List.copyOf(offloaded), progress);
+          verifyHashes(backup.chain().archive(), List.copyOf(offloaded), progress);
           return backup.summary();
         });
   }

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.FileDownloader;
 import io.ottla.cluster.archive.ObjectRef;
-import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.cluster.archive.RestoreChain;
 import io.ottla.platform.disk.Disk;
 import io.ottla.storage.bucket.Content;
 import java.io.IOException;
@@ -71,7 +71,7 @@ final class KeptDownloads implements FileDownloader {
    *
    * @return the size of the remaining files, whose space the restore takes over
    */
-  long begin(RestorePoint point) throws IOException {
+  long begin(RestoreChain chain) throws IOException {
     cancelExpiry();
     files.clear();
     disk.createDirectories(directory);
@@ -79,7 +79,7 @@ final class KeptDownloads implements FileDownloader {
     Set<String> needed =
         kept.isEmpty()
             ? Set.of()
-            : point.objects().stream().map(KeptDownloads::idOf).collect(Collectors.toSet());
+            : chain.objects().stream().map(KeptDownloads::idOf).collect(Collectors.toSet());
     long sizeBytes = 0;
     for (Path file : kept) {
       String id = String.valueOf(file.getFileName()).replaceFirst("\\..*", "");

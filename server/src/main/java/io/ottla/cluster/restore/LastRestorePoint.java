@@ -1,8 +1,8 @@
 package io.ottla.cluster.restore;
 
-import io.ottla.cluster.archive.BackupManifest;
-import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.cluster.archive.ClusterArchive;
+import io.ottla.cluster.archive.RestoreChain;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.state.metadata.ClusterView;
@@ -18,7 +18,7 @@ import java.util.Set;
  * Finds the last restore point that had some topics. Not thread-safe.
  *
  * <p>The metadata of a later restore point records when a topic was deleted. A binary search finds
- * the manifests of that time, and their metadata decides which one precedes the deletion.
+ * the restore points of that time, and their metadata decides which one precedes the deletion.
  */
 public final class LastRestorePoint {
   private final SelectedBackup newest;
@@ -31,7 +31,7 @@ public final class LastRestorePoint {
 
   private LastRestorePoint(SelectedBackup newest, List<String> topics) {
     this.newest = newest;
-    this.archive = newest.point().archive();
+    this.archive = newest.chain().archive();
     this.topics = topics;
   }
 
@@ -47,7 +47,7 @@ public final class LastRestorePoint {
       SelectedBackup newest, List<String> topics, SelectedBackup.Operation<T> operation)
       throws IOException {
     long number = new LastRestorePoint(newest, topics).find();
-    return number == newest.point().manifest().number()
+    return number == newest.chain().restorePoint().number()
         ? operation.run(newest)
         : newest.useOther(number, operation);
   }
@@ -68,7 +68,7 @@ public final class LastRestorePoint {
 
   /** Repeats the search if a topic was recreated and deleted again between two restore points. */
   private long find(String topic) throws IOException {
-    long number = newest.point().manifest().number();
+    long number = newest.chain().restorePoint().number();
     while (!contentsOf(number).existing().contains(topic)) {
       DeletedTopic deletion = contentsOf(number).deletions().get(topic);
       number = deletion == null ? 0 : findBefore(deletion, number);
@@ -92,7 +92,7 @@ public final class LastRestorePoint {
     long byTime =
         archive
             .findLast(newest.newest(), each -> each.guardedTimeMs() <= deletion.deletedAtMs())
-            .map(BackupManifest::number)
+            .map(RestorePoint::number)
             .orElse(oldestNumber() - 1);
     long number = Math.min(byTime, laterNumber - 1);
     // A later cut lacks the deletion if it was taken before the commit, or by a faster clock.
@@ -124,11 +124,11 @@ public final class LastRestorePoint {
   }
 
   private ClusterView readMetadata(long number) throws IOException {
-    if (number == newest.point().manifest().number()) {
+    if (number == newest.chain().restorePoint().number()) {
       return newest.readMetadata();
     }
-    try (RestorePoint point = RestorePoint.load(archive, archive.manifest(number))) {
-      return SelectedBackup.readMetadata(point);
+    try (RestoreChain chain = RestoreChain.load(archive, archive.restorePoint(number))) {
+      return SelectedBackup.readMetadata(chain);
     }
   }
 }

@@ -1,7 +1,7 @@
 package io.ottla.cluster.restore;
 
 import io.ottla.cluster.archive.ObjectKeys;
-import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.cluster.archive.RestoreChain;
 import io.ottla.cluster.archive.Snapshot;
 import io.ottla.replication.api.Entry;
 import io.ottla.state.metadata.MetadataCodec;
@@ -23,12 +23,12 @@ final class MetadataReplay {
   /** How much WAL is applied between two checks. */
   private static final long CHECK_INTERVAL_BYTES = HEAP_BYTES / 512;
 
-  private final RestorePoint point;
+  private final RestoreChain chain;
   private final MetadataStateMachine stateMachine = new MetadataStateMachine(_ -> {});
   private long uncheckedBytes;
 
-  MetadataReplay(RestorePoint point) {
-    this.point = point;
+  MetadataReplay(RestoreChain chain) {
+    this.chain = chain;
   }
 
   MetadataStateMachine stateMachine() {
@@ -36,12 +36,12 @@ final class MetadataReplay {
   }
 
   void loadSnapshot() throws IOException {
-    Snapshot snapshot = point.archive().snapshot(point.manifest().groups().getFirst());
+    Snapshot snapshot = chain.archive().snapshot(chain.restorePoint().groups().getFirst());
     String key = snapshot.checkpoint().key();
     if (snapshot.checkpoint().sizeBytes() > MAX_ENCODED_BYTES) {
-      throw point.archive().tooLarge(key);
+      throw chain.archive().tooLarge(key);
     }
-    byte[] state = point.archive().checkpoint(snapshot).stateBytes();
+    byte[] state = chain.archive().checkpoint(snapshot).stateBytes();
     requireWithinLimits(key, state);
     stateMachine.restore(Optional.of(state));
   }
@@ -52,14 +52,14 @@ final class MetadataReplay {
     if (uncheckedBytes >= CHECK_INTERVAL_BYTES) {
       uncheckedBytes = 0;
       requireWithinLimits(
-          ObjectKeys.manifest(point.manifest().number()),
+          ObjectKeys.restorePoint(chain.restorePoint().number()),
           MetadataCodec.encodeView(stateMachine.view()));
     }
   }
 
   private void requireWithinLimits(String key, byte[] state) throws IOException {
     if (state.length > MAX_ENCODED_BYTES || MetadataCodec.hasMoreValuesThan(state, MAX_VALUES)) {
-      throw point.archive().tooLarge(key);
+      throw chain.archive().tooLarge(key);
     }
   }
 }

@@ -1,10 +1,10 @@
 package io.ottla.cluster.restore;
 
-import io.ottla.cluster.archive.BackupManifest;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.DamagedArchiveException;
 import io.ottla.cluster.archive.GroupCut;
-import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.cluster.archive.RestoreChain;
 import io.ottla.state.datagroup.DataCommand;
 import io.ottla.state.datagroup.DataEntryCodec;
 import java.io.IOException;
@@ -23,21 +23,21 @@ public final class OnlyCopies {
    * unreadable.
    */
   public static boolean existIn(ClusterArchive archive) throws IOException {
-    Optional<BackupManifest> newest =
-        archive.newest().filter(manifest -> manifest.kind() != BackupManifest.Kind.STANDALONE);
+    Optional<RestorePoint> newest =
+        archive.newest().filter(restorePoint -> restorePoint.kind() != RestorePoint.Kind.STANDALONE);
     if (newest.isEmpty()) {
       return false;
     }
-    try (RestorePoint point = RestorePoint.load(archive, newest.get())) {
+    try (RestoreChain chain = RestoreChain.load(archive, newest.get())) {
       Set<Integer> dataGroups = new HashSet<>();
-      for (GroupCut group : point.manifest().groups().stream().skip(1).toList()) {
+      for (GroupCut group : chain.restorePoint().groups().stream().skip(1).toList()) {
         if (!archive.snapshot(group).offloaded().isEmpty()) {
           return true;
         }
         dataGroups.add(group.group());
       }
       var isFound = new AtomicBoolean();
-      point.replay(
+      chain.replay(
           dataGroups,
           (_, entry) -> {
             if (DataEntryCodec.decode(entry.payload()).stream()

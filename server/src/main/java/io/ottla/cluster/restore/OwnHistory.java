@@ -1,8 +1,8 @@
 package io.ottla.cluster.restore;
 
-import io.ottla.cluster.archive.BackupManifest;
-import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.cluster.archive.ClusterArchive;
+import io.ottla.cluster.archive.RestoreChain;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.state.metadata.BackupPeriod;
 import io.ottla.state.metadata.BackupWriters;
@@ -15,7 +15,7 @@ import java.util.Optional;
  * Tells the restore points of a cluster from those that another server has added to its backup; see
  * decision 117. Immutable.
  *
- * <p>The cluster knows the writers of its manifests from {@link BackupWriters#knownManifest} on. An
+ * <p>The cluster knows the writers of its restore points from {@link BackupWriters#knownRestorePoint} on. An
  * earlier restore point is its own if the cluster in it is this one, or one that it descends from.
  *
  * @param writers must have been read after the backup was selected
@@ -30,7 +30,7 @@ public record OwnHistory(ClusterIdentity identity, BackupWriters writers) {
       throws IOException {
     long number =
         newest
-            .point()
+            .chain()
             .archive()
             .findLast(newest.newest(), this::mayBeOwn)
             .orElseThrow(() -> rejection(Optional.empty()))
@@ -42,21 +42,21 @@ public record OwnHistory(ClusterIdentity identity, BackupWriters writers) {
 
   /** Throws {@code BACKUP_FENCED}, and names an earlier one, unless a restore point is its own. */
   public void require(SelectedBackup backup) throws IOException {
-    if (!mayBeOwn(backup.point().manifest()) || !descendsFrom(backup.point())) {
+    if (!mayBeOwn(backup.chain().restorePoint()) || !descendsFrom(backup.chain())) {
       throw rejection(findBefore(backup));
     }
   }
 
-  private boolean mayBeOwn(BackupManifest manifest) {
-    return manifest.number() <= writers.knownManifest()
-        || writers.ids().contains(manifest.writer());
+  private boolean mayBeOwn(RestorePoint restorePoint) {
+    return restorePoint.number() <= writers.knownRestorePoint()
+        || writers.ids().contains(restorePoint.writer());
   }
 
   /** Each restore appends a period to those of the cluster that it restores. */
-  private boolean descendsFrom(RestorePoint point) throws IOException {
+  private boolean descendsFrom(RestoreChain chain) throws IOException {
     List<BackupPeriod> own = identity.backupPeriods();
     List<BackupPeriod> other =
-        SelectedBackup.readMetadata(point)
+        SelectedBackup.readMetadata(chain)
             .identity()
             .map(ClusterIdentity::backupPeriods)
             .orElse(List.of());
@@ -64,16 +64,16 @@ public record OwnHistory(ClusterIdentity identity, BackupWriters writers) {
   }
 
   /** Finds an own restore point that another server's follows, by binary search. */
-  private Optional<BackupManifest> findBefore(SelectedBackup foreign) throws IOException {
-    ClusterArchive archive = foreign.point().archive();
-    Optional<BackupManifest> found = Optional.empty();
+  private Optional<RestorePoint> findBefore(SelectedBackup foreign) throws IOException {
+    ClusterArchive archive = foreign.chain().archive();
+    Optional<RestorePoint> found = Optional.empty();
     long low = Math.max(1, foreign.newest().lowWaterMark());
-    long high = foreign.point().manifest().number() - 1;
+    long high = foreign.chain().restorePoint().number() - 1;
     while (low <= high) {
       long middle = (low + high) >>> 1;
-      Optional<BackupManifest> candidate = archive.intactManifest(middle);
+      Optional<RestorePoint> candidate = archive.intactRestorePoint(middle);
       if (candidate.isPresent() && isOwnCut(archive, candidate.get())) {
-        found = candidate.map(BackupManifest::withoutWal);
+        found = candidate.map(RestorePoint::withoutWal);
         low = middle + 1;
       } else {
         high = middle - 1;
@@ -82,16 +82,16 @@ public record OwnHistory(ClusterIdentity identity, BackupWriters writers) {
     return found;
   }
 
-  private boolean isOwnCut(ClusterArchive archive, BackupManifest manifest) throws IOException {
-    if (manifest.kind() != BackupManifest.Kind.CONTINUOUS || !mayBeOwn(manifest)) {
+  private boolean isOwnCut(ClusterArchive archive, RestorePoint restorePoint) throws IOException {
+    if (restorePoint.kind() != RestorePoint.Kind.CONTINUOUS || !mayBeOwn(restorePoint)) {
       return false;
     }
-    try (RestorePoint point = RestorePoint.load(archive, manifest)) {
-      return descendsFrom(point);
+    try (RestoreChain chain = RestoreChain.load(archive, restorePoint)) {
+      return descendsFrom(chain);
     }
   }
 
-  private RestoreRejectedException rejection(Optional<BackupManifest> earlier) {
+  private RestoreRejectedException rejection(Optional<RestorePoint> earlier) {
     return new RestoreRejectedException(
         ErrorCode.BACKUP_FENCED,
         "the restore point is not from the history of cluster %s, but from another server's: "

@@ -3,7 +3,7 @@ package io.ottla.cluster.restore;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.DamagedArchiveException;
 import io.ottla.cluster.archive.GroupCut;
-import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.cluster.archive.RestoreChain;
 import io.ottla.cluster.archive.Snapshot;
 import io.ottla.cluster.archive.SnapshotDownload;
 import io.ottla.cluster.archive.WalObject;
@@ -73,7 +73,7 @@ final class Replay implements AutoCloseable {
   /** How much WAL is applied between two checks of the memory. */
   private static final long MEMORY_CHECK_INTERVAL_BYTES = 1 << 20;
 
-  private final RestorePoint point;
+  private final RestoreChain chain;
   private final ScratchDirectory scratch;
   private final long term;
   private final ReplayMemory memory;
@@ -92,13 +92,13 @@ final class Replay implements AutoCloseable {
    * @param scratch an unused directory, which {@link #close} deletes
    * @param term the term of the closing entries
    */
-  Replay(RestorePoint point, ScratchDirectory scratch, long term, ReplayMemory memory) {
-    this.point = point;
-    this.metadata = new MetadataReplay(point);
+  Replay(RestoreChain chain, ScratchDirectory scratch, long term, ReplayMemory memory) {
+    this.chain = chain;
+    this.metadata = new MetadataReplay(chain);
     this.scratch = scratch;
     this.term = term;
     this.memory = memory;
-    this.lastIndexes = point.manifest().groups().stream().mapToLong(GroupCut::index).toArray();
+    this.lastIndexes = chain.restorePoint().groups().stream().mapToLong(GroupCut::index).toArray();
   }
 
   /** Brings these groups to the cut, with all their events. Called once. */
@@ -108,15 +108,15 @@ final class Replay implements AutoCloseable {
 
   /** Like {@link #load(Set, RestoreProgress)}, with only the events in a scope. */
   void load(Set<Integer> groups, RestoreScope scope, RestoreProgress progress) throws IOException {
-    ClusterArchive archive = point.archive();
+    ClusterArchive archive = chain.archive();
     long snapshotBytes = 0;
     for (int group : groups) {
       snapshotBytes += new SnapshotFiles(archive, readSnapshot(group), scope).sizeBytes();
     }
     long walBytes =
-        point.wal().stream()
+        chain.wal().stream()
             .flatMap(object -> object.ranges().stream())
-            .filter(range -> point.isReplayed(groups, range.group(), range.lastIndex()))
+            .filter(range -> chain.isReplayed(groups, range.group(), range.lastIndex()))
             .mapToLong(WalObject.Range::sizeBytes)
             .sum();
     scratch.requireSpaceForDownloads(snapshotBytes + walBytes);
@@ -138,7 +138,7 @@ final class Replay implements AutoCloseable {
     downloaded.finish();
 
     var replayed = new ProgressCounter(progress, "replaying the WAL", walBytes);
-    point.replay(
+    chain.replay(
         groups,
         (group, entry) -> {
           replayed.add(entry.payload().remaining());
@@ -187,7 +187,7 @@ final class Replay implements AutoCloseable {
 
   /** Snapshots are read again when needed, so that only one is in memory. */
   private Snapshot readSnapshot(int group) throws IOException {
-    return point.archive().snapshot(point.manifest().groups().get(group));
+    return chain.archive().snapshot(chain.restorePoint().groups().get(group));
   }
 
   private void loadDataGroup(
@@ -221,10 +221,10 @@ final class Replay implements AutoCloseable {
   private byte[] download(
       int group, Snapshot snapshot, RestoreScope scope, Path directory, ProgressCounter downloaded)
       throws IOException {
-    var files = new SnapshotFiles(point.archive(), snapshot, scope);
-    Checkpoint checkpoint = files.withoutReplacedFiles(point.archive().checkpoint(snapshot));
+    var files = new SnapshotFiles(chain.archive(), snapshot, scope);
+    Checkpoint checkpoint = files.withoutReplacedFiles(chain.archive().checkpoint(snapshot));
     SnapshotDownload.writeFiles(
-        point.archive(),
+        chain.archive(),
         scratch.downloader(),
         snapshot,
         checkpoint,
@@ -314,11 +314,11 @@ final class Replay implements AutoCloseable {
     for (Group consumerGroup : consumerGroups) {
       List<GroupRecord> records = new ArrayList<>(ConsumerFencing.recordsFor(consumerGroup, term));
       records.addAll(
-          ConsumerFencing.missingCommits(consumerGroup, point.manifest().guardedTimeMs()));
+          ConsumerFencing.missingCommits(consumerGroup, chain.restorePoint().guardedTimeMs()));
       for (GroupRecord record : records) {
         var batch = new RecordBatchBuilder(Compression.NONE);
         batch.append(
-            point.manifest().timeMs(),
+            chain.restorePoint().timeMs(),
             GroupRecordJson.key(record),
             GroupRecordJson.value(record).orElse(null),
             List.of());
@@ -348,7 +348,7 @@ final class Replay implements AutoCloseable {
   }
 
   private Entry closingEntry(int group, ByteBuffer payload) {
-    return new Entry(++lastIndexes[group], term, point.manifest().guardedTimeMs(), payload);
+    return new Entry(++lastIndexes[group], term, chain.restorePoint().guardedTimeMs(), payload);
   }
 
   long lastIndex(int group) {

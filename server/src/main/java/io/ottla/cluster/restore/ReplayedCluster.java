@@ -62,13 +62,13 @@ public final class ReplayedCluster implements LogBounds, AutoCloseable {
       throws IOException {
     Replay replay =
         new Replay(
-            backup.point(),
+            backup.chain(),
             scratch.resolve("replay-" + UUID.randomUUID()),
             backup.raisedCounters().term(),
             ReplayMemory.of(maxStateBytes, 1));
     try {
       replay.load(
-          backup.point().manifest().groups().stream()
+          backup.chain().restorePoint().groups().stream()
               .map(GroupCut::group)
               .collect(Collectors.toSet()),
           scope,

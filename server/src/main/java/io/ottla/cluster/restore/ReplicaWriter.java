@@ -4,7 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.ottla.cluster.archive.FileDownloader;
 import io.ottla.cluster.archive.ObjectRef;
-import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.cluster.archive.RestoreChain;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.FileLinker;
@@ -37,19 +37,19 @@ final class ReplicaWriter {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaWriter.class);
 
   private final StageRestore request;
-  private final RestorePoint point;
+  private final RestoreChain chain;
   private final ScratchDirectory scratch;
   private final IntFunction<ScratchDirectory> brokerDirectories;
   private final RestoreProgress progress;
 
   ReplicaWriter(
       StageRestore request,
-      RestorePoint point,
+      RestoreChain chain,
       ScratchDirectory scratch,
       IntFunction<ScratchDirectory> brokerDirectories,
       RestoreProgress progress) {
     this.request = request;
-    this.point = point;
+    this.chain = chain;
     this.scratch = scratch;
     this.brokerDirectories = brokerDirectories;
     this.progress = progress;
@@ -68,12 +68,12 @@ final class ReplicaWriter {
     int replicasPerGroup = localMembers(groups.getLast()).size();
     try (Replay replay =
         new Replay(
-            point,
+            chain,
             scratch,
             request.counters().term(),
             ReplayMemory.of(freeStateBytes, replicasPerGroup))) {
       requireSpace(groups);
-      var scope = RestoreScope.ofDamagedBits(request.damagedBits(), point);
+      var scope = RestoreScope.ofDamagedBits(request.damagedBits(), chain);
       replay.load(
           groups.stream().map(GroupSpec::number).collect(Collectors.toSet()), scope, progress);
       giveUpLostJobs(replay);
@@ -107,7 +107,7 @@ final class ReplicaWriter {
     scratch.disk().createDirectories(scratch.path());
     var space = new RestoreSpace(scratch.disk(), scratch.reserve());
     for (GroupSpec group : groups) {
-      long sizeBytes = RestoreSpace.replicaBytes(point, group.number(), request.from().isPresent());
+      long sizeBytes = RestoreSpace.replicaBytes(chain, group.number(), request.from().isPresent());
       for (int broker : localMembers(group)) {
         Path parent = requireNonNull(brokerDirectories.apply(broker).path().getParent());
         scratch.disk().createDirectories(parent);
@@ -173,7 +173,7 @@ final class ReplicaWriter {
               scratch
                   .downloader()
                   .download(
-                      point.archive(),
+                      chain.archive(),
                       ObjectRef.of(object),
                       new FileDownloader.Target(
                           scratch.disk(), file, sizeBytes, object.key(), downloaded::add)));

@@ -7,7 +7,7 @@ import java.util.List;
 /**
  * Describes the restore point that an operation has used. Immutable.
  *
- * @param restorePoint the number of its manifest
+ * @param restorePoint the number of its restore point
  * @param time everything that was acknowledged before this time is included
  * @param objects the number of objects that it consists of
  * @param sizeBytes their total size

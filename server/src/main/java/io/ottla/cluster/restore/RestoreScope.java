@@ -4,7 +4,7 @@ import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.EventRange;
 import io.ottla.cluster.archive.GroupCut;
 import io.ottla.cluster.archive.ObjectRef;
-import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.cluster.archive.RestoreChain;
 import io.ottla.cluster.archive.Snapshot;
 import io.ottla.cluster.restore.SnapshotFiles.StoredSegment;
 import io.ottla.state.datagroup.CheckpointedLog;
@@ -38,8 +38,8 @@ public record RestoreScope(
   }
 
   /** Returns the scope with all topics, and with the result of {@link #damagedBits}. */
-  static RestoreScope ofDamagedBits(List<Long> words, RestorePoint point) throws IOException {
-    List<ObjectRef> objects = words.isEmpty() ? List.of() : point.objects();
+  static RestoreScope ofDamagedBits(List<Long> words, RestoreChain chain) throws IOException {
+    List<ObjectRef> objects = words.isEmpty() ? List.of() : chain.objects();
     Set<String> keys =
         BitSet.valueOf(words.stream().mapToLong(Long::longValue).toArray()).stream()
             .mapToObj(index -> objects.get(index).key())
@@ -49,7 +49,7 @@ public record RestoreScope(
 
   /**
    * Returns the damaged keys in a form that fits into a request: the words of a {@link BitSet}
-   * whose bit i stands for element i of {@link RestorePoint#objects}.
+   * whose bit i stands for element i of {@link RestoreChain#objects}.
    */
   public List<Long> damagedBits(SelectedBackup backup) {
     BitSet bits = new BitSet();
@@ -69,12 +69,12 @@ public record RestoreScope(
    */
   public RestoreScope acceptingLoss(SelectedBackup backup, RestoreProgress progress)
       throws IOException {
-    ClusterArchive archive = backup.point().archive();
+    ClusterArchive archive = backup.chain().archive();
     var examined =
         new ProgressCounter(progress, "looking for damage", backup.summary().sizeBytes());
     Set<String> keys = new HashSet<>();
     List<EventRange> ranges = new ArrayList<>();
-    for (GroupCut group : backup.point().manifest().groups().stream().skip(1).toList()) {
+    for (GroupCut group : backup.chain().restorePoint().groups().stream().skip(1).toList()) {
       Snapshot snapshot = archive.snapshot(group);
       var files = new SnapshotFiles(archive, snapshot, this);
       for (CheckpointedLog log :

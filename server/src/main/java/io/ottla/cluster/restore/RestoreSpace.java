@@ -2,7 +2,7 @@ package io.ottla.cluster.restore;
 
 import io.ottla.cluster.archive.GroupCut;
 import io.ottla.cluster.archive.ObjectRef;
-import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.cluster.archive.RestoreChain;
 import io.ottla.cluster.archive.Snapshot;
 import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.platform.disk.Disk;
@@ -32,10 +32,10 @@ public final class RestoreSpace {
   }
 
   /** Returns the size of one replica of a group at its snapshot. */
-  static long replicaBytes(RestorePoint point, int group, boolean includesOffloaded)
+  static long replicaBytes(RestoreChain chain, int group, boolean includesOffloaded)
       throws IOException {
-    GroupCut cut = point.manifest().groups().get(group);
-    Snapshot snapshot = point.archive().snapshot(cut);
+    GroupCut cut = chain.restorePoint().groups().get(group);
+    Snapshot snapshot = chain.archive().snapshot(cut);
     long localBytes =
         snapshot.partitions().stream()
             .flatMap(partition -> partition.files().stream())

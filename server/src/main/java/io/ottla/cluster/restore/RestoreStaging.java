@@ -2,7 +2,7 @@ package io.ottla.cluster.restore;
 
 import io.ottla.cluster.api.PeerQueries;
 import io.ottla.cluster.archive.ClusterArchive;
-import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.cluster.archive.RestoreChain;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.cluster.restore.StageRestore.CancelRestore;
@@ -124,7 +124,7 @@ public final class RestoreStaging implements AutoCloseable {
     return ReplayedCluster.open(
         backup,
         scope,
-        roots.getFirst().keeping(downloads, backup.point()),
+        roots.getFirst().keeping(downloads, backup.chain()),
         freeStateBytes.getAsLong(),
         progress);
   }
@@ -256,7 +256,7 @@ public final class RestoreStaging implements AutoCloseable {
 
     private volatile long lastRequestNanos = System.nanoTime();
     private volatile StagingStatus status =
-        new StagingStatus("reading manifests", 0, 0, false, Optional.empty());
+        new StagingStatus("reading restore points", 0, 0, false, Optional.empty());
 
     StagingTask(StageRestore request) {
       this.request = request;
@@ -305,12 +305,12 @@ public final class RestoreStaging implements AutoCloseable {
               ErrorCode.BACKUP_NOT_FOUND,
               store.location() + " does not have the backup: all nodes must see the same store");
         }
-        try (RestorePoint point =
-            RestorePoint.load(archive, archive.manifest(request.restorePoint()))) {
+        try (RestoreChain chain =
+            RestoreChain.load(archive, archive.restorePoint(request.restorePoint()))) {
           new ReplicaWriter(
                   request,
-                  point,
-                  scratch.keeping(downloads, point),
+                  chain,
+                  scratch.keeping(downloads, chain),
                   this::brokerDirectory,
                   this::report)
               .write(freeStateBytes.getAsLong());

@@ -1,7 +1,7 @@
 package io.ottla.cluster.restore;
 
 import io.ottla.cluster.archive.FileDownloader;
-import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.cluster.archive.RestoreChain;
 import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.platform.disk.Disk;
 import io.ottla.replication.copy.CopyContext;
@@ -37,7 +37,7 @@ record ScratchDirectory(
   }
 
   /** Returns this directory for a restore that uses and keeps the downloads on its disk. */
-  ScratchDirectory keeping(KeptDownloads downloads, RestorePoint point) throws IOException {
-    return new ScratchDirectory(disk, reserve, path, downloads, downloads.begin(point));
+  ScratchDirectory keeping(KeptDownloads downloads, RestoreChain chain) throws IOException {
+    return new ScratchDirectory(disk, reserve, path, downloads, downloads.begin(chain));
   }
 }

@@ -1,12 +1,12 @@
 package io.ottla.cluster.restore;
 
-import io.ottla.cluster.archive.BackupManifest;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.DamagedArchiveException;
 import io.ottla.cluster.archive.GroupCut;
 import io.ottla.cluster.archive.ObjectKeys;
 import io.ottla.cluster.archive.ObjectRef;
-import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.cluster.archive.RestoreChain;
 import io.ottla.platform.concurrent.ParallelIo;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
@@ -31,14 +31,14 @@ import java.util.stream.Collectors;
 /**
  * The restore point that a request has selected, by cluster and time. Immutable.
  *
- * @param newest the newest manifest of its archive at the time of the selection, without its WAL
- * @param objects all objects of the restore point, except the manifests
+ * @param newest the newest restore point of its archive at the time of the selection, without its WAL
+ * @param objects all objects of the restore point, except the restore points
  */
-public record SelectedBackup(RestorePoint point, BackupManifest newest, List<ObjectRef> objects) {
-  /** Exceeds the number of elections that can have happened since the newest manifest. */
+public record SelectedBackup(RestoreChain chain, RestorePoint newest, List<ObjectRef> objects) {
+  /** Exceeds the number of elections that can have happened since the newest restore point. */
   private static final long TERM_GAP = 1_000;
 
-  /** Exceeds the number of ids that can have been allocated since the newest manifest. */
+  /** Exceeds the number of ids that can have been allocated since the newest restore point. */
   private static final long ID_GAP = 1_000_000;
 
   /** The range of the random part of {@link #unrecordedCounters}: 1/128 of all ids. */
@@ -66,10 +66,10 @@ public record SelectedBackup(RestorePoint point, BackupManifest newest, List<Obj
       ObjectStore store, Optional<String> cluster, Optional<Instant> at, Operation<T> operation) {
     try {
       ClusterArchive archive = findArchive(new RetryingStore(store, () -> false), cluster);
-      BackupManifest newest = newestOf(archive);
+      RestorePoint newest = newestOf(archive);
       long number = at.isPresent() ? findAt(archive, newest, at.get()) : newest.number();
-      try (RestorePoint point = RestorePoint.load(archive, originalOf(archive, number, newest))) {
-        return ServiceResult.ok(operation.run(new SelectedBackup(point, newest, point.objects())));
+      try (RestoreChain chain = RestoreChain.load(archive, originalOf(archive, number, newest))) {
+        return ServiceResult.ok(operation.run(new SelectedBackup(chain, newest, chain.objects())));
       } catch (DamagedArchiveException e) {
         return ServiceResult.rejected(
             ErrorCode.DAMAGED_BACKUP,
@@ -106,8 +106,8 @@ public record SelectedBackup(RestorePoint point, BackupManifest newest, List<Obj
     }
     List<String> descriptions = new ArrayList<>();
     for (ClusterArchive archive : matches) {
-      BackupManifest newest = newestOf(archive);
-      String end = newest.kind() == BackupManifest.Kind.DELETED ? "deleted at" : "until";
+      RestorePoint newest = newestOf(archive);
+      String end = newest.kind() == RestorePoint.Kind.DELETED ? "deleted at" : "until";
       descriptions.add("%s (%s %s)".formatted(archive.directory(), end, timeOf(newest)));
     }
     throw new RestoreRejectedException(
@@ -118,16 +118,16 @@ public record SelectedBackup(RestorePoint point, BackupManifest newest, List<Obj
   }
 
   /**
-   * Returns the newest manifest. If it is corrupt, the newest intact one stands in for it under its
+   * Returns the newest restore point. If it is corrupt, the newest intact one stands in for it under its
    * number, so that earlier restore points remain usable.
    */
-  private static BackupManifest newestOf(ClusterArchive archive) throws IOException {
+  private static RestorePoint newestOf(ClusterArchive archive) throws IOException {
     long newestNumber = archive.newestNumber();
     try {
-      return archive.manifest(newestNumber).withoutWal();
+      return archive.restorePoint(newestNumber).withoutWal();
     } catch (DamagedArchiveException e) {
-      BackupManifest intact = archive.lastIntact(newestNumber - 1).orElseThrow(() -> e);
-      return new BackupManifest(
+      RestorePoint intact = archive.lastIntact(newestNumber - 1).orElseThrow(() -> e);
+      return new RestorePoint(
           newestNumber,
           intact.number(),
           intact.kind(),
@@ -143,12 +143,12 @@ public record SelectedBackup(RestorePoint point, BackupManifest newest, List<Obj
     }
   }
 
-  private static long findAt(ClusterArchive archive, BackupManifest newest, Instant at)
+  private static long findAt(ClusterArchive archive, RestorePoint newest, Instant at)
       throws IOException {
     if (at.isAfter(timeOf(newest))) {
       return newest.number();
     }
-    Optional<BackupManifest> found =
+    Optional<RestorePoint> found =
         at.isBefore(Instant.EPOCH) ? Optional.empty() : archive.findAt(newest, at.toEpochMilli());
     if (found.isEmpty()) {
       throw new RestoreRejectedException(
@@ -161,21 +161,21 @@ public record SelectedBackup(RestorePoint point, BackupManifest newest, List<Obj
     return found.get().number();
   }
 
-  /** Skips manifests that only repeat a cut, because their time overstates what it contains. */
-  private static BackupManifest originalOf(
-      ClusterArchive archive, long number, BackupManifest newest) throws IOException {
-    BackupManifest manifest = archive.manifest(number);
-    while ((manifest.kind() == BackupManifest.Kind.TAKE_OVER
-            || manifest.kind() == BackupManifest.Kind.DELETED)
-        && manifest.parent() >= newest.lowWaterMark()) {
-      manifest = archive.manifest(manifest.parent());
+  /** Skips restore points that only repeat a cut, because their time overstates what it contains. */
+  private static RestorePoint originalOf(
+      ClusterArchive archive, long number, RestorePoint newest) throws IOException {
+    RestorePoint restorePoint = archive.restorePoint(number);
+    while ((restorePoint.kind() == RestorePoint.Kind.TAKE_OVER
+            || restorePoint.kind() == RestorePoint.Kind.DELETED)
+        && restorePoint.parent() >= newest.lowWaterMark()) {
+      restorePoint = archive.restorePoint(restorePoint.parent());
     }
-    return manifest;
+    return restorePoint;
   }
 
   /** Names the last restore point from before a damaged object whose own objects all exist. */
   private static String suggestEarlier(
-      ClusterArchive archive, BackupManifest newest, long damagedNumber, String damagedKey)
+      ClusterArchive archive, RestorePoint newest, long damagedNumber, String damagedKey)
       throws IOException {
     long number = damagedNumber;
     String key = damagedKey;
@@ -185,8 +185,8 @@ public record SelectedBackup(RestorePoint point, BackupManifest newest, List<Obj
       if (number == 0 || number < newest.lowWaterMark()) {
         return "no earlier restore point is complete";
       }
-      try (RestorePoint point = RestorePoint.load(archive, archive.manifest(number))) {
-        List<ObjectRef> objects = point.objects();
+      try (RestoreChain chain = RestoreChain.load(archive, archive.restorePoint(number))) {
+        List<ObjectRef> objects = chain.objects();
         int firstMissing =
             ParallelIo.map(
                     objects,
@@ -195,7 +195,7 @@ public record SelectedBackup(RestorePoint point, BackupManifest newest, List<Obj
                 .indexOf(false);
         if (firstMissing < 0) {
           return "the last complete restore point before it is selected by --at "
-              + timeOf(point.manifest());
+              + timeOf(chain.restorePoint());
         }
         key = objects.get(firstMissing).key();
       } catch (DamagedArchiveException e) {
@@ -204,15 +204,15 @@ public record SelectedBackup(RestorePoint point, BackupManifest newest, List<Obj
     }
   }
 
-  static Instant timeOf(BackupManifest manifest) {
-    return Instant.ofEpochMilli(manifest.timeMs());
+  static Instant timeOf(RestorePoint restorePoint) {
+    return Instant.ofEpochMilli(restorePoint.timeMs());
   }
 
   public RestorePointSummary summary() {
     return new RestorePointSummary(
-        point.archive().name(),
-        point.manifest().number(),
-        timeOf(point.manifest()),
+        chain.archive().name(),
+        chain.restorePoint().number(),
+        timeOf(chain.restorePoint()),
         objects.size(),
         objects.stream().mapToLong(ObjectRef::sizeBytes).sum(),
         List.of());
@@ -220,33 +220,33 @@ public record SelectedBackup(RestorePoint point, BackupManifest newest, List<Obj
 
   /** Reads the metadata at the restore point, without downloading any segment. */
   public ClusterView readMetadata() throws IOException {
-    return readMetadata(point);
+    return readMetadata(chain);
   }
 
-  static ClusterView readMetadata(RestorePoint point) throws IOException {
-    var metadata = new MetadataReplay(point);
+  static ClusterView readMetadata(RestoreChain chain) throws IOException {
+    var metadata = new MetadataReplay(chain);
     metadata.loadSnapshot();
-    point.replay(Set.of(0), (_, entry) -> metadata.apply(entry));
+    chain.replay(Set.of(0), (_, entry) -> metadata.apply(entry));
     return metadata.stateMachine().view();
   }
 
   /** Runs an operation on another restore point of this backup. */
   <T> T useOther(long number, Operation<T> operation) throws IOException {
-    ClusterArchive archive = point.archive();
-    try (RestorePoint other = RestorePoint.load(archive, originalOf(archive, number, newest))) {
+    ClusterArchive archive = chain.archive();
+    try (RestoreChain other = RestoreChain.load(archive, originalOf(archive, number, newest))) {
       return operation.run(new SelectedBackup(other, newest, other.objects()));
     }
   }
 
   /** Reads the cluster's identity. Needs the WAL only if the snapshot precedes its last change. */
   public ClusterIdentity readIdentity() throws IOException {
-    var metadata = new MetadataReplay(point);
+    var metadata = new MetadataReplay(chain);
     metadata.loadSnapshot();
-    List<GroupCut> groups = point.manifest().groups();
+    List<GroupCut> groups = chain.restorePoint().groups();
     Predicate<ClusterIdentity> matchesCut =
         identity -> identity.dataGroupCount() == groups.size() - 1;
     if (metadata.stateMachine().view().identity().filter(matchesCut).isEmpty()) {
-      point.replay(Set.of(0), (_, entry) -> metadata.apply(entry));
+      chain.replay(Set.of(0), (_, entry) -> metadata.apply(entry));
     }
     return metadata
         .stateMachine()
@@ -261,9 +261,9 @@ public record SelectedBackup(RestorePoint point, BackupManifest newest, List<Obj
   }
 
   /** Returns a term and id counters above all that the original cluster can have used. */
-  public BackupManifest.Counters raisedCounters() {
-    BackupManifest.Counters used = newest.counters();
-    return new BackupManifest.Counters(
+  public RestorePoint.Counters raisedCounters() {
+    RestorePoint.Counters used = newest.counters();
+    return new RestorePoint.Counters(
         used.term() + TERM_GAP,
         Math.min(used.consumers() + ID_GAP, Integer.MAX_VALUE),
         Math.min(used.producers() + ID_GAP, Integer.MAX_VALUE));
@@ -272,13 +272,13 @@ public record SelectedBackup(RestorePoint point, BackupManifest newest, List<Obj
   /**
    * Like {@link #raisedCounters}, for a restore that does not take the backup over. The original
    * cluster may have continued, and other such restores leave no trace. The term therefore also
-   * rises by one per second since the newest manifest, and the ids start at a random position.
+   * rises by one per second since the newest restore point, and the ids start at a random position.
    */
-  public BackupManifest.Counters unrecordedCounters(long nowMs, RandomGenerator random) {
-    BackupManifest.Counters raised = raisedCounters();
+  public RestorePoint.Counters unrecordedCounters(long nowMs, RandomGenerator random) {
+    RestorePoint.Counters raised = raisedCounters();
     long ageSeconds = Math.clamp((nowMs - newest.timeMs()) / 1000, 0, MAX_BACKUP_AGE.toSeconds());
     long skippedIds = random.nextLong(RANDOM_ID_RANGE);
-    return new BackupManifest.Counters(
+    return new RestorePoint.Counters(
         raised.term() + ageSeconds,
         Math.min(raised.consumers() + skippedIds, Integer.MAX_VALUE),
         Math.min(raised.producers() + skippedIds, Integer.MAX_VALUE));
@@ -289,14 +289,14 @@ public record SelectedBackup(RestorePoint point, BackupManifest newest, List<Obj
    * verifies those that the cluster knew to be damaged.
    */
   public void requireAllObjects() throws IOException {
-    List<String> absent = point.archive().findAbsent(objects);
+    List<String> absent = chain.archive().findAbsent(objects);
     if (!absent.isEmpty()) {
       throw new DamagedArchiveException(absent.getFirst(), "is missing or truncated");
     }
     Set<String> known = knownDamage();
     for (ObjectRef object : objects) {
       if (known.contains(object.key())) {
-        point.archive().verify(object);
+        chain.archive().verify(object);
       }
     }
   }
@@ -304,7 +304,7 @@ public record SelectedBackup(RestorePoint point, BackupManifest newest, List<Obj
   /** Restore points share their segments, so damage that was found later concerns this one too. */
   private Set<String> knownDamage() throws IOException {
     List<DamagedObject> known = new ArrayList<>(readMetadata().backupDamage().objects());
-    if (newest.number() != point.manifest().number()) {
+    if (newest.number() != chain.restorePoint().number()) {
       try {
         known.addAll(
             useOther(newest.number(), SelectedBackup::readMetadata).backupDamage().objects());
@@ -315,9 +315,9 @@ public record SelectedBackup(RestorePoint point, BackupManifest newest, List<Obj
     return known.stream().map(DamagedObject::key).collect(Collectors.toSet());
   }
 
-  /** Throws if a manifest has appeared since this backup was selected. */
+  /** Throws if a restore point has appeared since this backup was selected. */
   public void requireUnchanged() throws IOException {
-    if (point.archive().newestNumber() != newest.number()) {
+    if (chain.archive().newestNumber() != newest.number()) {
       throw stillWritten();
     }
   }
@@ -327,30 +327,30 @@ public record SelectedBackup(RestorePoint point, BackupManifest newest, List<Obj
         ErrorCode.BACKUP_RUNNING,
         ("another server still writes the backup of cluster %s: stop it, fence it with"
                 + " --take-over, or leave it alone with --drill")
-            .formatted(point.archive().name()));
+            .formatted(chain.archive().name()));
   }
 
   /**
    * Fences the archive's writer, and makes this restore point the newest.
    *
-   * @param overridesWriter whether to proceed if manifests have appeared since the selection
+   * @param overridesWriter whether to proceed if restore points have appeared since the selection
    */
   public void takeOver(UUID writer, long nowMs, boolean overridesWriter) throws IOException {
     if (!overridesWriter) {
       requireUnchanged();
     }
     for (int attempt = 0; attempt < MAX_TAKE_OVER_ATTEMPTS; attempt++) {
-      BackupManifest last = overridesWriter ? newestOf(point.archive()) : newest;
-      if (last.lowWaterMark() > point.manifest().number()
+      RestorePoint last = overridesWriter ? newestOf(chain.archive()) : newest;
+      if (last.lowWaterMark() > chain.restorePoint().number()
           || last.counters().term() >= raisedCounters().term()) {
         throw new RestoreRejectedException(
             ErrorCode.BACKUP_RUNNING,
             "during the restore, its restore point expired or another restore took over: repeat"
                 + " it");
       }
-      if (point
+      if (chain
           .archive()
-          .commitFirst(point.manifest().takeOver(last, writer, nowMs, raisedCounters()))) {
+          .commitFirst(chain.restorePoint().takeOver(last, writer, nowMs, raisedCounters()))) {
         return;
       }
       if (!overridesWriter) {

@@ -16,7 +16,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * Synchronizes a local directory with a manifest of a {@link TransferSource}, and fetches only what
+ * Synchronizes a local directory with a file list of a {@link TransferSource}, and fetches only what
  * is missing locally. Not thread-safe.
  *
  * <p>No progress is recorded. Bytes found in the directory are compared with the source by
@@ -65,13 +65,13 @@ public final class DirectoryCopy {
    * Their owner may keep using them, but must ignore bytes past the length that it has written.
    */
   public interface Basis {
-    /** Returns the existing local version of the file at a manifest index, if there is one. */
+    /** Returns the existing local version of the file at a file list index, if there is one. */
     Optional<Path> find(int fileIndex) throws IOException;
 
     /** Returns true to compare only the end of each local version, and false to compare it all. */
     boolean isIntact();
 
-    /** Called in manifest order when a file is complete and fsynced, unless the pass skipped it. */
+    /** Called in file list order when a file is complete and fsynced, unless the pass skipped it. */
     void onCopied(int fileIndex, Path copy, Reuse reuse) throws IOException;
   }
 
@@ -93,7 +93,7 @@ public final class DirectoryCopy {
   }
 
   /**
-   * Runs one copy pass, and deletes what the manifest does not list. The content of the directory
+   * Runs one copy pass, and deletes what the file list does not list. The content of the directory
    * is durable when it returns; the caller must fsync its parent.
    *
    * @param isFinal whether the source files no longer change. If false, a file that shrinks is left
@@ -102,9 +102,9 @@ public final class DirectoryCopy {
    * @throws DiskReserveException if the rest does not fit; a later pass resumes the copy
    */
   public long runPass(
-      TransferSource source, int manifestId, boolean isFinal, ProgressListener progress)
+      TransferSource source, int fileListId, boolean isFinal, ProgressListener progress)
       throws IOException {
-    return new CopyPass(source, manifestId, Optional.empty(), progress).run(isFinal);
+    return new CopyPass(source, fileListId, Optional.empty(), progress).run(isFinal);
   }
 
   /**
@@ -116,14 +116,14 @@ public final class DirectoryCopy {
    * @return the number of bytes fetched
    * @throws DiskReserveException if the rest does not fit; a later pass resumes the copy
    */
-  public long runPass(TransferSource source, int manifestId, Basis basis, ProgressListener progress)
+  public long runPass(TransferSource source, int fileListId, Basis basis, ProgressListener progress)
       throws IOException {
-    return new CopyPass(source, manifestId, Optional.of(basis), progress).run(true);
+    return new CopyPass(source, fileListId, Optional.of(basis), progress).run(true);
   }
 
   private final class CopyPass {
     private final TransferSource source;
-    private final int manifestId;
+    private final int fileListId;
     private final Optional<Basis> basis;
     private final ProgressListener progress;
     private ByteBuffer chunk = ByteBuffer.allocate(0);
@@ -135,15 +135,15 @@ public final class DirectoryCopy {
     private long fetchedBytes;
 
     CopyPass(
-        TransferSource source, int manifestId, Optional<Basis> basis, ProgressListener progress) {
+        TransferSource source, int fileListId, Optional<Basis> basis, ProgressListener progress) {
       this.source = source;
-      this.manifestId = manifestId;
+      this.fileListId = fileListId;
       this.basis = basis;
       this.progress = progress;
     }
 
     long run(boolean isFinal) throws IOException {
-      List<TransferFile> files = source.files(manifestId);
+      List<TransferFile> files = source.files(fileListId);
       totalBytes = files.stream().mapToLong(file -> Math.max(0, file.sizeBytes())).sum();
       chunk = ByteBuffer.allocate((int) Math.min(totalBytes, TransferSource.CHUNK_BYTES));
       retainOnly(files);
@@ -285,7 +285,7 @@ public final class DirectoryCopy {
     /** Fetches and writes up to {@code length} bytes, and returns their number. */
     private int fetch(int fileIndex, DiskFile local, long position, int length) throws IOException {
       requireSpace(length, position);
-      int count = source.read(manifestId, fileIndex, chunk.clear().limit(length), position);
+      int count = source.read(fileListId, fileIndex, chunk.clear().limit(length), position);
       if (count > 0) {
         fetchedBytes += count;
         context.recordFetched(count);
@@ -307,7 +307,7 @@ public final class DirectoryCopy {
       boolean matches =
           readsFully(local, position, length)
               && TransferSource.checksum(chunk.flip())
-                  == source.checksum(manifestId, fileIndex, position, length);
+                  == source.checksum(fileListId, fileIndex, position, length);
       if (matches) {
         progress.onChunk(doneBytes + position + length, totalBytes, 0);
       }

@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A file or directory in a transfer manifest. Immutable.
+ * A file or directory in a file list. Immutable.
  *
  * @param path relative to the destination directory, which it must not escape
  * @param sizeBytes the file size, or {@link #DIRECTORY} for a directory
@@ -34,7 +34,7 @@ public record TransferFile(Path path, long sizeBytes, long version, long appendO
   }
 
   /**
-   * Encodes a manifest as UTF-8 text, with one line of size, version, append-only id and path per
+   * Encodes a file list as UTF-8 text, with one line of size, version, append-only id and path per
    * file.
    */
   public static byte[] toBytes(List<TransferFile> files) {
@@ -69,7 +69,7 @@ public record TransferFile(Path path, long sizeBytes, long version, long appendO
                 Long.parseLong(parts[1]),
                 Long.parseLong(parts[2])));
       } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
-        throw new IOException("malformed manifest line: " + line, e);
+        throw new IOException("malformed file list line: " + line, e);
       }
     }
     return files;

@@ -6,15 +6,15 @@ import java.util.List;
 import java.util.zip.CRC32;
 
 /**
- * Files that another node can copy. A source has one or more manifests (file lists), each
+ * Files that another node can copy. A source has one or more file lists, each
  * identified by a number.
  */
 public interface TransferSource extends AutoCloseable {
   /** Maximum number of bytes that one read or checksum covers. */
   int CHUNK_BYTES = 1024 * 1024;
 
-  /** Returns the entries of a manifest. A directory precedes its contents. */
-  List<TransferFile> files(int manifestId) throws IOException;
+  /** Returns the entries of a file list. A directory precedes its contents. */
+  List<TransferFile> files(int fileListId) throws IOException;
 
   /**
    * Reads a chunk of a file.
@@ -23,13 +23,13 @@ public interface TransferSource extends AutoCloseable {
    * @return the number of bytes read, which may be fewer than requested; 0 at or past the end of
    *     the file
    */
-  int read(int manifestId, int fileIndex, ByteBuffer target, long positionBytes) throws IOException;
+  int read(int fileListId, int fileIndex, ByteBuffer target, long positionBytes) throws IOException;
 
   /** Returns the CRC-32 of a chunk of a file. */
-  default int checksum(int manifestId, int fileIndex, long positionBytes, int lengthBytes)
+  default int checksum(int fileListId, int fileIndex, long positionBytes, int lengthBytes)
       throws IOException {
     ByteBuffer chunk = ByteBuffer.allocate(lengthBytes);
-    read(manifestId, fileIndex, chunk, positionBytes);
+    read(fileListId, fileIndex, chunk, positionBytes);
     return checksum(chunk.flip());
   }
 

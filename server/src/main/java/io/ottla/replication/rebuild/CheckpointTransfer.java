@@ -9,26 +9,26 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * Presents the files of a checkpoint as a source with one manifest. A file that is too short is
+ * Presents the files of a checkpoint as a source with one file list. A file that is too short is
  * padded with zeros, which are detected and repaired as corruption. Not thread-safe.
  *
- * @param manifest the destination of each file, in the order of the checkpoint's file list
+ * @param file list the destination of each file, in the order of the checkpoint's file list
  */
-public record CheckpointTransfer(ReplicaSource source, List<TransferFile> manifest)
+public record CheckpointTransfer(ReplicaSource source, List<TransferFile> fileList)
     implements TransferSource {
-  /** The id of the only manifest. */
-  public static final int MANIFEST_ID = 0;
+  /** The id of the only file list. */
+  public static final int FILE_LIST_ID = 0;
 
   /** Small enough for a read to finish within its timeout on a slow or unreliable link. */
   private static final int MAX_READ_BYTES = 256 * 1024;
 
   @Override
-  public List<TransferFile> files(int manifestId) {
-    return manifest;
+  public List<TransferFile> files(int fileListId) {
+    return fileList;
   }
 
   @Override
-  public int read(int manifestId, int fileIndex, ByteBuffer target, long positionBytes)
+  public int read(int fileListId, int fileIndex, ByteBuffer target, long positionBytes)
       throws IOException {
     int length = Math.min(target.remaining(), MAX_READ_BYTES);
     ByteBuffer chunk = target.slice(target.position(), length);
@@ -39,7 +39,7 @@ public record CheckpointTransfer(ReplicaSource source, List<TransferFile> manife
   }
 
   @Override
-  public int checksum(int manifestId, int fileIndex, long positionBytes, int lengthBytes)
+  public int checksum(int fileListId, int fileIndex, long positionBytes, int lengthBytes)
       throws IOException {
     return source.checksum(file(fileIndex), positionBytes, lengthBytes);
   }

@@ -154,21 +154,21 @@ public final class ReplicaRebuild {
     targetDirectories.clear();
     fileCheck = check;
     List<PinnedFile> sourceFiles = source.checkpoint().files();
-    List<TransferFile> manifest = new ArrayList<>();
+    List<TransferFile> fileList = new ArrayList<>();
     for (PinnedFile file : sourceFiles) {
       Path path = targetDirectory(file.path().getParent()).resolve(file.path().getFileName());
       // A pinned prefix is immutable, so the content id also serves as its version.
       long contentId = check.contentId(file);
-      manifest.add(new TransferFile(path, file.lengthBytes(), contentId, contentId));
+      fileList.add(new TransferFile(path, file.lengthBytes(), contentId, contentId));
     }
     directoryCopy.runPass(
-        new CheckpointTransfer(source, manifest),
-        CheckpointTransfer.MANIFEST_ID,
+        new CheckpointTransfer(source, fileList),
+        CheckpointTransfer.FILE_LIST_ID,
         new ReplicaBasis(sourceFiles, isReplicaIntact),
         progress);
     List<PinnedFile> relocatedFiles = new ArrayList<>();
-    for (int fileIndex = 0; fileIndex < manifest.size(); fileIndex++) {
-      TransferFile file = manifest.get(fileIndex);
+    for (int fileIndex = 0; fileIndex < fileList.size(); fileIndex++) {
+      TransferFile file = fileList.get(fileIndex);
       relocatedFiles.add(new PinnedFile(file.path(), file.sizeBytes()));
       Path copy = stagedFiles().resolve(file.path());
       if (reuseByCopy.get(copy) == Reuse.UNCHANGED) {

@@ -126,14 +126,14 @@ final class RecoveryCopy {
   }
 
   private void copyFiles(DirectorySource source) throws IOException {
-    List<TransferFile> manifest =
+    List<TransferFile> fileList =
         source.checkpoint().files().stream()
             .map(file -> new TransferFile(file.path(), file.lengthBytes(), 0, 0))
             .toList();
     new DirectoryCopy(disk, staging.brokerDirectory(), CopyContext.withoutReserve())
         .runPass(
-            new CheckpointTransfer(source, manifest),
-            CheckpointTransfer.MANIFEST_ID,
+            new CheckpointTransfer(source, fileList),
+            CheckpointTransfer.FILE_LIST_ID,
             true,
             (_, _, _) -> {});
   }

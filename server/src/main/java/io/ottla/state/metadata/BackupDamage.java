@@ -67,7 +67,7 @@ public record BackupDamage(
    *
    * @param key relative to the cluster's directory
    * @param isCurrent whether the newest restore point or a partition needs it. Otherwise it is the
-   *     manifest or snapshot of an earlier restore point
+   *     restore point or snapshot of an earlier restore point
    * @param unavailable the events of which it is the only copy; empty if the cluster has its
    *     content
    */

@@ -9,16 +9,16 @@ import java.util.UUID;
 
 /**
  * What a cluster knows about its own backup. It may continue a backup only if it knows the writer
- * of the newest manifest. Immutable.
+ * of the newest restore point. Immutable.
  *
- * @param ids the writer of the newest manifest that the cluster has read, then those registered
+ * @param ids the writer of the newest restore point that the cluster has read, then those registered
  *     since
- * @param knownManifest the bucket has a manifest with at least this number; 0 if none is known
+ * @param knownRestorePoint the bucket has a restore point with at least this number; 0 if none is known
  * @param owner empty until the cluster has first read its bucket
  */
 public record BackupWriters(
     @JsonProperty("ids") List<UUID> ids,
-    @JsonProperty("known_manifest") long knownManifest,
+    @JsonProperty("known_restore_point") long knownRestorePoint,
     @JsonProperty("owner") Optional<Owner> owner) {
   /** The state of a cluster that has never had a bucket. */
   public static final BackupWriters NONE = new BackupWriters(List.of(), 0, Optional.empty());
@@ -41,16 +41,16 @@ public record BackupWriters(
   }
 
   /** Returns the state of a cluster that a restore has created, which knows only one writer. */
-  public static BackupWriters ofRestore(UUID writer, long knownManifest, UUID ownerId) {
+  public static BackupWriters ofRestore(UUID writer, long knownRestorePoint, UUID ownerId) {
     return new BackupWriters(
-        List.of(writer), knownManifest, Optional.of(new Owner(ownerId, Map.of())));
+        List.of(writer), knownRestorePoint, Optional.of(new Owner(ownerId, Map.of())));
   }
 
-  public BackupWriters with(List<UUID> newIds, long newKnownManifest) {
-    return new BackupWriters(newIds, newKnownManifest, owner);
+  public BackupWriters with(List<UUID> newIds, long newKnownRestorePoint) {
+    return new BackupWriters(newIds, newKnownRestorePoint, owner);
   }
 
   public BackupWriters with(Owner newOwner) {
-    return new BackupWriters(ids, knownManifest, Optional.of(newOwner));
+    return new BackupWriters(ids, knownRestorePoint, Optional.of(newOwner));
   }
 }

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * Validates keys. They may come from a corrupt or forged manifest, and must not address anything
+ * Validates keys. They may come from a corrupt or forged restore point, and must not address anything
  * outside the store.
  */
 final class ObjectKeys {

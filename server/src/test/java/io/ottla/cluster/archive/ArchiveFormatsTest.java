@@ -19,18 +19,18 @@ import org.junit.jupiter.api.Test;
 class ArchiveFormatsTest {
   private static final UUID ID = new UUID(1, 2);
   private static final ObjectRef OBJECT = new ObjectRef("key", 1, "hash");
-  private static final BackupManifest MANIFEST =
-      new BackupManifest(
+  private static final RestorePoint RESTORE_POINT =
+      new RestorePoint(
           2,
           1,
-          BackupManifest.Kind.CONTINUOUS,
+          RestorePoint.Kind.CONTINUOUS,
           ID,
           false,
           3,
           14,
           1,
           4,
-          new BackupManifest.Counters(5, 6, 7),
+          new RestorePoint.Counters(5, 6, 7),
           List.of(new GroupCut(0, 5, 9, 10, new SnapshotRef(OBJECT, 8, 11, 12), 13)),
           List.of(new WalObject(OBJECT, List.of(new WalObject.Range(0, 8, 9, 1)))));
 
@@ -38,7 +38,7 @@ class ArchiveFormatsTest {
   void objectsMatchTheirGoldenFile() throws IOException {
     List<String> keys =
         List.of(
-            ObjectKeys.manifest(7),
+            ObjectKeys.restorePoint(7),
             ObjectKeys.newWal(7),
             ObjectKeys.newSnapshot(1, 2, 7),
             ObjectKeys.newCheckpoint(1, 2, 7),
@@ -46,7 +46,7 @@ class ArchiveFormatsTest {
     Golden golden = Golden.named("bucket-objects");
 
     golden.add("keys", String.join("\n", keys).replaceAll("[0-9a-f]{32}", "RANDOM"));
-    golden.add("a manifest", ArchiveJson.encode(MANIFEST));
+    golden.add("a restore point", ArchiveJson.encode(RESTORE_POINT));
     golden.add(
         "a WAL entry", WalObject.encode(1, new Entry(2, 3, 4, ByteBuffer.wrap(new byte[] {5}))));
 
@@ -57,15 +57,15 @@ class ArchiveFormatsTest {
   }
 
   @Test
-  void everyChangedByteAndTruncationOfAManifestIsDamage() throws IOException {
-    byte[] intact = ArchiveJson.encode(MANIFEST);
-    assertThat(ArchiveJson.decode("key", intact, BackupManifest.class)).isEqualTo(MANIFEST);
+  void everyChangedByteAndTruncationOfARestorePointIsDamage() throws IOException {
+    byte[] intact = ArchiveJson.encode(RESTORE_POINT);
+    assertThat(ArchiveJson.decode("key", intact, RestorePoint.class)).isEqualTo(RESTORE_POINT);
 
     for (int position = 0; position < intact.length; position++) {
       byte[] changed = intact.clone();
       changed[position] ^= 1;
       for (byte[] damaged : List.of(changed, Arrays.copyOf(intact, position))) {
-        assertThatThrownBy(() -> ArchiveJson.decode("key", damaged, BackupManifest.class))
+        assertThatThrownBy(() -> ArchiveJson.decode("key", damaged, RestorePoint.class))
             .isInstanceOf(DamagedArchiveException.class);
       }
     }
@@ -79,7 +79,7 @@ class ArchiveFormatsTest {
 
   @Test
   void newerLevelIsRejectedButIsNotDamage() {
-    assertThatThrownBy(() -> decodeManifest(999, "{}"))
+    assertThatThrownBy(() -> decodeRestorePoint(999, "{}"))
         .isInstanceOf(UnsupportedArchiveException.class)
         .hasMessageContaining("newer version");
   }
@@ -87,40 +87,40 @@ class ArchiveFormatsTest {
   @Test
   void otherVersionsAreRejectedWhateverTheirLevel() {
     for (String markers : List.of("\"level\":1", "\"level\":2", "\"version\":4,\"level\":1")) {
-      assertThatThrownBy(() -> decodeManifest(markers, "{}"))
+      assertThatThrownBy(() -> decodeRestorePoint(markers, "{}"))
           .isInstanceOf(UnsupportedArchiveException.class)
           .hasMessageContaining("older build");
     }
-    assertThatThrownBy(() -> decodeManifest("\"version\":999,\"level\":1", "{}"))
+    assertThatThrownBy(() -> decodeRestorePoint("\"version\":999,\"level\":1", "{}"))
         .hasMessageContaining("newer version");
   }
 
   @Test
   void unknownFieldIsRejectedBeforeItsValueIsParsed() {
-    assertThatThrownBy(() -> decodeManifest(1, "{\"padding\":[1,?"))
+    assertThatThrownBy(() -> decodeRestorePoint(1, "{\"padding\":[1,?"))
         .hasMessageContainingAll("object key", "padding");
     String counters = "{\"counters\":{\"term\":1,\"consumers\":1,\"producers\":1,\"last\":1}}";
-    assertThatThrownBy(() -> decodeManifest(1, counters))
+    assertThatThrownBy(() -> decodeRestorePoint(1, counters))
         .hasMessageContaining("unknown field last");
   }
 
   @Test
   void longStringIsNotParsed() {
-    assertThatThrownBy(() -> decodeManifest(1, "{\"kind\":\"" + "x".repeat(100_000) + "\"}"))
+    assertThatThrownBy(() -> decodeRestorePoint(1, "{\"kind\":\"" + "x".repeat(100_000) + "\"}"))
         .hasMessageContainingAll("object key", "exceeds the maximum");
   }
 
-  private static BackupManifest decodeManifest(int level, String content) throws IOException {
-    return decodeManifest("\"version\":" + FormatVersion.CURRENT + ",\"level\":" + level, content);
+  private static RestorePoint decodeRestorePoint(int level, String content) throws IOException {
+    return decodeRestorePoint("\"version\":" + FormatVersion.CURRENT + ",\"level\":" + level, content);
   }
 
-  private static BackupManifest decodeManifest(String markers, String content) throws IOException {
+  private static RestorePoint decodeRestorePoint(String markers, String content) throws IOException {
     String body = markers + ",\"content\":" + content + "}";
     String text =
         "{\"sha256\":\""
             + ObjectRef.sha256Of(ByteBuffer.wrap(body.getBytes(StandardCharsets.UTF_8)))
             + "\","
             + body;
-    return ArchiveJson.decode("key", text.getBytes(StandardCharsets.UTF_8), BackupManifest.class);
+    return ArchiveJson.decode("key", text.getBytes(StandardCharsets.UTF_8), RestorePoint.class);
   }
 }

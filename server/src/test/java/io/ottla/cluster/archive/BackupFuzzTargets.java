@@ -49,9 +49,9 @@ public final class BackupFuzzTargets {
     List<FuzzTarget> targets = new ArrayList<>(SegmentFuzzTargets.all());
     targets.add(
         target(
-            "manifest",
-            () -> withoutHash(Golden.named("bucket-objects").read("a manifest").getFirst()),
-            BackupFuzzTargets::readManifest));
+            "restore point",
+            () -> withoutHash(Golden.named("bucket-objects").read("a restore point").getFirst()),
+            BackupFuzzTargets::readRestorePoint));
     targets.add(
         target(
             "snapshot", () -> withoutHash(snapshot().toBytes()), BackupFuzzTargets::readSnapshot));
@@ -93,9 +93,9 @@ public final class BackupFuzzTargets {
         .array();
   }
 
-  private static boolean readManifest(byte[] body) throws IOException {
-    BackupManifest manifest = ArchiveJson.decode("key", withHash(body), BackupManifest.class);
-    return manifest.walHeapBytes() > 0;
+  private static boolean readRestorePoint(byte[] body) throws IOException {
+    RestorePoint restorePoint = ArchiveJson.decode("key", withHash(body), RestorePoint.class);
+    return restorePoint.walHeapBytes() > 0;
   }
 
   private static Snapshot snapshot() {

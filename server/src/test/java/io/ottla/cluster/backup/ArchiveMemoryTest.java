@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.hash.Hashing;
-import io.ottla.cluster.archive.BackupManifest;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.GroupCut;
 import io.ottla.cluster.archive.ObjectKeys;
@@ -43,7 +43,7 @@ class ArchiveMemoryTest {
 
   @Test
   void forgedBackupsDoNotExhaustTheHeap() throws Exception {
-    fork("64m", "manifests", "snapshots", "expansion");
+    fork("64m", "restore points", "snapshots", "expansion");
   }
 
   @Test
@@ -92,7 +92,7 @@ class ArchiveMemoryTest {
       for (String name : List.of(arguments).subList(1, arguments.length)) {
         var scenarios = new Scenarios(Path.of(arguments[0], name));
         switch (name) {
-          case "manifests" -> scenarios.manyLargeManifests();
+          case "restore points" -> scenarios.manyLargeRestorePoints();
           case "snapshots" -> scenarios.manyLargeSnapshots();
           case "expansion" -> scenarios.expandingJson();
           case "large" -> scenarios.largeBackup();
@@ -101,18 +101,18 @@ class ArchiveMemoryTest {
       }
     }
 
-    private void manyLargeManifests() throws IOException {
+    private void manyLargeRestorePoints() throws IOException {
       SnapshotRef snapshot = upload(List.of(), List.of());
-      long manifests = 24;
-      for (long number = 1; number <= manifests; number++) {
+      long restorePoints = 24;
+      for (long number = 1; number <= restorePoints; number++) {
         commitWal(number, 8_000, snapshot);
       }
 
-      assertThat(countObjects().toString()).containsPattern("manifest/\\d+.json" + TOO_LARGE);
-      ParallelIo.forEach(Collections.nCopies(16, manifests), 16, archive::manifest);
+      assertThat(countObjects().toString()).containsPattern("restore-point/\\d+.json" + TOO_LARGE);
+      ParallelIo.forEach(Collections.nCopies(16, restorePoints), 16, archive::restorePoint);
 
       // The collection reads all of them, but needs none of their objects in memory.
-      BackupManifest newest = commit(manifests + 1, 1, cutsAt(List.of(snapshot)), List.of());
+      RestorePoint newest = commit(restorePoints + 1, 1, cutsAt(List.of(snapshot)), List.of());
       assertThat(collect(newest)).isOne();
     }
 
@@ -124,7 +124,7 @@ class ArchiveMemoryTest {
       commit(2, 2, cutsAt(snapshots), List.of());
       assertThat(countObjects().toString()).containsPattern("snapshot/\\S+" + TOO_LARGE);
 
-      BackupManifest newest = commit(3, 2, cutsAt(snapshots.subList(0, 2)), List.of());
+      RestorePoint newest = commit(3, 2, cutsAt(snapshots.subList(0, 2)), List.of());
       assertThatThrownBy(() -> collect(newest)).hasMessageContainingAll("snapshot/", TOO_LARGE);
 
       // Failures and successes both release their memory.
@@ -147,7 +147,7 @@ class ArchiveMemoryTest {
           .hasMessageContainingAll(object.key(), "unknown");
     }
 
-    /** One group has all partitions and segments, and the manifest is that of a large copy. */
+    /** One group has all partitions and segments, and the restore point is that of a large copy. */
     private void largeBackup() throws IOException {
       List<Snapshot.StoredPartition> partitions = new ArrayList<>();
       for (int i = 0; i < 5_000; i++) {
@@ -163,7 +163,7 @@ class ArchiveMemoryTest {
       }
       SnapshotRef snapshot = upload(partitions, segments(90_000));
       commitWal(1, 12_000, snapshot);
-      BackupManifest newest = commit(2, 2, archive.manifest(1).groups(), List.of());
+      RestorePoint newest = commit(2, 2, archive.restorePoint(1).groups(), List.of());
 
       var missing =
           SelectedBackup.use(
@@ -177,8 +177,8 @@ class ArchiveMemoryTest {
           archive.store(), Optional.empty(), Optional.empty(), backup -> backup.objects().size());
     }
 
-    /** Returns the number of missing objects. Only manifests and snapshots exist here. */
-    private int collect(BackupManifest newest) throws IOException {
+    /** Returns the number of missing objects. Only restore points and snapshots exist here. */
+    private int collect(RestorePoint newest) throws IOException {
       return new GarbageCollection(archive, newest, archive.id(), () -> false).run().size();
     }
 
@@ -213,25 +213,25 @@ class ArchiveMemoryTest {
       commit(number, 1, List.of(new GroupCut(0, 1, number * objects, 0, snapshot, 0)), wal);
     }
 
-    private BackupManifest commit(
+    private RestorePoint commit(
         long number, long lowWaterMark, List<GroupCut> groups, List<WalObject> wal)
         throws IOException {
-      var manifest =
-          new BackupManifest(
+      var restorePoint =
+          new RestorePoint(
               number,
               number - 1,
-              BackupManifest.Kind.CONTINUOUS,
+              RestorePoint.Kind.CONTINUOUS,
               ID,
               false,
               number,
               0,
               lowWaterMark,
               0,
-              new BackupManifest.Counters(1, 0, 0),
+              new RestorePoint.Counters(1, 0, 0),
               groups,
               wal);
-      assertThat(archive.commit(manifest)).isTrue();
-      return manifest;
+      assertThat(archive.commit(restorePoint)).isTrue();
+      return restorePoint;
     }
   }
 }

@@ -5,14 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.cluster.archive.BackupManifest;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.GroupCut;
 import io.ottla.cluster.archive.ObjectKeys;
 import io.ottla.cluster.archive.ObjectRef;
 import io.ottla.cluster.archive.OwnerLease;
 import io.ottla.cluster.archive.OwnerLeases;
-import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.cluster.archive.RestoreChain;
 import io.ottla.cluster.backup.BackupRequest.Hold;
 import io.ottla.cluster.backup.BackupRequest.UploadSnapshot;
 import io.ottla.cluster.backup.BackupStatus.State;
@@ -84,8 +84,8 @@ class BackupCoordinatorTest {
     assertThat(objects.list("")).isEqualTo(before);
   }
 
-  private static boolean isManifestCreation(Request request) {
-    return request.operation() == Operation.CREATE && request.key().contains("/manifest/");
+  private static boolean isRestorePointCreation(Request request) {
+    return request.operation() == Operation.CREATE && request.key().contains("/restore-point/");
   }
 
   private static void runForDays(SimulatedCluster running, int days) throws IOException {
@@ -116,7 +116,7 @@ class BackupCoordinatorTest {
 
   @Test
   void idleClusterNoticesATakeOverAndShowsThatItStillRuns() throws IOException {
-    BackupManifest newest = archive.manifest(2);
+    RestorePoint newest = archive.restorePoint(2);
     archive.commitFirst(newest.takeOver(newest, UUID.randomUUID(), 0, newest.counters()));
 
     IntStream.range(0, 60).forEach(_ -> cluster.tryRound());
@@ -165,9 +165,9 @@ class BackupCoordinatorTest {
     cluster.journals.get(3).payloadBytes = 2 << 20;
     IntStream.range(0, 9).forEach(_ -> cluster.write(3));
 
-    BackupManifest manifest = cluster.writeAndBackUp();
+    RestorePoint restorePoint = cluster.writeAndBackUp();
 
-    assertThat(manifest.wal()).hasSize(7);
+    assertThat(restorePoint.wal()).hasSize(7);
     assertBackedUp(cluster);
   }
 
@@ -218,7 +218,7 @@ class BackupCoordinatorTest {
 
   @Test
   void outageLongerThanTheJournalEndsWithASnapshotOfThatGroup() throws IOException {
-    BackupManifest before = archive.manifest(2);
+    RestorePoint before = archive.restorePoint(2);
     store.inject(Fault.UNAVAILABLE);
     assertThatThrownBy(cluster::writeAndBackUp).isInstanceOf(BucketException.class);
     assertThat(cluster.coordinator().status().state()).isEqualTo(State.FAILING);
@@ -227,7 +227,7 @@ class BackupCoordinatorTest {
 
     cluster.journals.get(1).purge();
     store.heal();
-    BackupManifest after = cluster.writeAndBackUp();
+    RestorePoint after = cluster.writeAndBackUp();
 
     assertThat(after.groups().get(1).snapshot()).isNotEqualTo(before.groups().get(1).snapshot());
     assertThat(after.groups().get(2).snapshot()).isEqualTo(before.groups().get(2).snapshot());
@@ -345,7 +345,7 @@ class BackupCoordinatorTest {
   @ValueSource(ints = {-365, 365})
   void restorePointsFollowTheWallClockButDoNotExpireByIt(int stepDays) throws IOException {
     cluster.wallClockStepMs = stepDays * DAY.toMillis();
-    BackupManifest stepped = cluster.writeAndBackUp();
+    RestorePoint stepped = cluster.writeAndBackUp();
     assertThat(stepped.timeMs()).isEqualTo(cluster.nowMs.get() + cluster.wallClockStepMs);
     runForDays(cluster, 2);
     assertThat(archive.newest().orElseThrow().lowWaterMark()).isOne();
@@ -353,7 +353,7 @@ class BackupCoordinatorTest {
     cluster.wallClockStepMs = 0;
     runForDays(cluster, 3);
 
-    BackupManifest newest = archive.newest().orElseThrow();
+    RestorePoint newest = archive.newest().orElseThrow();
     assertThat(newest.timeMs()).isEqualTo(cluster.nowMs.get());
     assertThat(newest.lowWaterMark()).isGreaterThan(stepped.number());
   }
@@ -398,9 +398,9 @@ class BackupCoordinatorTest {
 
   @ParameterizedTest
   @EnumSource(names = {"LOST_RESPONSE", "DELAYED"})
-  void manifestWithUnknownOutcomeDoesNotFenceItsOwnCluster(Fault fault) throws IOException {
+  void restorePointWithUnknownOutcomeDoesNotFenceItsOwnCluster(Fault fault) throws IOException {
     for (boolean failsOver : List.of(false, true)) {
-      store.injectOnce(fault, BackupCoordinatorTest::isManifestCreation);
+      store.injectOnce(fault, BackupCoordinatorTest::isRestorePointCreation);
       assertThatThrownBy(cluster::writeAndBackUp).isInstanceOf(BucketException.class);
       if (failsOver) {
         cluster.failOver();
@@ -418,24 +418,24 @@ class BackupCoordinatorTest {
   }
 
   @Test
-  void deposedCoordinatorWritesNoManifestEvenAfterItsSuccessorsHaveExpired() throws IOException {
+  void deposedCoordinatorWritesNoRestorePointEvenAfterItsSuccessorsHaveExpired() throws IOException {
     BackupCoordinator deposed = cluster.failOver();
     runForDays(cluster, 6);
-    String prefix = archive.directory() + "/manifest/";
-    List<ObjectInfo> manifests = objects.list(prefix);
+    String prefix = archive.directory() + "/restore-point/";
+    List<ObjectInfo> restorePoints = objects.list(prefix);
 
     for (int round = 0; round < 3; round++) {
       assertThatThrownBy(() -> deposed.runRound(true, false)).isInstanceOf(BackupException.class);
     }
 
-    assertThat(objects.list(prefix)).isEqualTo(manifests);
-    assertThat(archive.intactManifest(3)).as("the successor's first manifest").isPresent();
-    assertThat(archive.intactManifest(4)).isEmpty();
+    assertThat(objects.list(prefix)).isEqualTo(restorePoints);
+    assertThat(archive.intactRestorePoint(3)).as("the successor's first restore point").isPresent();
+    assertThat(archive.intactRestorePoint(4)).isEmpty();
   }
 
   @Test
   void restoreFencesTheOldServerUntilAnOperatorTakesOver() throws IOException {
-    BackupManifest newest = archive.manifest(2);
+    RestorePoint newest = archive.restorePoint(2);
     archive.commitFirst(newest.takeOver(newest, UUID.randomUUID(), 0, newest.counters()));
     assertFenced(cluster);
 
@@ -486,7 +486,7 @@ class BackupCoordinatorTest {
   @Test
   void deletionOfACloneThatNeverComparedItsJournalsLeavesTheBackupLive() throws IOException {
     SimulatedCluster clone = cluster.copy(store);
-    BackupManifest newest = cluster.writeAndBackUp();
+    RestorePoint newest = cluster.writeAndBackUp();
     clone.journals.get(1).hasLeader = false;
     clone.tryRound();
 
@@ -496,8 +496,8 @@ class BackupCoordinatorTest {
   }
 
   @Test
-  void onlyTheProcessThatWroteTheNewestManifestEndsTheBackup() throws IOException {
-    BackupManifest newest = cluster.writeAndBackUp();
+  void onlyTheProcessThatWroteTheNewestRestorePointEndsTheBackup() throws IOException {
+    RestorePoint newest = cluster.writeAndBackUp();
 
     cluster.copy(store).participant(1).recordDeletion();
     assertThat(archive.newest()).contains(newest);
@@ -507,8 +507,8 @@ class BackupCoordinatorTest {
     await().until(() -> !archive.newest().orElseThrow().isLive());
   }
 
-  private void corruptNewestManifest() throws IOException {
-    String key = archive.directory() + "/" + ObjectKeys.manifest(archive.newestNumber());
+  private void corruptNewestRestorePoint() throws IOException {
+    String key = archive.directory() + "/" + ObjectKeys.restorePoint(archive.newestNumber());
     byte[] bytes = objects.get(key);
     bytes[bytes.length / 2] ^= 1;
     objects.overwrite(key, bytes);
@@ -516,14 +516,14 @@ class BackupCoordinatorTest {
 
   @ParameterizedTest
   @CsvSource({"false, false", "false, true", "true, false", "true, true"})
-  void ownCorruptManifestIsFollowedBySnapshots(boolean isFirstOfWriter, boolean failsOver)
+  void ownCorruptRestorePointIsFollowedBySnapshots(boolean isFirstOfWriter, boolean failsOver)
       throws IOException {
     if (isFirstOfWriter) {
       cluster.failOver();
       cluster.participant(1).requestSnapshot(1);
     }
     cluster.writeAndBackUp();
-    corruptNewestManifest();
+    corruptNewestRestorePoint();
     if (failsOver) {
       cluster.failOver();
     } else {
@@ -531,7 +531,7 @@ class BackupCoordinatorTest {
       assertThat(cluster.tryRound()).isEmpty();
     }
 
-    BackupManifest next = cluster.writeAndBackUp();
+    RestorePoint next = cluster.writeAndBackUp();
 
     assertThat(next.groups()).allMatch(cut -> cut.snapshot().index() == cut.index());
     assertThat(cluster.coordinator().status().state()).isEqualTo(State.ACTIVE);
@@ -539,17 +539,17 @@ class BackupCoordinatorTest {
   }
 
   @Test
-  void corruptManifestOfACloneFencesTheOriginal() throws IOException {
+  void corruptRestorePointOfACloneFencesTheOriginal() throws IOException {
     cluster.copy(store).writeAndBackUp();
 
-    corruptNewestManifest();
+    corruptNewestRestorePoint();
 
     assertFenced(cluster);
   }
 
   @Test
-  void cloneThatAppearsAfterACorruptManifestFencesTheOriginal() throws IOException {
-    corruptNewestManifest();
+  void cloneThatAppearsAfterACorruptRestorePointFencesTheOriginal() throws IOException {
+    corruptNewestRestorePoint();
     SimulatedCluster clone = cluster.copy(store);
     List<Runnable> uploads = new ArrayList<>();
     cluster.executor = uploads::add;
@@ -565,8 +565,8 @@ class BackupCoordinatorTest {
   }
 
   @Test
-  void strayManifestWithAHugeNumberIsNamed() throws IOException {
-    String key = "manifest/000000000000.json";
+  void strayRestorePointWithAHugeNumberIsNamed() throws IOException {
+    String key = "restore-point/000000000000.json";
     assertThat(objects.create(archive.directory() + "/" + key, new byte[1])).isTrue();
     cluster.failOver();
 
@@ -595,12 +595,12 @@ class BackupCoordinatorTest {
   void oneOffBackupsAreContinuedOnlyOnRequest() throws IOException {
     MemoryStore oneOff = new MemoryStore();
     var later = new SimulatedCluster(cluster.nowMs, oneOff);
-    BackupManifest last = archive.manifest(2);
+    RestorePoint last = archive.restorePoint(2);
     ClusterArchive target = ClusterArchive.of(oneOff, later.identity());
     assertThat(
             target.commit(
-                RestorePoint.load(archive, last)
-                    .standaloneManifest(Optional.empty(), last.counters())))
+                RestoreChain.load(archive, last)
+                    .standaloneRestorePoint(Optional.empty(), last.counters())))
         .isTrue();
     List<ObjectInfo> before = oneOff.list("");
 
@@ -653,10 +653,10 @@ class BackupCoordinatorTest {
           }
         };
 
-    BackupManifest manifest = cluster.writeAndBackUp();
+    RestorePoint restorePoint = cluster.writeAndBackUp();
 
-    assertThat(manifest.groups()).hasSize(7);
-    assertThat(bases).containsEntry(5, manifest.groups().get(2).snapshot().object());
+    assertThat(restorePoint.groups()).hasSize(7);
+    assertThat(bases).containsEntry(5, restorePoint.groups().get(2).snapshot().object());
     assertBackedUp(cluster);
   }
 
@@ -664,9 +664,9 @@ class BackupCoordinatorTest {
   void collectionDeletesOrphansAndExpiredObjectsButNoForeignOnes() throws IOException {
     ObjectRef orphan = archive.upload(ObjectKeys.newWal(2), Content.of(new byte[1]));
     ObjectRef foreign = archive.upload("wal/notes.txt", Content.of(new byte[1]));
-    List<ObjectRef> expiring = RestorePoint.load(archive, archive.manifest(2)).objects();
+    List<ObjectRef> expiring = RestoreChain.load(archive, archive.restorePoint(2)).objects();
     runForDays(cluster, 3);
-    assertThat(SimulatedCluster.restore(archive, archive.manifest(2))).hasSize(8);
+    assertThat(SimulatedCluster.restore(archive, archive.restorePoint(2))).hasSize(8);
 
     runForDays(cluster, 2);
 
@@ -687,7 +687,7 @@ class BackupCoordinatorTest {
     cluster.writeAndBackUp();
     List<ObjectInfo> superseded =
         objects.list("").stream()
-            .filter(object -> !object.key().matches(".*/(manifest/.*|reserve)"))
+            .filter(object -> !object.key().matches(".*/(restore-point/.*|reserve)"))
             .toList();
     cluster.writeAndBackUp();
 
@@ -704,10 +704,10 @@ class BackupCoordinatorTest {
   }
 
   @Test
-  void unreadableManifestPreventsDeletionsUntilItExpires() throws IOException {
+  void unreadableRestorePointPreventsDeletionsUntilItExpires() throws IOException {
     runForDays(cluster, 4);
     objects.overwrite(
-        archive.directory() + "/" + ObjectKeys.manifest(archive.newestNumber() - 1), new byte[3]);
+        archive.directory() + "/" + ObjectKeys.restorePoint(archive.newestNumber() - 1), new byte[3]);
     List<ObjectInfo> before =
         objects.list("").stream().filter(object -> !object.key().contains("/owner/")).toList();
 
@@ -755,9 +755,9 @@ class BackupCoordinatorTest {
       injectRandomFault(random);
       cluster.write(random.nextInt(4));
       int acknowledged = cluster.history.size();
-      Optional<BackupManifest> manifest = cluster.tryRound();
-      if (manifest.isPresent()) {
-        assertThat(SimulatedCluster.restore(archive, manifest.get()))
+      Optional<RestorePoint> restorePoint = cluster.tryRound();
+      if (restorePoint.isPresent()) {
+        assertThat(SimulatedCluster.restore(archive, restorePoint.get()))
             .hasSizeGreaterThanOrEqualTo(acknowledged);
       }
       if (step % 20 == 0) {
@@ -778,7 +778,7 @@ class BackupCoordinatorTest {
             .get(random.nextInt(4));
     switch (random.nextInt(10)) {
       case 0 -> store.injectOnce(fault, _ -> random.nextInt(5) == 0);
-      case 1 -> store.injectOnce(fault, BackupCoordinatorTest::isManifestCreation);
+      case 1 -> store.injectOnce(fault, BackupCoordinatorTest::isRestorePointCreation);
       case 2 -> store.deliverDelayed();
       case 3 -> cluster.failOver();
       case 4 -> cluster.journals.get(random.nextInt(4)).purge();
@@ -788,9 +788,9 @@ class BackupCoordinatorTest {
   }
 
   private void assertRetainedPointsArePrefixes() throws IOException {
-    BackupManifest newest = archive.newest().orElseThrow();
+    RestorePoint newest = archive.newest().orElseThrow();
     for (long number = newest.lowWaterMark(); number <= newest.number(); number++) {
-      List<Long> restored = SimulatedCluster.restore(archive, archive.manifest(number));
+      List<Long> restored = SimulatedCluster.restore(archive, archive.restorePoint(number));
       assertThat(restored).isEqualTo(cluster.history.subList(0, restored.size()));
     }
   }

@@ -30,9 +30,9 @@ import org.junit.jupiter.params.provider.EnumSource;
  * <p>Invariants:
  *
  * <ol>
- *   <li>Each manifest from the low-water mark on has all its objects, including the offloaded ones,
+ *   <li>Each restore point from the low-water mark on has all its objects, including the offloaded ones,
  *       and replays to the log of the server that wrote it.
- *   <li>A writer considers a manifest committed only if it was the newest when it was created.
+ *   <li>A writer considers a restore point committed only if it was the newest when it was created.
  *   <li>No server from before a restore continues the backup after it.
  * </ol>
  */
@@ -42,16 +42,16 @@ class BackupModelTest {
   private static final int STEPS = 250;
 
   enum Rule {
-    CREATE_MANIFEST_ONLY_IF_ABSENT,
-    UPLOAD_BEFORE_MANIFEST,
+    CREATE_RESTORE_POINT_ONLY_IF_ABSENT,
+    UPLOAD_BEFORE_RESTORE_POINT,
     CONTINUE_ONLY_KNOWN_WRITER,
     CONTINUE_ONLY_OWN_HISTORY,
-    KEEP_FIRST_MANIFESTS,
-    CONFIRM_FIRST_MANIFEST,
+    KEEP_FIRST_RESTORE_POINTS,
+    CONFIRM_FIRST_RESTORE_POINT,
     COMMIT_MARK_BEFORE_DELETING,
     KEEP_GENERATIONS_FROM_MARK,
-    KEEP_OBJECTS_OF_RETAINED_MANIFESTS,
-    STOP_AT_UNREADABLE_MANIFEST,
+    KEEP_OBJECTS_OF_RETAINED_RESTORE_POINTS,
+    STOP_AT_UNREADABLE_RESTORE_POINT,
     DISCARD_UPLOADS_BELOW_MARK,
     RESTORE_ONLY_FROM_MARK,
     OFFLOAD_ONLY_COMMITTED_OBJECTS,
@@ -102,7 +102,7 @@ class BackupModelTest {
     }
   }
 
-  /** A manifest. {@code restores} counts the restores in its writer's past. */
+  /** A restore point. {@code restores} counts the restores in its writer's past. */
   private record Point(int number, int writer, boolean isFirst, int mark, int restores, Cut cut) {}
 
   private static final class Server {
@@ -130,7 +130,7 @@ class BackupModelTest {
   private static final class Model {
     private final Set<Rule> rules;
     private final SplittableRandom random;
-    private final NavigableMap<Integer, Point> manifests = new TreeMap<>();
+    private final NavigableMap<Integer, Point> restorePoints = new TreeMap<>();
     private final Set<Blob> objects = new LinkedHashSet<>();
     private final List<Runnable> delayed = new ArrayList<>();
     private final Server[] servers = new Server[2];
@@ -145,7 +145,7 @@ class BackupModelTest {
       this.rules = rules;
       this.random = random;
       var base = new Base(List.of(), upload(0), Map.of());
-      manifests.put(1, new Point(1, 0, true, 1, 0, new Cut(base, List.of(), List.of(), Map.of())));
+      restorePoints.put(1, new Point(1, 0, true, 1, 0, new Cut(base, List.of(), List.of(), Map.of())));
       Arrays.setAll(servers, _ -> new Server(List.of(), Map.of(), Set.of(0), 0));
     }
 
@@ -183,9 +183,9 @@ class BackupModelTest {
         case 2 -> collect(server);
         default -> {
           if (server.inFlight == null) {
-            prepareManifest(server);
+            prepareRestorePoint(server);
           } else {
-            commitManifest(server);
+            commitRestorePoint(server);
           }
         }
       }
@@ -199,7 +199,7 @@ class BackupModelTest {
     }
 
     private Point newest() {
-      return manifests.lastEntry().getValue();
+      return restorePoints.lastEntry().getValue();
     }
 
     /** Returns whether a step may proceed: its condition holds, or its rule has been removed. */
@@ -215,7 +215,7 @@ class BackupModelTest {
 
     private Blob upload(int generation) {
       Blob blob = new Blob(++lastId, generation);
-      if (passes(Rule.UPLOAD_BEFORE_MANIFEST, false) && generation > 0) {
+      if (passes(Rule.UPLOAD_BEFORE_RESTORE_POINT, false) && generation > 0) {
         delayed.add(() -> objects.add(blob));
       } else {
         objects.add(blob);
@@ -278,7 +278,7 @@ class BackupModelTest {
       }
     }
 
-    private void prepareManifest(Server server) {
+    private void prepareRestorePoint(Server server) {
       Point last = server.last;
       Base base = last.cut().base();
       List<Blob> wal = new ArrayList<>(last.cut().wal());
@@ -308,7 +308,7 @@ class BackupModelTest {
               new Cut(base, wal, replayed, Map.copyOf(server.offloaded)));
     }
 
-    private void commitManifest(Server server) {
+    private void commitRestorePoint(Server server) {
       Point point = server.inFlight;
       server.inFlight = null;
       if (create(point)) {
@@ -319,15 +319,15 @@ class BackupModelTest {
       checkRetainedPoints();
     }
 
-    /** Returns whether the writer considers the manifest committed. */
+    /** Returns whether the writer considers the restore point committed. */
     private boolean create(Point point) {
       Point previous = newest();
-      if (!passes(Rule.CREATE_MANIFEST_ONLY_IF_ABSENT, !manifests.containsKey(point.number()))) {
+      if (!passes(Rule.CREATE_RESTORE_POINT_ONLY_IF_ABSENT, !restorePoints.containsKey(point.number()))) {
         return false;
       }
-      manifests.put(point.number(), point);
+      restorePoints.put(point.number(), point);
       if (point.isFirst()
-          && !passes(Rule.CONFIRM_FIRST_MANIFEST, newest().number() == point.number())) {
+          && !passes(Rule.CONFIRM_FIRST_RESTORE_POINT, newest().number() == point.number())) {
         return false;
       }
       check(point.number() == previous.number() + 1, "two writers have committed the same number");
@@ -337,7 +337,7 @@ class BackupModelTest {
 
     private void beginRestore() {
       Point newest = newest();
-      Point chosen = manifests.get(newest.number() - random.nextInt(6));
+      Point chosen = restorePoints.get(newest.number() - random.nextInt(6));
       if (chosen == null
           || !passes(Rule.RESTORE_ONLY_FROM_MARK, chosen.number() >= newest.mark())) {
         return;
@@ -373,32 +373,32 @@ class BackupModelTest {
               ? last.mark()
               : server.inFlight.mark();
       int firstRead =
-          rules.contains(Rule.KEEP_OBJECTS_OF_RETAINED_MANIFESTS) ? mark : last.number();
+          rules.contains(Rule.KEEP_OBJECTS_OF_RETAINED_RESTORE_POINTS) ? mark : last.number();
       Set<Blob> garbage = new HashSet<>(objects);
       garbage.removeIf(blob -> !passes(Rule.KEEP_GENERATIONS_FROM_MARK, blob.generation() < mark));
-      for (Point retained : manifests.subMap(firstRead, true, last.number(), true).values()) {
+      for (Point retained : restorePoints.subMap(firstRead, true, last.number(), true).values()) {
         boolean isReadable = random.nextInt(20) > 0;
         if (isReadable) {
           retained.cut().references().forEach(garbage::remove);
-        } else if (rules.contains(Rule.STOP_AT_UNREADABLE_MANIFEST)) {
+        } else if (rules.contains(Rule.STOP_AT_UNREADABLE_RESTORE_POINT)) {
           return;
         }
       }
       List<Integer> expired =
-          manifests.headMap(mark).values().stream()
-              .filter(point -> passes(Rule.KEEP_FIRST_MANIFESTS, !point.isFirst()))
+          restorePoints.headMap(mark).values().stream()
+              .filter(point -> passes(Rule.KEEP_FIRST_RESTORE_POINTS, !point.isFirst()))
               .map(Point::number)
               .toList();
       delayed.add(
           () -> {
             objects.removeAll(garbage);
-            expired.forEach(manifests::remove);
+            expired.forEach(restorePoints::remove);
           });
     }
 
     private void checkRetainedPoints() {
       for (int number = newest().mark(); number <= newest().number(); number++) {
-        Point point = manifests.get(number);
+        Point point = restorePoints.get(number);
         check(
             point != null
                 && objects.containsAll(point.cut().references())

@@ -3,7 +3,7 @@ package io.ottla.cluster.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.cluster.archive.BackupManifest;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.storage.bucket.MemoryStore;
 import java.io.IOException;
@@ -20,10 +20,10 @@ class ConsistentCutsTest {
 
   @Test
   void cutWithoutAConcurrentCommitDelaysNoProposals() throws IOException {
-    BackupManifest manifest = cluster.writeAndBackUp();
+    RestorePoint restorePoint = cluster.writeAndBackUp();
 
     assertThat(cluster.writeBarrier(1).durations().snapshot().sum()).isZero();
-    assertThat(SimulatedCluster.restore(archive, manifest)).isEqualTo(cluster.history);
+    assertThat(SimulatedCluster.restore(archive, restorePoint)).isEqualTo(cluster.history);
   }
 
   @ParameterizedTest
@@ -36,10 +36,10 @@ class ConsistentCutsTest {
           cluster.writeToAll();
         };
 
-    BackupManifest manifest = cluster.writeAndBackUp();
+    RestorePoint restorePoint = cluster.writeAndBackUp();
 
     assertThat(cluster.writeBarrier(1).durations().snapshot().sum()).isPositive();
-    assertThat(SimulatedCluster.restore(archive, manifest)).isEqualTo(cluster.history);
+    assertThat(SimulatedCluster.restore(archive, restorePoint)).isEqualTo(cluster.history);
   }
 
   @Test

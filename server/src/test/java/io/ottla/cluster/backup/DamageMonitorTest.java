@@ -3,10 +3,10 @@ package io.ottla.cluster.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.cluster.archive.BackupManifest;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.ObjectRef;
-import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.cluster.archive.RestoreChain;
 import io.ottla.state.metadata.BackupDamage;
 import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.FaultyStore;
@@ -29,7 +29,7 @@ class DamageMonitorTest {
   private final ClusterArchive archive = ClusterArchive.of(objects, cluster.identity());
   private final DamageMonitor otherNode = cluster.newMonitor(2);
 
-  private BackupManifest newest;
+  private RestorePoint newest;
   private String walKey;
 
   @BeforeEach
@@ -65,8 +65,8 @@ class DamageMonitorTest {
 
     List<String> read =
         store.requests().stream().skip(before).map(FaultyStore.Request::key).toList();
-    try (RestorePoint point = RestorePoint.load(archive, newest)) {
-      for (ObjectRef object : point.objects()) {
+    try (RestoreChain chain = RestoreChain.load(archive, newest)) {
+      for (ObjectRef object : chain.objects()) {
         assertThat(read).contains(archive.directory() + "/" + object.key());
       }
     }
@@ -86,8 +86,8 @@ class DamageMonitorTest {
   @Test
   void positionIsReportedWithinASliceAndNeverPassesAFailedObject() throws IOException {
     List<String> keys;
-    try (RestorePoint point = RestorePoint.load(archive, newest)) {
-      keys = point.objects().stream().map(ObjectRef::key).sorted().toList();
+    try (RestoreChain chain = RestoreChain.load(archive, newest)) {
+      keys = chain.objects().stream().map(ObjectRef::key).sorted().toList();
     }
     var scrubber = new BucketScrubber(ClusterArchive.of(store, cluster.identity()), Duration.ZERO);
 
@@ -118,7 +118,7 @@ class DamageMonitorTest {
 
     assertThat(scrub().describe().orElseThrow()).contains(walKey + " is corrupt");
 
-    BackupManifest repaired = cluster.round().orElseThrow();
+    RestorePoint repaired = cluster.round().orElseThrow();
     assertThat(cluster.monitorDamage().objects()).isEmpty();
     assertThat(SimulatedCluster.restore(archive, repaired)).isEqualTo(cluster.history);
   }
@@ -155,7 +155,7 @@ class DamageMonitorTest {
 
     assertThat(scrub().describe().orElseThrow()).contains(walKey + " is unreadable");
 
-    BackupManifest repaired = cluster.round().orElseThrow();
+    RestorePoint repaired = cluster.round().orElseThrow();
     assertThat(cluster.monitorDamage().objects()).isEmpty();
     assertThat(SimulatedCluster.restore(ClusterArchive.of(store, cluster.identity()), repaired))
         .isEqualTo(cluster.history);

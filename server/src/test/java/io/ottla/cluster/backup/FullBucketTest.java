@@ -3,7 +3,7 @@ package io.ottla.cluster.backup;
 import static io.ottla.cluster.backup.SimulatedCluster.DAY;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.cluster.archive.BackupManifest;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.ObjectKeys;
 import io.ottla.cluster.backup.BackupStatus.State;
@@ -65,7 +65,7 @@ class FullBucketTest {
 
   @Test
   void collectionsWithoutUploadsClaimNoNewRestorePointAndKeepTheReserve() throws IOException {
-    BackupManifest last = archive.newest().orElseThrow();
+    RestorePoint last = archive.newest().orElseThrow();
     List<Long> backedUp = List.copyOf(cluster.history);
     store.limitToCurrentSize();
     faults.inject(
@@ -78,7 +78,7 @@ class FullBucketTest {
     cluster.advance(DAY.multipliedBy(3));
     runFor(Duration.ofHours(3));
 
-    BackupManifest newest = archive.newest().orElseThrow();
+    RestorePoint newest = archive.newest().orElseThrow();
     assertThat(newest.lowWaterMark()).isGreaterThan(last.number());
     assertThat(store.list(archive.directory() + "/reserve")).hasSize(1);
     assertThat(newest.timeMs()).isEqualTo(last.timeMs());

@@ -1,10 +1,10 @@
 package io.ottla.cluster.backup;
 
 import io.ottla.cluster.api.PeerQueries;
-import io.ottla.cluster.archive.BackupManifest;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.GroupCut;
-import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.cluster.archive.RestoreChain;
 import io.ottla.platform.concurrent.ParallelIo;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceResult;
@@ -230,13 +230,13 @@ final class SimulatedCluster {
     return nodes.get(node - 1).host().writeBarrier();
   }
 
-  Optional<BackupManifest> round() throws IOException {
+  Optional<RestorePoint> round() throws IOException {
     advance(Duration.ofSeconds(5));
     return coordinator.runRound(false, false);
   }
 
   /** Runs a round, and returns empty if it fails. */
-  Optional<BackupManifest> tryRound() {
+  Optional<RestorePoint> tryRound() {
     try {
       return round();
     } catch (IOException e) {
@@ -245,23 +245,23 @@ final class SimulatedCluster {
   }
 
   /** Writes to each group, and returns the restore point that follows. */
-  BackupManifest writeAndBackUp() throws IOException {
+  RestorePoint writeAndBackUp() throws IOException {
     writeToAll();
     return round().orElseThrow();
   }
 
   /** Returns the sorted numbers in a restore point. */
-  static List<Long> restore(ClusterArchive archive, BackupManifest manifest) throws IOException {
+  static List<Long> restore(ClusterArchive archive, RestorePoint restorePoint) throws IOException {
     List<Long> values = new ArrayList<>();
     Set<Integer> groups = new HashSet<>();
-    for (GroupCut group : manifest.groups()) {
+    for (GroupCut group : restorePoint.groups()) {
       groups.add(group.group());
       ByteBuffer state = archive.checkpoint(archive.snapshot(group)).state();
       while (state.hasRemaining()) {
         values.add(state.getLong());
       }
     }
-    RestorePoint.load(archive, manifest)
+    RestoreChain.load(archive, restorePoint)
         .replay(groups, (_, entry) -> values.add(entry.payload().getLong()));
     return values.stream().sorted().toList();
   }

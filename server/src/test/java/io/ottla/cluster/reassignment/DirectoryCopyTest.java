@@ -37,7 +37,7 @@ class DirectoryCopyTest {
     ReassignmentSource source = new ReassignmentSource(new SystemDisk(), from);
     DirectoryCopy copy = new DirectoryCopy(new SystemDisk(), to, CopyContext.withoutReserve());
     assertThat(copy.runPass(source, 1, false, (_, _, _) -> {})).isEqualTo(4L * bytes.length);
-    assertThatThrownBy(() -> source.files(ReassignmentSource.FINAL_MANIFEST_ID))
+    assertThatThrownBy(() -> source.files(ReassignmentSource.FINAL_FILE_LIST_ID))
         .hasMessage("the broker is still running");
 
     Files.write(from.resolve("active"), new byte[10], StandardOpenOption.APPEND);
@@ -45,7 +45,7 @@ class DirectoryCopyTest {
     Files.delete(from.resolve("removed"));
     source.markStopped();
 
-    assertThat(copy.runPass(source, ReassignmentSource.FINAL_MANIFEST_ID, true, (_, _, _) -> {}))
+    assertThat(copy.runPass(source, ReassignmentSource.FINAL_FILE_LIST_ID, true, (_, _, _) -> {}))
         .isEqualTo(TransferSource.CHUNK_BYTES + 10L);
     assertThat(to.toFile().list()).containsExactlyInAnyOrderElementsOf(names.subList(0, 3));
     for (String name : names.subList(0, 3)) {
@@ -85,7 +85,7 @@ class DirectoryCopyTest {
 
     copy.runPass(
         source,
-        ReassignmentSource.FINAL_MANIFEST_ID,
+        ReassignmentSource.FINAL_FILE_LIST_ID,
         true,
         (_, _, fetched) -> fetchedByChunk.add(fetched));
 

@@ -61,7 +61,7 @@ class GoldenBucketTest {
     long neededBytes;
     try (var replay =
         new Replay(
-            backup.point(), directory.resolve("replay"), 0, ReplayMemory.of(Long.MAX_VALUE, 1))) {
+            backup.chain(), directory.resolve("replay"), 0, ReplayMemory.of(Long.MAX_VALUE, 1))) {
       replay.load(Set.of(1, 2, 3), RestoreProgress.NONE);
       neededBytes =
           replay.dataGroupNumbers().stream()

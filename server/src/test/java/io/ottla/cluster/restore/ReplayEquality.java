@@ -2,10 +2,10 @@ package io.ottla.cluster.restore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.cluster.archive.BackupManifest;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.GroupCut;
-import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.cluster.archive.RestoreChain;
 import io.ottla.cluster.archive.Snapshot;
 import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.platform.disk.SystemDisk;
@@ -25,12 +25,12 @@ public final class ReplayEquality {
    */
   public static void verify(ObjectStore store, Path scratch) throws IOException {
     ClusterArchive archive = ClusterArchive.list(store).getFirst();
-    BackupManifest newest = archive.newest().orElseThrow();
+    RestorePoint newest = archive.newest().orElseThrow();
     for (GroupCut cut : newest.groups()) {
       int group = cut.group();
-      BackupManifest before = newest;
+      RestorePoint before = newest;
       while (before.groups().get(group).snapshot().equals(cut.snapshot())) {
-        before = archive.manifest(before.parent());
+        before = archive.restorePoint(before.parent());
       }
       GroupCut replayed = before.groups().get(group);
       assertThat(replayed.index())
@@ -43,7 +43,7 @@ public final class ReplayEquality {
               new SystemDisk(), DiskReserve.automatic(), scratch.resolve("replay"));
       try (var replay =
           new Replay(
-              RestorePoint.load(archive, before),
+              RestoreChain.load(archive, before),
               directory,
               0,
               ReplayMemory.of(Long.MAX_VALUE, 1))) {

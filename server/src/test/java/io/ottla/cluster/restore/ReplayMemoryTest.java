@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.params.provider.Arguments.argumentSet;
 
-import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.cluster.archive.RestoreChain;
 import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.platform.disk.SystemDisk;
@@ -158,7 +158,7 @@ class ReplayMemoryTest {
 
   private void replay(Set<Integer> groups) throws IOException {
     var directory = new ScratchDirectory(new SystemDisk(), DiskReserve.automatic(), scratch);
-    try (var point = RestorePoint.load(backup.archive, backup.cut());
+    try (var point = RestoreChain.load(backup.archive, backup.cut());
         var replay =
             new Replay(
                 point,

@@ -2,7 +2,7 @@ package io.ottla.cluster.restore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.cluster.archive.BackupManifest;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.GroupCut;
 import io.ottla.cluster.archive.ObjectKeys;
@@ -60,7 +60,7 @@ final class ScriptedBackup {
   private final long[] indexes = new long[GROUPS + 1];
   private final long[] archivedIndexes = new long[GROUPS + 1];
   private final ByteArrayOutputStream wal = new ByteArrayOutputStream();
-  private long manifests;
+  private long restorePoints;
 
   ScriptedBackup() throws IOException {
     var brokers =
@@ -152,7 +152,7 @@ final class ScriptedBackup {
     forge(command);
   }
 
-  /** Replaces a group's snapshot in later manifests, and returns the key of its checkpoint. */
+  /** Replaces a group's snapshot in later restore points, and returns the key of its checkpoint. */
   String forgeCheckpoint(int group, byte[] bytes) throws IOException {
     ObjectRef stored = archive.upload(ObjectKeys.newCheckpoint(group, 0, 0), Content.of(bytes));
     var snapshot = new Snapshot(new UUID(0, group), stored, List.of(), List.of());
@@ -188,8 +188,8 @@ final class ScriptedBackup {
     }
   }
 
-  /** Writes the next manifest, whose time is its number in seconds. */
-  BackupManifest cut() throws IOException {
+  /** Writes the next restore point, whose time is its number in seconds. */
+  RestorePoint cut() throws IOException {
     List<WalObject.Range> ranges = new ArrayList<>();
     List<GroupCut> cuts = new ArrayList<>();
     for (int group = 0; group <= GROUPS; group++) {
@@ -199,24 +199,24 @@ final class ScriptedBackup {
       archivedIndexes[group] = indexes[group];
       cuts.add(new GroupCut(group, 1, indexes[group], 0, snapshots.get(group), 0));
     }
-    ObjectRef object = archive.upload(ObjectKeys.newWal(manifests), Content.of(wal.toByteArray()));
+    ObjectRef object = archive.upload(ObjectKeys.newWal(restorePoints), Content.of(wal.toByteArray()));
     wal.reset();
-    long number = ++manifests;
-    var manifest =
-        new BackupManifest(
+    long number = ++restorePoints;
+    var restorePoint =
+        new RestorePoint(
             number,
             number - 1,
-            BackupManifest.Kind.CONTINUOUS,
+            RestorePoint.Kind.CONTINUOUS,
             archive.id(),
             number == 1,
             number * 1000,
             0,
             1,
             0,
-            new BackupManifest.Counters(1, 0, 0),
+            new RestorePoint.Counters(1, 0, 0),
             cuts,
             List.of(new WalObject(object, ranges)));
-    assertThat(archive.commit(manifest)).isTrue();
-    return manifest;
+    assertThat(archive.commit(restorePoint)).isTrue();
+    return restorePoint;
   }
 }

@@ -6,7 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.cluster.archive.BackupManifest;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.ObjectKeys;
 import io.ottla.cluster.archive.ObjectRef;
@@ -59,7 +59,7 @@ class SelectedBackupTest {
   private static final Optional<String> ONLY_CLUSTER = Optional.empty();
   private static final Optional<Instant> NEWEST = Optional.empty();
 
-  private final List<BackupManifest> manifests = new ArrayList<>();
+  private final List<RestorePoint> restorePoints = new ArrayList<>();
   private ScriptedBackup backup;
   @TempDir Path scratch;
 
@@ -68,7 +68,7 @@ class SelectedBackupTest {
     backup = new ScriptedBackup();
     for (int i = 1; i <= 3; i++) {
       backup.commit(i);
-      manifests.add(backup.cut());
+      restorePoints.add(backup.cut());
     }
   }
 
@@ -125,7 +125,7 @@ class SelectedBackupTest {
     ScriptedBackup lost = new ScriptedBackup();
     lost.cut();
     value(copy(lost.store, backup.store, NEWEST));
-    assertThat(backup.archive.commitFirst(manifests.getLast().deleted(4_000))).isTrue();
+    assertThat(backup.archive.commitFirst(restorePoints.getLast().deleted(4_000))).isTrue();
 
     assertThat(error(verify(backup.store, NEWEST)).detail())
         .contains(backup.archive.directory() + " (deleted at", lost.archive.directory());
@@ -136,7 +136,7 @@ class SelectedBackupTest {
   void lostOrCorruptObjectIsRefusedWithTheLastCompleteRestorePoint(boolean isLost)
       throws IOException {
     for (String key :
-        List.of(manifests.get(1).wal().getFirst().object().key(), ObjectKeys.manifest(2))) {
+        List.of(restorePoints.get(1).wal().getFirst().object().key(), ObjectKeys.restorePoint(2))) {
       MemoryStore store = backup.store.copy();
       if (isLost) {
         store.delete(backup.archive.directory() + "/" + key);
@@ -157,8 +157,8 @@ class SelectedBackupTest {
   }
 
   @Test
-  void corruptNewestManifestDoesNotPreventTakingOverAnEarlierOne() throws IOException {
-    backup.store.overwrite(backup.archive.directory() + "/" + ObjectKeys.manifest(3), new byte[10]);
+  void corruptNewestRestorePointDoesNotPreventTakingOverAnEarlierOne() throws IOException {
+    backup.store.overwrite(backup.archive.directory() + "/" + ObjectKeys.restorePoint(3), new byte[10]);
     assertThat(error(verify(backup.store, NEWEST)).detail()).endsWith("--at 1970-01-01T00:00:02Z");
 
     select(at(2)).takeOver(UUID.randomUUID(), 9000, false);
@@ -181,7 +181,7 @@ class SelectedBackupTest {
 
   @Test
   void objectThatAloneKeepsFailingIsReportedAsUnreadable() {
-    String key = ObjectKeys.manifest(3);
+    String key = ObjectKeys.restorePoint(3);
     FaultyStore store = new FaultyStore(backup.store);
     store.inject(Fault.UNAVAILABLE, request -> request.key().endsWith(key));
 
@@ -230,11 +230,11 @@ class SelectedBackupTest {
 
   @Test
   void oversizedWalObjectIsDamage() throws IOException {
-    BackupManifest first = manifests.getFirst();
+    RestorePoint first = restorePoints.getFirst();
     var wal =
         new WalObject(new ObjectRef("wal/large", 17 << 20, ""), first.wal().getFirst().ranges());
     var forged =
-        new BackupManifest(
+        new RestorePoint(
             4,
             0,
             first.kind(),
@@ -287,7 +287,7 @@ class SelectedBackupTest {
           new MetadataCommand.CreateTopic(
               UUID.randomUUID(), "t" + i, Topic.MAX_PARTITIONS, config, 1));
     }
-    String key = ObjectKeys.manifest(backup.cut().number());
+    String key = ObjectKeys.restorePoint(backup.cut().number());
 
     assertThat(error(verify(backup.store, NEWEST)).detail()).contains(key + " is too large");
   }
@@ -301,11 +301,11 @@ class SelectedBackupTest {
   void searchForTheOldestRestorePointSkipsMoreThanAPageOfDamageAndAHugeGap() throws IOException {
     for (int number = 1; number <= 1_100; number++) {
       backup.store.overwrite(
-          backup.archive.directory() + "/" + ObjectKeys.manifest(number), new byte[1]);
+          backup.archive.directory() + "/" + ObjectKeys.restorePoint(number), new byte[1]);
     }
-    BackupManifest last = manifests.getLast();
+    RestorePoint last = restorePoints.getLast();
     var oldest =
-        new BackupManifest(
+        new RestorePoint(
             1L << 39,
             0,
             last.kind(),
@@ -324,8 +324,8 @@ class SelectedBackupTest {
   }
 
   @Test
-  void strayManifestWithAHugeNumberDoesNotHideTheOthers() throws IOException {
-    String key = backup.archive.directory() + "/manifest/000000000000.json";
+  void strayRestorePointWithAHugeNumberDoesNotHideTheOthers() throws IOException {
+    String key = backup.archive.directory() + "/restore-point/000000000000.json";
     assertThat(backup.store.create(key, new byte[1])).isTrue();
 
     assertThat(error(verify(backup.store, NEWEST)).detail()).endsWith("--at 1970-01-01T00:00:03Z");
@@ -335,7 +335,7 @@ class SelectedBackupTest {
   @Test
   void hugeObjectIsNotReadIntoMemory(@TempDir Path bucket) throws IOException {
     var archive = new ClusterArchive(new DirectoryStore(bucket), "c", UUID.randomUUID());
-    String key = ObjectKeys.manifest(1);
+    String key = ObjectKeys.restorePoint(1);
     Path file = bucket.resolve(archive.directory()).resolve(key);
     Files.createDirectories(file.getParent());
     long sizeBytes = 3L << 30;
@@ -386,7 +386,7 @@ class SelectedBackupTest {
     assertThatThrownBy(() -> concurrent.takeOver(UUID.randomUUID(), 9000, true))
         .hasMessageContaining("another restore");
     assertThat(select(at(1)).raisedCounters())
-        .isEqualTo(new BackupManifest.Counters(2001, 2_000_000, 2_000_000));
+        .isEqualTo(new RestorePoint.Counters(2001, 2_000_000, 2_000_000));
   }
 
   @Test

@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.append.Event;
-import io.ottla.cluster.archive.BackupManifest;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.FileDownloader;
-import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.cluster.archive.RestoreChain;
 import io.ottla.cluster.archive.Snapshot;
 import io.ottla.cluster.archive.Snapshot.StoredFile;
 import io.ottla.cluster.archive.SnapshotDownload;
@@ -86,10 +86,10 @@ class ContinuousBackupTest {
   }
 
   /** Replays the data group from the store alone, and compares its segment with the broker's. */
-  private void assertRestorable(ObjectStore source, Cluster cluster, BackupManifest manifest)
+  private void assertRestorable(ObjectStore source, Cluster cluster, RestorePoint restorePoint)
       throws IOException {
     ClusterArchive archive = ClusterArchive.of(source, cluster.identity());
-    Snapshot snapshot = archive.snapshot(manifest.groups().get(1));
+    Snapshot snapshot = archive.snapshot(restorePoint.groups().get(1));
     Checkpoint checkpoint = archive.checkpoint(snapshot);
     Disk disk = new SystemDisk();
     Path target = Files.createTempDirectory(directory, "replay");
@@ -104,7 +104,7 @@ class ContinuousBackupTest {
             PartitionListener.NONE,
             OtherReplicas.NONE)) {
       state.restore(Optional.of(checkpoint.stateBytes()));
-      RestorePoint.load(archive, archive.manifest(manifest.number()))
+      RestoreChain.load(archive, archive.restorePoint(restorePoint.number()))
           .replay(Set.of(1), (_, entry) -> state.apply(entry));
     }
     assertThat(segmentIn(target))
@@ -112,10 +112,10 @@ class ContinuousBackupTest {
   }
 
   private static StoredFile storedSegment(
-      ObjectStore source, Cluster cluster, BackupManifest manifest) throws IOException {
+      ObjectStore source, Cluster cluster, RestorePoint restorePoint) throws IOException {
     int group = cluster.view().topic("t").orElseThrow().groupOfPartition().getFirst();
     return ClusterArchive.of(source, cluster.identity())
-        .snapshot(manifest.groups().get(group))
+        .snapshot(restorePoint.groups().get(group))
         .partitions()
         .stream()
         .filter(partition -> partition.directory().endsWith("t-0"))
@@ -147,7 +147,7 @@ class ContinuousBackupTest {
   void journalIsRetainedDuringAnOutageButOnlyUpToItsLimit() throws IOException {
     try (TestDeployment server = open("data")) {
       Cluster cluster = createCluster(server);
-      BackupManifest first = value(cluster.backup().backUpNow(false));
+      RestorePoint first = value(cluster.backup().backUpNow(false));
 
       store.inject(Fault.STALL);
       var stalled =
@@ -157,7 +157,7 @@ class ContinuousBackupTest {
       publishLarge(server, cluster, 8);
       store.heal();
       value(stalled.join());
-      BackupManifest continued = value(cluster.backup().backUpNow(false));
+      RestorePoint continued = value(cluster.backup().backUpNow(false));
       assertThat(continued.groups().get(1).snapshot()).isEqualTo(first.groups().get(1).snapshot());
       assertRestorable(objects, cluster, continued);
 
@@ -166,7 +166,7 @@ class ContinuousBackupTest {
       assertThat(error(cluster.backup().backUpNow(false)).code())
           .isEqualTo(ErrorCode.BUCKET_UNAVAILABLE);
       store.heal();
-      BackupManifest resumed = value(cluster.backup().backUpNow(false));
+      RestorePoint resumed = value(cluster.backup().backUpNow(false));
       assertThat(resumed.groups().get(1).snapshot()).isNotEqualTo(first.groups().get(1).snapshot());
       assertRestorable(objects, cluster, resumed);
     }
@@ -175,7 +175,7 @@ class ContinuousBackupTest {
   @Test
   @Tag("soak")
   void backupContinuesAfterARestartAndReservesItsNameUntilTheClusterIsDeleted() throws IOException {
-    BackupManifest first;
+    RestorePoint first;
     try (TestDeployment server = open("data")) {
       first = value(createCluster(server).backup().backUpNow(false));
       events.publish(server, 1);
@@ -185,7 +185,7 @@ class ContinuousBackupTest {
         TestDeployment empty = open("empty")) {
       server.awaitReady();
       Cluster cluster = server.deployment().find("c").orElseThrow();
-      BackupManifest next = value(cluster.backup().backUpNow(false));
+      RestorePoint next = value(cluster.backup().backUpNow(false));
       assertThat(next.groups().get(1).snapshot()).isEqualTo(first.groups().get(1).snapshot());
       assertRestorable(objects, cluster, next);
       assertThat(
@@ -208,7 +208,7 @@ class ContinuousBackupTest {
     try (TestDeployment server = TestDeployment.open(directory.resolve("data"));
         ObjectStore source = new DirectoryStore(target)) {
       Cluster cluster = createCluster(server);
-      Supplier<BackupManifest> backUp = () -> value(cluster.backup().backUpTo(target.toString()));
+      Supplier<RestorePoint> backUp = () -> value(cluster.backup().backUpTo(target.toString()));
       StoredFile first = storedSegment(source, cluster, backUp.get());
       assertThat(storedSegment(source, cluster, backUp.get())).isEqualTo(first);
 
@@ -263,13 +263,13 @@ class ContinuousBackupTest {
           .isEqualTo(CommandResult.DONE);
       events.publish(server, 1);
 
-      BackupManifest manifest = value(cluster.backup().backUpNow(false));
+      RestorePoint restorePoint = value(cluster.backup().backUpNow(false));
 
       assertThat(objects.list(""))
           .filteredOn(object -> object.key().contains("/wal/"))
           .isNotEmpty()
           .allMatch(object -> object.sizeBytes() < padding.sizeBytes());
-      assertRestorable(objects, cluster, manifest);
+      assertRestorable(objects, cluster, restorePoint);
     }
   }
 
@@ -301,9 +301,9 @@ class ContinuousBackupTest {
       }
       corruptLastBytes(segment);
 
-      BackupManifest manifest = value(cluster.backup().backUpTo(target.toString()));
+      RestorePoint restorePoint = value(cluster.backup().backUpTo(target.toString()));
 
-      StoredFile stored = storedSegment(source, cluster, manifest);
+      StoredFile stored = storedSegment(source, cluster, restorePoint);
       assertThat(stored.isCorrupt()).isFalse();
       assertThat(ClusterArchive.of(source, cluster.identity()).read(stored.object()))
           .startsWith(intact);
@@ -319,9 +319,9 @@ class ContinuousBackupTest {
       Cluster cluster = createCluster(server);
       corruptLastBytes(segmentIn(cluster.brokers().getFirst().directory()));
 
-      BackupManifest manifest = value(cluster.backup().backUpTo(target.toString()));
+      RestorePoint restorePoint = value(cluster.backup().backUpTo(target.toString()));
 
-      assertThat(storedSegment(source, cluster, manifest).isCorrupt()).isTrue();
+      assertThat(storedSegment(source, cluster, restorePoint).isCorrupt()).isTrue();
     }
   }
 }

@@ -10,11 +10,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.archive.BackupManifest;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.ObjectKeys;
 import io.ottla.cluster.archive.ObjectRef;
-import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.cluster.archive.RestoreChain;
 import io.ottla.cluster.archive.Snapshot;
 import io.ottla.cluster.backup.ClusterArchiver;
 import io.ottla.cluster.restore.BackupVerifier;
@@ -63,8 +63,8 @@ class BucketDamageModelTest {
 
   /** What the damaged object is to the newest restore point. */
   enum Target {
-    NEWEST_MANIFEST,
-    EARLIER_MANIFEST,
+    NEWEST_RESTORE_POINT,
+    EARLIER_RESTORE_POINT,
     WAL,
     SNAPSHOT,
     CHECKPOINT,
@@ -141,7 +141,7 @@ class BucketDamageModelTest {
           surviving.removeAll(offsets);
         }
       } else {
-        // A manifest or a snapshot cannot be written again, so earlier restore points stay damaged.
+        // A restore point or a snapshot cannot be written again, so earlier restore points stay damaged.
         assertThat(status.findValuesAsString("object"))
             .allMatch(object -> ObjectKeys.isDocument(object) && key.endsWith(object));
       }
@@ -257,13 +257,13 @@ class BucketDamageModelTest {
 
   private String chooseObject(Target target, String fileName, Random random) throws IOException {
     ClusterArchive archive = ClusterArchive.list(bucket.objects).getFirst();
-    BackupManifest newest = archive.newest().orElseThrow();
-    try (RestorePoint point = RestorePoint.load(archive, newest)) {
-      Stream<String> objects = point.objects().stream().map(ObjectRef::key);
+    RestorePoint newest = archive.newest().orElseThrow();
+    try (RestoreChain chain = RestoreChain.load(archive, newest)) {
+      Stream<String> objects = chain.objects().stream().map(ObjectRef::key);
       List<String> keys =
           (switch (target) {
-                case NEWEST_MANIFEST -> Stream.of(ObjectKeys.manifest(newest.number()));
-                case EARLIER_MANIFEST -> point.ancestors().stream().map(ObjectKeys::manifest);
+                case NEWEST_RESTORE_POINT -> Stream.of(ObjectKeys.restorePoint(newest.number()));
+                case EARLIER_RESTORE_POINT -> chain.ancestors().stream().map(ObjectKeys::restorePoint);
                 case WAL -> objects.filter(key -> key.startsWith("wal/"));
                 case SNAPSHOT -> objects.filter(ObjectKeys::isDocument);
                 case CHECKPOINT -> objects.filter(key -> key.contains(".checkpoint-"));

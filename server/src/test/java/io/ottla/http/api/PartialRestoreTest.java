@@ -231,12 +231,12 @@ class PartialRestoreTest {
   }
 
   @Test
-  void corruptManifestOfARestoreFencesTheOldServerButNotTheNewOne() throws IOException {
+  void corruptRestorePointOfARestoreFencesTheOldServerButNotTheNewOne() throws IOException {
     try (var server = DamagedBucket.create(lost, bucket.settings())) {
       TieredTopic.create(server.api(), "t");
     }
     try (var server = DamagedBucket.open(replacement, bucket.settings())) {
-      // Without a snapshot, the manifest of the take-over remains the newest.
+      // Without a snapshot, the restore point of the take-over remains the newest.
       bucket.store.inject(
           Fault.UNAVAILABLE,
           request ->
@@ -244,7 +244,7 @@ class PartialRestoreTest {
       server.api().post("/restore?take_over=true", "{}").ok(201);
     }
     bucket.store.heal();
-    bucket.damage(Damage.FLIPPED_BIT, bucket.keysContaining("/manifest/").getFirst(), 200);
+    bucket.damage(Damage.FLIPPED_BIT, bucket.keysContaining("/restore-point/").getFirst(), 200);
 
     try (var server = DamagedBucket.open(lost, bucket.settings())) {
       DamagedBucket.backUp(server.api(), "").problem(409, "backup_fenced");

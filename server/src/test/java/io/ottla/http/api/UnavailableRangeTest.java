@@ -55,7 +55,7 @@ class UnavailableRangeTest {
     server.close();
   }
 
-  /** First ends the pending round, whose manifest could otherwise arrive after the deletions. */
+  /** First ends the pending round, whose restore point could otherwise arrive after the deletions. */
   private void emptyBucket() throws IOException {
     backUp(api, "").ok(200);
     bucket.empty();

@@ -241,7 +241,7 @@ class DirectoryCopyModelTest {
     }
 
     @Override
-    public List<TransferFile> files(int manifestId) {
+    public List<TransferFile> files(int fileListId) {
       List<TransferFile> files = new ArrayList<>();
       for (byte[] content : contents) {
         files.add(new TransferFile(Path.of("f" + files.size()), content.length, 0, 0));
@@ -250,7 +250,7 @@ class DirectoryCopyModelTest {
     }
 
     @Override
-    public int read(int manifestId, int fileIndex, ByteBuffer target, long positionBytes) {
+    public int read(int fileListId, int fileIndex, ByteBuffer target, long positionBytes) {
       int count = target.remaining();
       target.put(contents.get(fileIndex), (int) positionBytes, count);
       readBytes += count;

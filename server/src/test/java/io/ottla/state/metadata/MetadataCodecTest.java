@@ -139,7 +139,7 @@ class MetadataCodecTest {
             "{\"kind\":\"set_phase\",\"phase\":\"retired\"}",
             "{\"kind\":\"record_rejected_topic\",\"name\":\"t\"}",
             "{\"kind\":\"set_backup_writers\",\"writers\":"
-                + "{\"ids\":[],\"known_manifest\":0,\"owner\":null}}",
+                + "{\"ids\":[],\"known_restore_point\":0,\"owner\":null}}",
             "{\"kind\":\"set_limits\",\"limits\":{\"by_kind\":{\"queues\":5}}}",
             "{\"kind\":\"allocate_producer_ids\",\"count\":100}",
             "{\"kind\":\"begin_restore\",\"topics\":[]}",

@@ -72,12 +72,12 @@ abstract class ObjectStoreContract {
           IntStream.range(0, 8)
               .mapToObj(
                   writer ->
-                      executor.submit(() -> store.create("manifest/1", new byte[] {(byte) writer})))
+                      executor.submit(() -> store.create("restore-point/1", new byte[] {(byte) writer})))
               .toList();
     }
 
     assertThat(IntStream.range(0, 8).filter(writer -> results.get(writer).resultNow()))
-        .containsExactly((int) store.get("manifest/1")[0]);
+        .containsExactly((int) store.get("restore-point/1")[0]);
   }
 
   @Test

@@ -198,7 +198,7 @@ class S3StoreTest {
     assertThat(service.keys()).isEmpty();
   }
 
-  /** A restore does not probe, and takes the first listed manifest for the newest one. */
+  /** A restore does not probe, and takes the first listed restore point for the newest one. */
   @Test
   void unsortedListingFailsEvenIfOnlyItsFirstObjectIsWanted() throws IOException {
     server.createContext(

@@ -14,7 +14,7 @@ record EmptiedBucketIncident(Context context) implements Incident {
     context.bucket().deleteAll();
   }
 
-  /** The state is {@code damaged} if a manifest was being written, and arrived afterwards. */
+  /** The state is {@code damaged} if a restore point was being written, and arrived afterwards. */
   @Override
   public void awaitTrueStatus() throws IOException, InterruptedException {
     Backups backups = context.backups();

@@ -1,7 +1,7 @@
 package io.ottla.cluster.directory.identity;
 
 /**
- * The version that is stored in the identity files of a data directory, and in the manifests and
+ * The version that is stored in the identity files of a data directory, and in the restore points and
  * snapshots of a backup. It covers all files that they lead to. Data of any other version is
  * rejected, and a {@link FeatureLevel} has a meaning only within one version.
  *

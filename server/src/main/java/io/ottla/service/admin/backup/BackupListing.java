@@ -1,7 +1,7 @@
 package io.ottla.service.admin.backup;
 
 import com.google.common.util.concurrent.Uninterruptibles;
-import io.ottla.cluster.archive.BackupManifest;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.DamagedArchiveException;
 import io.ottla.cluster.archive.EventRange;
@@ -161,7 +161,7 @@ public record BackupListing(String bucket, List<Entry> clusters, Optional<String
 
   private static Entry readEntry(ClusterArchive archive) throws IOException {
     try {
-      Optional<BackupManifest> newest = archive.newest().map(BackupManifest::withoutWal);
+      Optional<RestorePoint> newest = archive.newest().map(RestorePoint::withoutWal);
       if (newest.isEmpty()) {
         return unusableEntry(archive, State.INCOMPLETE, Optional.empty());
       }
@@ -188,8 +188,8 @@ public record BackupListing(String bucket, List<Entry> clusters, Optional<String
     }
   }
 
-  private static Optional<Instant> timeOf(BackupManifest manifest) {
-    return Optional.of(Instant.ofEpochMilli(manifest.timeMs()));
+  private static Optional<Instant> timeOf(RestorePoint restorePoint) {
+    return Optional.of(Instant.ofEpochMilli(restorePoint.timeMs()));
   }
 
   private static Entry unusableEntry(ClusterArchive archive, State state, Optional<String> error) {
@@ -216,7 +216,7 @@ public record BackupListing(String bucket, List<Entry> clusters, Optional<String
     boolean isChecked = status.state() != BackupStatus.State.DISABLED;
     BackupDamage damage = isChecked ? cluster.backup().damage() : BackupDamage.NONE;
     if (isGone) {
-      cluster.backup().reportDamage(ObjectKeys.manifest(status.restorePoint()));
+      cluster.backup().reportDamage(ObjectKeys.restorePoint(status.restorePoint()));
     }
     State state =
         switch (status.state()) {

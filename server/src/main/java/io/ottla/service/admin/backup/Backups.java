@@ -1,6 +1,6 @@
 package io.ottla.service.admin.backup;
 
-import io.ottla.cluster.archive.BackupManifest;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.EventRange;
 import io.ottla.cluster.archive.OwnerLease;
@@ -176,7 +176,7 @@ public final class Backups {
   /** Returns the directories in which this deployment's clusters have had restore points. */
   private List<String> writtenBackups(Bucket bucket) {
     return deployment.onlineClusters().stream()
-        .filter(cluster -> cluster.view().backupWriters().knownManifest() > 0)
+        .filter(cluster -> cluster.view().backupWriters().knownRestorePoint() > 0)
         .map(cluster -> ClusterArchive.of(bucket, cluster.identity()).directory())
         .toList();
   }
@@ -217,7 +217,7 @@ public final class Backups {
 
   /** Only a restore point or a take-over shows that an object is not merely in another bucket. */
   private ServiceResult<CompletedBackup> acceptLoss(Cluster cluster, boolean takesOver) {
-    Function<ClusterArchiver, ServiceResult<BackupManifest>> backUp =
+    Function<ClusterArchiver, ServiceResult<RestorePoint>> backUp =
         archiver -> archiver.backUpNow(takesOver);
     ServiceResult<CompletedBackup> first = upload(cluster, backUp);
     if (!(first instanceof ServiceResult.Rejected<CompletedBackup>(ServiceError error))
@@ -276,10 +276,10 @@ public final class Backups {
   }
 
   private ServiceResult<CompletedBackup> upload(
-      Cluster cluster, Function<ClusterArchiver, ServiceResult<BackupManifest>> backUp) {
+      Cluster cluster, Function<ClusterArchiver, ServiceResult<RestorePoint>> backUp) {
     ClusterArchiver archiver = cluster.backup();
     try (var _ = track(cluster.name(), () -> BackupProgress.of(archiver.snapshotProgress()))) {
-      return backUp.apply(archiver).map(manifest -> completed(cluster.name(), manifest));
+      return backUp.apply(archiver).map(restorePoint -> completed(cluster.name(), restorePoint));
     }
   }
 
@@ -302,9 +302,9 @@ public final class Backups {
     }
   }
 
-  private static CompletedBackup completed(String cluster, BackupManifest manifest) {
+  private static CompletedBackup completed(String cluster, RestorePoint restorePoint) {
     return new CompletedBackup(
-        cluster, manifest.number(), Instant.ofEpochMilli(manifest.timeMs()), List.of());
+        cluster, restorePoint.number(), Instant.ofEpochMilli(restorePoint.timeMs()), List.of());
   }
 
   /**
@@ -511,7 +511,7 @@ public final class Backups {
   private static boolean mayBeInUseElsewhere(ClusterArchive archive) throws IOException {
     long newest = archive.newestNumber();
     try {
-      return newest == 0 || archive.intactManifest(newest).map(BackupManifest::isLive).orElse(true);
+      return newest == 0 || archive.intactRestorePoint(newest).map(RestorePoint::isLive).orElse(true);
     } catch (UnsupportedArchiveException e) {
       return true; // Another build may still write it.
     }

@@ -245,7 +245,7 @@ public final class RestoreBackup {
   /** Returns empty unless the target cluster owns the backup. */
   private Optional<OwnHistory> findOwnHistory(SelectedBackup backup, RestoreRequest request)
       throws RestoreRejectedException {
-    ClusterArchive archive = backup.point().archive();
+    ClusterArchive archive = backup.chain().archive();
     Optional<Cluster> owner =
         deployment
             .resolveCluster(Optional.of(request.cluster().orElse(archive.name())))
@@ -368,7 +368,7 @@ public final class RestoreBackup {
         return operation.run(backup);
       } catch (DamagedArchiveException e) {
         deployment.onlineClusters().stream()
-            .filter(cluster -> cluster.identity().backupId().equals(backup.point().archive().id()))
+            .filter(cluster -> cluster.identity().backupId().equals(backup.chain().archive().id()))
             .forEach(cluster -> cluster.backup().reportDamage(e.key()));
         throw e;
       }

@@ -1,6 +1,6 @@
 package io.ottla.cluster.backup;
 
-import io.ottla.cluster.archive.BackupManifest;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.DamagedArchiveException;
 import io.ottla.cluster.archive.GroupCut;
@@ -21,17 +21,17 @@ import java.util.OptionalLong;
 import java.util.UUID;
 
 /**
- * The right to append manifests to a backup under one writer id. It ends when another writer has
+ * The right to append restore points to a backup under one writer id. It ends when another writer has
  * taken a number. Confined to the coordinator's thread.
  *
  * <h2>Fencing</h2>
  *
  * A writer id is committed to the metadata before it is used, and a cluster continues only a backup
  * whose newest writer it knows. A restore or a clone uses an id that this cluster has never seen.
- * If the newest manifest is corrupt, the leases say who has written it.
+ * If the newest restore point is corrupt, the leases say who has written it.
  */
-final class ManifestWriter {
-  /** Bounds the metadata if many writers in a row fail before their first manifest. */
+final class RestorePointWriter {
+  /** Bounds the metadata if many writers in a row fail before their first restore point. */
   private static final int MAX_KNOWN_WRITERS = 32;
 
   private static final Duration CONFIRMATION_TIMEOUT = Duration.ofSeconds(2);
@@ -48,28 +48,28 @@ final class ManifestWriter {
 
   private long newestNumber;
 
-  /** The newest intact manifest. It has its WAL only if this writer wrote it. */
-  private Optional<BackupManifest> newest;
+  /** The newest intact restore point. It has its WAL only if this writer wrote it. */
+  private Optional<RestorePoint> newest;
 
   /**
    * Whether an operator has taken over, so that {@link #newest} is not of this cluster's history.
    */
   private boolean isForeign;
 
-  /** Whether {@link #newest} precedes a corrupt manifest, and its own writer is unknown. */
+  /** Whether {@link #newest} precedes a corrupt restore point, and its own writer is unknown. */
   private boolean hasUnknownBase;
 
-  /** A manifest that may or may not have been created. It is repeated before any other. */
-  private Optional<BackupManifest> inDoubt = Optional.empty();
+  /** A restore point that may or may not have been created. It is repeated before any other. */
+  private Optional<RestorePoint> inDoubt = Optional.empty();
 
   private boolean hasEnded;
 
-  private ManifestWriter(
+  private RestorePointWriter(
       BackupHost host,
       ClusterArchive archive,
       OptionalLong term,
       long newestNumber,
-      Optional<BackupManifest> newest) {
+      Optional<RestorePoint> newest) {
     this.host = host;
     this.archive = archive;
     this.term = term;
@@ -77,23 +77,23 @@ final class ManifestWriter {
     this.newest = newest;
   }
 
-  private static ManifestWriter read(BackupHost host, ClusterArchive archive, OptionalLong term)
+  private static RestorePointWriter read(BackupHost host, ClusterArchive archive, OptionalLong term)
       throws IOException {
     long newestNumber = archive.newestNumber();
-    return new ManifestWriter(
+    return new RestorePointWriter(
         host,
         archive,
         term,
         newestNumber,
-        archive.lastIntact(newestNumber).map(BackupManifest::withoutWal));
+        archive.lastIntact(newestNumber).map(RestorePoint::withoutWal));
   }
 
   /** Returns a writer for a one-off backup, which must not interfere with a continuous one. */
-  static ManifestWriter openOneOff(BackupHost host, Bucket bucket) throws IOException {
+  static RestorePointWriter openOneOff(BackupHost host, Bucket bucket) throws IOException {
     bucket.probe();
-    ManifestWriter writer =
+    RestorePointWriter writer =
         read(host, ClusterArchive.of(bucket, host.identity()), OptionalLong.empty());
-    if (writer.newest.filter(BackupManifest::isLive).isPresent()) {
+    if (writer.newest.filter(RestorePoint::isLive).isPresent()) {
       throw new BackupException(
           BackupException.Cause.FENCED,
           bucket.location() + " has a continuous backup of this cluster: choose another location");
@@ -106,16 +106,16 @@ final class ManifestWriter {
    *
    * @param takesOver whether to proceed even if the cluster is fenced
    */
-  static ManifestWriter open(BackupHost host, Bucket bucket, long term, boolean takesOver)
+  static RestorePointWriter open(BackupHost host, Bucket bucket, long term, boolean takesOver)
       throws IOException {
     if (!host.awaitCurrentView()) {
       throw BackupException.noLeader(0); // Stale metadata would fence the cluster.
     }
     BackupWriters known = host.view().backupWriters();
-    if (known.knownManifest() == 0 || takesOver) {
+    if (known.knownRestorePoint() == 0 || takesOver) {
       bucket.probe(); // Otherwise a missing directory is unmounted, and must not be created.
     }
-    ManifestWriter writer =
+    RestorePointWriter writer =
         read(host, ClusterArchive.of(bucket, host.identity()), OptionalLong.of(term));
     new Ownership(host, term).establish(); // A fenced cluster has a lease too.
     Optional<String> objection = writer.findObjection(known);
@@ -130,7 +130,7 @@ final class ManifestWriter {
   }
 
   private Optional<String> findObjection(BackupWriters known) throws IOException {
-    if (newestNumber < known.knownManifest()) {
+    if (newestNumber < known.knownRestorePoint()) {
       return Optional.of(
           "it lacks restore points that this cluster wrote, so it may be the wrong bucket, an"
               + " outdated copy or an unmounted directory");
@@ -139,10 +139,10 @@ final class ManifestWriter {
       return hasWrittenNewest(known)
           ? Optional.empty()
           : Optional.of(
-              "its newest manifest, %s, is corrupt, and may be that of another server"
-                  .formatted(ObjectKeys.manifest(newestNumber)));
+              "its newest restore point, %s, is corrupt, and may be that of another server"
+                  .formatted(ObjectKeys.restorePoint(newestNumber)));
     }
-    if (newest.filter(manifest -> manifest.kind() == BackupManifest.Kind.STANDALONE).isPresent()) {
+    if (newest.filter(restorePoint -> restorePoint.kind() == RestorePoint.Kind.STANDALONE).isPresent()) {
       return Optional.of(
           "it has one-off backups or copies, which would then expire. To keep them, set bucket to"
               + " another location");
@@ -155,10 +155,10 @@ final class ManifestWriter {
   }
 
   private boolean hasUnknownWriter(BackupWriters known) {
-    return newest.filter(manifest -> !known.ids().contains(manifest.writer())).isPresent();
+    return newest.filter(restorePoint -> !known.ids().contains(restorePoint.writer())).isPresent();
   }
 
-  /** Decides without reading the manifest. No writer leaves a gap, so a key after one is stray. */
+  /** Decides without reading the restore point. No writer leaves a gap, so a key after one is stray. */
   private boolean hasWrittenNewest(BackupWriters known) throws IOException {
     List<UUID> writers = new OwnerLeases(archive).lastWriters();
     return !writers.isEmpty()
@@ -178,20 +178,20 @@ final class ManifestWriter {
     }
   }
 
-  /** Keeps the writers since that of the newest manifest, whose requests may still arrive. */
+  /** Keeps the writers since that of the newest restore point, whose requests may still arrive. */
   private void register(BackupWriters known) throws IOException {
-    int first = newest.map(manifest -> known.ids().indexOf(manifest.writer())).orElse(0);
+    int first = newest.map(restorePoint -> known.ids().indexOf(restorePoint.writer())).orElse(0);
     List<UUID> ids = new ArrayList<>(known.ids().subList(Math.max(0, first), known.ids().size()));
     if (ids.size() >= MAX_KNOWN_WRITERS) {
       ids.remove(1);
     }
     ids.add(id);
-    // A take-over has no effect on later writers until it has a manifest.
-    setWriters(ids, isForeign ? known.knownManifest() : newestNumber);
+    // A take-over has no effect on later writers until it has a restore point.
+    setWriters(ids, isForeign ? known.knownRestorePoint() : newestNumber);
   }
 
-  private void setWriters(List<UUID> ids, long knownManifest) throws IOException {
-    BackupWriters writers = host.view().backupWriters().with(ids, knownManifest);
+  private void setWriters(List<UUID> ids, long knownRestorePoint) throws IOException {
+    BackupWriters writers = host.view().backupWriters().with(ids, knownRestorePoint);
     if (!host.setWriters(term.orElseThrow(), writers)) {
       throw BackupException.noLeader(0);
     }
@@ -206,7 +206,7 @@ final class ManifestWriter {
   }
 
   /**
-   * Ends this writer and forgets all writers, because a journal contradicts the newest manifest.
+   * Ends this writer and forgets all writers, because a journal contradicts the newest restore point.
    * The cluster thus remains fenced after that part of the journal has been purged.
    */
   void renounce() throws IOException {
@@ -232,83 +232,83 @@ final class ManifestWriter {
     return newestNumber;
   }
 
-  /** Returns whether a corrupt manifest follows {@link #newest}. */
+  /** Returns whether a corrupt restore point follows {@link #newest}. */
   boolean isNewestCorrupt() {
-    return newest.map(BackupManifest::number).orElse(0L) != newestNumber;
+    return newest.map(RestorePoint::number).orElse(0L) != newestNumber;
   }
 
-  /** Returns the newest intact manifest, whoever wrote it. */
-  Optional<BackupManifest> newest() {
+  /** Returns the newest intact restore point, whoever wrote it. */
+  Optional<RestorePoint> newest() {
     return newest;
   }
 
-  /** Returns the newest manifest if it is an earlier state of this cluster. */
-  Optional<BackupManifest> base() {
+  /** Returns the newest restore point if it is an earlier state of this cluster. */
+  Optional<RestorePoint> base() {
     return isForeign || hasUnknownBase ? Optional.empty() : newest;
   }
 
-  /** Returns the newest manifest if this writer wrote it. */
-  Optional<BackupManifest> own() {
-    return newest.filter(manifest -> manifest.writer().equals(id));
+  /** Returns the newest restore point if this writer wrote it. */
+  Optional<RestorePoint> own() {
+    return newest.filter(restorePoint -> restorePoint.writer().equals(id));
   }
 
-  /** Ends this writer if its newest manifest is gone, as after a directory has been unmounted. */
+  /** Ends this writer if its newest restore point is gone, as after a directory has been unmounted. */
   void requireNewestIntact() throws IOException {
-    if (base().isPresent() && archive.intactManifest(base().get().number()).isEmpty()) {
+    if (base().isPresent() && archive.intactRestorePoint(base().get().number()).isEmpty()) {
       hasEnded = true;
-      throw BackupException.retriable("the newest manifest is missing or corrupt");
+      throw BackupException.retriable("the newest restore point is missing or corrupt");
     }
   }
 
-  /** Ends this writer if a manifest has appeared or disappeared, except during a take-over. */
+  /** Ends this writer if a restore point has appeared or disappeared, except during a take-over. */
   void requireNoOtherWriter() throws IOException {
     if (!isForeign && archive.newestNumber() != newestNumber) {
       hasEnded = true;
-      throw BackupException.retriable("another writer has changed the newest manifest");
+      throw BackupException.retriable("another writer has changed the newest restore point");
     }
   }
 
   /**
-   * Creates the next manifest. After a failure, {@link #settle} must succeed before the next call.
+   * Creates the next restore point. After a failure, {@link #settle} must succeed before the next call.
    *
    * @param timeMs when the cut began, by the guarded clock
    * @param newLowWaterMark present if a garbage collection is to follow
    */
-  BackupManifest append(
+  RestorePoint append(
       long timeMs, List<GroupCut> groups, List<WalObject> wal, OptionalLong newLowWaterMark)
       throws IOException {
     if (isForeign) {
-      skipForeignManifests();
+      skipForeignRestorePoints();
     }
     ClusterView view = host.view();
     var counters =
-        new BackupManifest.Counters(
+        new RestorePoint.Counters(
             groups.stream().mapToLong(GroupCut::term).max().orElseThrow(),
             view.consumersRegistered(),
             view.producersRegistered());
     long guardedMs = Math.max(timeMs, newest.map(last -> last.guardedTimeMs() + 1).orElse(timeMs));
     long wallMs = timeMs + host.clock().wallClockSkew().toMillis();
     long skewMs = Math.abs(wallMs - guardedMs) < MIN_CLOCK_SKEW_MS ? 0 : wallMs - guardedMs;
-    var manifest =
-        new BackupManifest(
+    var restorePoint =
+        new RestorePoint(
             newestNumber + 1,
-            base().map(BackupManifest::number).orElse(0L),
-            term.isPresent() ? BackupManifest.Kind.CONTINUOUS : BackupManifest.Kind.STANDALONE,
+            base().map(RestorePoint::number).orElse(0L),
+            term.isPresent() ? RestorePoint.Kind.CONTINUOUS : RestorePoint.Kind.STANDALONE,
             id,
             own().isEmpty(),
             guardedMs + skewMs,
             skewMs,
             newLowWaterMark.orElse(
-                newest.map(BackupManifest::lowWaterMark).orElse(newestNumber + 1)),
+                newest.map(RestorePoint::lowWaterMark).orElse(newestNumber + 1)),
             newLowWaterMark.isPresent()
                 ? timeMs
-                : newest.map(BackupManifest::collectedAtMs).orElse(timeMs),
+                : newest.map(RestorePoint::collectedAtMs).orElse(timeMs),
             newest.map(last -> last.counters().max(counters)).orElse(counters),
             groups,
             wal);
-    inDoubt = Optional.of(manifest);
+    inDoubt = Optional.of(restorePoint);
     settle();
-    return manifest;
+    return restorePoint;
   }
 
   /** Like {@link #append}, but repeats the cut of the {@link #base}, which must be present. */
@@ -319,35 +319,35 @@ final class ManifestWriter {
   }
 
   /**
-   * Continues after the manifests that the other writer has added during a take-over's uploads,
+   * Continues after the restore points that the other writer has added during a take-over's uploads,
    * unless it has begun a garbage collection that may delete those uploads.
    */
-  private void skipForeignManifests() throws IOException {
-    Optional<BackupManifest> latest = archive.intactManifest(archive.newestNumber());
+  private void skipForeignRestorePoints() throws IOException {
+    Optional<RestorePoint> latest = archive.intactRestorePoint(archive.newestNumber());
     if (latest.isPresent()
         && latest
-            .map(BackupManifest::lowWaterMark)
-            .equals(newest.map(BackupManifest::lowWaterMark))) {
-      newest = latest.map(BackupManifest::withoutWal);
+            .map(RestorePoint::lowWaterMark)
+            .equals(newest.map(RestorePoint::lowWaterMark))) {
+      newest = latest.map(RestorePoint::withoutWal);
       newestNumber = latest.get().number();
     }
   }
 
-  /** Completes an append whose outcome is unknown, and returns its manifest if there was one. */
-  Optional<BackupManifest> settle() throws IOException {
-    BackupManifest manifest = inDoubt.orElse(null);
-    if (manifest == null) {
+  /** Completes an append whose outcome is unknown, and returns its restore point if there was one. */
+  Optional<RestorePoint> settle() throws IOException {
+    RestorePoint restorePoint = inDoubt.orElse(null);
+    if (restorePoint == null) {
       return Optional.empty();
     }
-    if (!commit(manifest)) {
+    if (!commit(restorePoint)) {
       hasEnded = true;
-      throw BackupException.retriable("another writer has created manifest " + manifest.number());
+      throw BackupException.retriable("another writer has created restore point " + restorePoint.number());
     }
-    if (term.isPresent() && hasNewDataSnapshot(manifest)) {
+    if (term.isPresent() && hasNewDataSnapshot(restorePoint)) {
       // Segments may now be offloaded to objects that an earlier copy of the bucket lacks.
-      setWriters(List.of(id), manifest.number());
+      setWriters(List.of(id), restorePoint.number());
     }
-    newestNumber = manifest.number();
+    newestNumber = restorePoint.number();
     newest = inDoubt;
     isForeign = false;
     hasUnknownBase = false;
@@ -355,17 +355,17 @@ final class ManifestWriter {
     return newest;
   }
 
-  private boolean hasNewDataSnapshot(BackupManifest manifest) {
-    return base().isEmpty() || !dataSnapshots(base().get()).equals(dataSnapshots(manifest));
+  private boolean hasNewDataSnapshot(RestorePoint restorePoint) {
+    return base().isEmpty() || !dataSnapshots(base().get()).equals(dataSnapshots(restorePoint));
   }
 
-  private static List<SnapshotRef> dataSnapshots(BackupManifest manifest) {
-    return manifest.groups().stream().skip(1).map(GroupCut::snapshot).toList();
+  private static List<SnapshotRef> dataSnapshots(RestorePoint restorePoint) {
+    return restorePoint.groups().stream().skip(1).map(GroupCut::snapshot).toList();
   }
 
-  private boolean commit(BackupManifest manifest) throws IOException {
+  private boolean commit(RestorePoint restorePoint) throws IOException {
     try {
-      return manifest.isFirstOfWriter() ? archive.commitFirst(manifest) : archive.commit(manifest);
+      return restorePoint.isFirstOfWriter() ? archive.commitFirst(restorePoint) : archive.commit(restorePoint);
     } catch (DamagedArchiveException e) {
       return false;
     }

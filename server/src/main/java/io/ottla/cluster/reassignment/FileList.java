@@ -18,7 +18,7 @@ import java.util.List;
  * A list of files to transfer, with their local paths. One thread builds it; afterwards any thread
  * may read it.
  */
-final class TransferManifest {
+final class FileList {
   /**
    * A file that was modified more recently than this may change again without a new modification
    * time.
@@ -29,7 +29,7 @@ final class TransferManifest {
   private final List<Path> localPaths = new ArrayList<>();
   private final List<TransferFile> files = new ArrayList<>();
 
-  TransferManifest(Disk disk) {
+  FileList(Disk disk) {
     this.disk = disk;
   }
 
@@ -54,7 +54,7 @@ final class TransferManifest {
         try {
           addTree(child, destination.resolve(child.getFileName().toString()), partitionId);
         } catch (NoSuchFileException e) {
-          // The running broker has deleted or renamed the file. The next manifest reflects that.
+          // The running broker has deleted or renamed the file. The next file list reflects that.
         }
       }
     } else {
@@ -80,7 +80,7 @@ final class TransferManifest {
 
   int read(int fileIndex, ByteBuffer target, long positionBytes) throws IOException {
     if (fileIndex < 0 || fileIndex >= files.size() || files.get(fileIndex).isDirectory()) {
-      throw new IOException("the manifest has no file at index " + fileIndex);
+      throw new IOException("the file list has no file at index " + fileIndex);
     }
     try (DiskFile file = disk.open(localPaths.get(fileIndex), Disk.OpenMode.READ)) {
       return file.read(target, positionBytes);
