@@ -22,8 +22,8 @@ var ClusterDocument;
  */
 var BackupEntry;
 
-/** @typedef {{id: string, state: string, local: boolean, lease_until: string}} */
-var BackupOwner;
+/** @typedef {{holder: string, state: string, local: boolean, expires_at: string}} */
+var BackupLease;
 
 /** @typedef {{object: string, topic: ?string, partition: ?number, first_offset: ?number, last_offset: ?number, reason: string}} */
 var DamagedObject;

@@ -120,23 +120,23 @@ class BackupCommandsTest {
   }
 
   @Test
-  void restoreNamesTheOwnerThatCanBeRetired() {
+  void restoreNamesTheHolderThatCanBeRetired() {
     shell.server.stub("POST /restore", 201, POINT);
     shell.server.stub(
-        "GET /backup/c1/owners",
+        "GET /backup/c1/leases",
         200,
         """
-        {"owners":[{"id":"old","state":"expired","local":false,"lease_until":"2026-01-31T10:00:00Z"},
-        {"id":"new","state":"active","local":true,"lease_until":"2026-01-31T11:00:00Z"}]}
+        {"leases":[{"holder":"old","state":"expired","local":false,"expires_at":"2026-01-31T10:00:00Z"},
+        {"holder":"new","state":"active","local":true,"expires_at":"2026-01-31T11:00:00Z"}]}
         """);
-    shell.server.stub("DELETE /backup/c1/owners/old", 204, "");
+    shell.server.stub("DELETE /backup/c1/leases/old", 204, "");
 
     assertThat(shell.run("restore").err())
         .contains("ottla backup retire c1 old")
         .doesNotContain("c1 new");
-    assertThat(shell.run("backup", "owners", "c1").out()).contains("old", "expired", "elsewhere");
+    assertThat(shell.run("backup", "leases", "c1").out()).contains("old", "expired", "elsewhere");
     assertThat(shell.run("backup", "retire", "c1", "old", "--yes").exitCode()).isZero();
-    assertThat(shell.server.requests()).contains("DELETE /backup/c1/owners/old");
+    assertThat(shell.server.requests()).contains("DELETE /backup/c1/leases/old");
   }
 
   @Test

@@ -125,7 +125,7 @@ function Backup({ backup, deletedTopics, commands }) {
       ),
     hasPoints && h(RestorePoints, { backup, deletedTopics }),
     deletedTopics.length > 0 && h(DeletedTopics, { backup, deletedTopics, commands }),
-    hasPoints && backup.state !== 'standalone' && h(Owners, { backup }),
+    hasPoints && backup.state !== 'standalone' && h(Leases, { backup }),
     hasPoints &&
       !isLocal(backup) &&
       h('p', { class: 'hint' }, 'To restore the cluster, run ', h('code', null, `ottla restore ${uniqueName(backup)}`)),
@@ -186,28 +186,28 @@ function RestorePoints({ backup, deletedTopics }) {
 }
 
 /** Lists the clusters that hold a lease on the backup, and so keep their segments from being deleted. */
-function Owners({ backup }) {
+function Leases({ backup }) {
   const name = uniqueName(backup);
-  const live = useLive((signal) => get(pathOf('backup', name, 'owners'), {}, signal), [name], LISTING_INTERVAL_MS);
-  const owners = /** @type {!Array<!BackupOwner>} */ (live.value?.owners ?? []);
+  const live = useLive((signal) => get(pathOf('backup', name, 'leases'), {}, signal), [name], LISTING_INTERVAL_MS);
+  const leases = /** @type {!Array<!BackupLease>} */ (live.value?.leases ?? []);
   if (live.problem) {
-    return h('p', { class: 'hint' }, 'The owners of this backup are unknown.');
+    return h('p', { class: 'hint' }, 'The leases of this backup are unknown.');
   }
   const columns = [
-    { name: 'owner', show: ({ id, local }) => [h('code', null, id), local && ' (this deployment)'] },
+    { name: 'holder', show: ({ holder, local }) => [h('code', null, holder), local && ' (this deployment)'] },
     { name: 'state', show: ({ state }) => h(Badge, { tone: state === 'active' ? 'good' : 'warning', text: capitalize(state) }) },
-    { name: 'lease until', value: (owner) => timeToSecond(owner.lease_until) },
+    { name: 'expires', value: (lease) => timeToSecond(lease.expires_at) },
   ];
   return [
-    owners.length > 0 &&
-      h(Rows, { label: `Owners of ${backup.name}`, columns, rows: owners, keyOf: ({ id, state }) => `${id}/${state}`, isShort: true }),
+    leases.length > 0 &&
+      h(Rows, { label: `Leases of ${backup.name}`, columns, rows: leases, keyOf: ({ holder, state }) => `${holder}/${state}`, isShort: true }),
     isLocal(backup) &&
-      owners.some(({ local }) => !local) &&
+      leases.some(({ local }) => !local) &&
       h(
         'p',
         { class: 'hint' },
-        'The segments of other owners are kept, including deleted events. Once one is gone for good, run ',
-        h('code', null, `ottla backup retire ${name} OWNER`),
+        'The segments of other holders are kept, including deleted events. Once one is gone for good, run ',
+        h('code', null, `ottla backup retire ${name} HOLDER`),
       ),
   ];
 }

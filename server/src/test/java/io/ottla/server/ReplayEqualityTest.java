@@ -4,8 +4,8 @@ import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.GroupCut;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.restore.ReplayEquality;
 import io.ottla.cluster.runtime.Cluster;

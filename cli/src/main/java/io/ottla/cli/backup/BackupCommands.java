@@ -33,7 +33,7 @@ import picocli.CommandLine.Parameters;
       BackupCommands.Now.class,
       OfflineBackupCommand.Verify.class,
       OfflineBackupCommand.Copy.class,
-      BackupCommands.Owners.class,
+      BackupCommands.Leases.class,
       BackupCommands.Retire.class,
       BackupCommands.Delete.class
     })
@@ -254,22 +254,25 @@ public final class BackupCommands {
   }
 
   @Command(
-      name = "owners",
+      name = "leases",
       description = {
-        "Lists the clusters that may still need a backup.",
+        "Lists the clusters that may need offloaded segments of a backup.",
         "Stability: experimental."
       })
-  static final class Owners extends BackupSubcommand {
+  static final class Leases extends BackupSubcommand {
     @Parameters(paramLabel = "CLUSTER", description = "The cluster, as backup status shows it.")
     private String name;
 
     @Override
     protected void run(Backups backups) {
-      BackupOwners listing = backups.owners(name);
-      Table table = new Table("OWNER", "STATE", "RUNS", "LEASE UNTIL");
-      for (BackupOwners.Owner owner : listing.owners()) {
+      BackupLeases listing = backups.leases(name);
+      Table table = new Table("HOLDER", "STATE", "RUNS", "EXPIRES");
+      for (BackupLeases.Lease lease : listing.leases()) {
         table.addRow(
-            owner.id(), owner.state(), owner.isLocal() ? "here" : "elsewhere", owner.leaseUntil());
+            lease.holder(),
+            lease.state(),
+            lease.isLocal() ? "here" : "elsewhere",
+            lease.expiresAt());
       }
       print(listing.json(), () -> table.print(console()));
     }
@@ -278,7 +281,7 @@ public final class BackupCommands {
   @Command(
       name = "retire",
       description = {
-        "Declares that an earlier owner of a backup will never run again.",
+        "Declares that a lease holder of a backup will never run again.",
         "Stability: experimental."
       })
   static final class Retire extends BackupSubcommand {
@@ -290,9 +293,9 @@ public final class BackupCommands {
 
     @Parameters(
         index = "1",
-        paramLabel = "OWNER",
-        description = "The owner, as backup owners shows it.")
-    private String owner;
+        paramLabel = "HOLDER",
+        description = "The lease holder, as backup leases shows it.")
+    private String holder;
 
     @Mixin private Confirmation confirmation;
 
@@ -301,26 +304,29 @@ public final class BackupCommands {
       confirm(
           confirmation,
           () ->
-              "If owner "
-                  + owner
+              "If holder "
+                  + holder
                   + " runs again, it may have lost its offloaded events. Retire it?");
-      backups.retire(name, owner);
-      report("retired owner " + owner + " of the backup of cluster " + name);
+      backups.retire(name, holder);
+      report("retired holder " + holder + " of the backup of cluster " + name);
     }
   }
 
-  /** Tells the operator how to retire the owners that a restore has replaced. Never fails. */
-  static void reportEarlierOwners(Backups backups, String name, Consumer<String> messages) {
+  /**
+   * Tells the operator how to retire the lease holders that a restore has replaced. Never fails.
+   */
+  static void reportEarlierHolders(Backups backups, String name, Consumer<String> messages) {
     try {
-      backups.owners(name).owners().stream()
-          .filter(owner -> !owner.isLocal())
+      backups.leases(name).leases().stream()
+          .filter(lease -> !lease.isLocal())
           .forEach(
-              owner ->
+              lease ->
                   messages.accept(
                       "the bucket keeps the segments of an earlier server. Once that is gone for"
-                          + " good, run: ottla backup retire %s %s".formatted(name, owner.id())));
+                          + " good, run: ottla backup retire %s %s"
+                              .formatted(name, lease.holder())));
     } catch (OttlaException e) {
-      messages.accept("cannot list the earlier owners of the backup: " + e.getMessage());
+      messages.accept("cannot list the leases of the backup: " + e.getMessage());
     }
   }
 

@@ -86,23 +86,23 @@ final class Backups {
   }
 
   /**
-   * {@return the clusters that may need a backup}
+   * {@return the leases on a backup}
    *
    * @param name the cluster name, or {@code NAME-ID} if several backups have that name
    */
-  BackupOwners owners(String name) {
-    return BackupOwners.of(send(Request.get("backup", name, "owners"), TIMEOUT));
+  BackupLeases leases(String name) {
+    return BackupLeases.of(send(Request.get("backup", name, "leases"), TIMEOUT));
   }
 
   /**
-   * Declares that an owner will never run again, so that the objects that only it needs are
+   * Declares that a lease holder will never run again, so that the objects that only it needs are
    * deleted. Fails with {@code backup_in_use} until its lease has expired.
    *
    * @param name the cluster name, or {@code NAME-ID} if several backups have that name
-   * @param owner an id from {@link #owners}
+   * @param holder an id from {@link #leases}
    */
-  void retire(String name, String owner) {
-    send(Request.delete("backup", name, "owners", owner), TIMEOUT);
+  void retire(String name, String holder) {
+    send(Request.delete("backup", name, "leases", holder), TIMEOUT);
   }
 
   /**

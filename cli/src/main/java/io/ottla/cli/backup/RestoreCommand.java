@@ -114,7 +114,7 @@ public final class RestoreCommand extends BackupSubcommand {
               "restored cluster %s as of %s".formatted(restored.cluster(), restored.time()));
       if (from == null && !Boolean.TRUE.equals(isDrill)) {
         String name = cluster == null ? restored.cluster() : cluster;
-        BackupCommands.reportEarlierOwners(backups, name, console()::printMessage);
+        BackupCommands.reportEarlierHolders(backups, name, console()::printMessage);
       }
     } else {
       reportTopics(restored);

@@ -50,7 +50,7 @@ class BackupsPageIT {
     console.open("backups");
     console.click("Back up now");
     assertThat(console.text("Cluster c1 is backed up as of")).isVisible();
-    assertThat(console.rows("Owners of c1")).containsText("(this deployment)");
+    assertThat(console.rows("Leases of c1")).containsText("(this deployment)");
     console.open("nowhere");
     console.api().delete("/topic/orders?force=true").expect(204);
     console.post("/cluster/c1/backup", "{}", 200);
@@ -140,12 +140,12 @@ class BackupsPageIT {
   @Test
   void statesAreAccessibleInBothColorSchemesAndFitOnAPhone() {
     stub("**/backup", 200, listing());
-    stub("**/backup/*/owners", 200, "{'owners':[]}");
+    stub("**/backup/*/leases", 200, "{'leases':[]}");
     stub(
-        "**/backup/main-1/owners",
+        "**/backup/main-1/leases",
         200,
         """
-        {'owners':[{'id':'%s','state':'expired','local':false,'lease_until':'%s'}]}
+        {'leases':[{'holder':'%s','state':'expired','local':false,'expires_at':'%s'}]}
         """
             .formatted(new UUID(1, 2), hoursAgo(5)));
     stub(
@@ -163,8 +163,8 @@ class BackupsPageIT {
         .containsText(new String[] {"clicks, partition 2, offsets 12,000 to 47,999", "Missing"});
     assertThat(console.stat("Last complete check")).hasText(new String[] {"none yet", "40 h ago"});
     assertThat(console.button("Back up now")).hasCount(2);
-    assertThat(console.rows("Owners of main")).containsText("Expired");
-    assertThat(console.text("ottla backup retire main-1 OWNER")).isVisible();
+    assertThat(console.rows("Leases of main")).containsText("Expired");
+    assertThat(console.text("ottla backup retire main-1 HOLDER")).isVisible();
 
     for (ColorScheme scheme : List.of(ColorScheme.DARK, ColorScheme.LIGHT)) {
       page.emulateMedia(new Page.EmulateMediaOptions().setColorScheme(scheme));

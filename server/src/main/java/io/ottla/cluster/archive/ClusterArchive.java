@@ -99,8 +99,9 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
   }
 
   /**
-   * Returns the highest number of a restore point that is at most {@code last}, or 0 if there is none. A
-   * search must not try each number instead, because one stray key can leave a gap of billions.
+   * Returns the highest number of a restore point that is at most {@code last}, or 0 if there is
+   * none. A search must not try each number instead, because one stray key can leave a gap of
+   * billions.
    */
   public long lastNumberUpTo(long last) throws IOException {
     if (last < 1) {
@@ -133,7 +134,8 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
    */
   public RestorePoint restorePoint(long number) throws IOException {
     String key = ObjectKeys.restorePoint(number);
-    RestorePoint restorePoint = UnreadableObjects.read(this, key, source -> source.readRestorePoint(key));
+    RestorePoint restorePoint =
+        UnreadableObjects.read(this, key, source -> source.readRestorePoint(key));
     if (restorePoint.number() != number || restorePoint.parent() >= number) {
       throw new DamagedArchiveException(key, "has an invalid number or parent");
     }
@@ -155,19 +157,20 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
   }
 
   /**
-   * Returns the last intact restore point whose time is at or before {@code timeMs}, or empty if all
-   * that have not expired are later. If the wall clock was set back, it may return an earlier one.
+   * Returns the last intact restore point whose time is at or before {@code timeMs}, or empty if
+   * all that have not expired are later. If the wall clock was set back, it may return an earlier
+   * one.
    */
   public Optional<RestorePoint> findAt(RestorePoint newest, long timeMs) throws IOException {
     return findLast(newest, restorePoint -> restorePoint.timeMs() <= timeMs);
   }
 
   /**
-   * Returns the last intact, unexpired restore point that satisfies a condition, by binary search. The
-   * condition must hold for all earlier ones too. The result may lack its WAL.
+   * Returns the last intact, unexpired restore point that satisfies a condition, by binary search.
+   * The condition must hold for all earlier ones too. The result may lack its WAL.
    */
-  public Optional<RestorePoint> findLast(
-      RestorePoint newest, Predicate<RestorePoint> condition) throws IOException {
+  public Optional<RestorePoint> findLast(RestorePoint newest, Predicate<RestorePoint> condition)
+      throws IOException {
     if (condition.test(newest)) {
       return Optional.of(newest);
     }
@@ -176,8 +179,7 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
     long high = newest.number() - 1;
     while (low <= high) {
       long middle = (low + high) >>> 1;
-      Optional<RestorePoint> candidate =
-          firstIntact(middle, high).map(RestorePoint::withoutWal);
+      Optional<RestorePoint> candidate = firstIntact(middle, high).map(RestorePoint::withoutWal);
       if (candidate.isPresent() && condition.test(candidate.get())) {
         found = candidate;
         low = candidate.get().number() + 1;
@@ -216,13 +218,17 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
     return Optional.empty();
   }
 
-  /** Returns up to one page of the restore points' numbers in an inclusive range, in ascending order. */
+  /**
+   * Returns up to one page of the restore points' numbers in an inclusive range, in ascending
+   * order.
+   */
   private List<Long> lowestNumbersBetween(long first, long last) throws IOException {
     NavigableSet<Long> numbers = new TreeSet<>();
     forEachPage(
         ObjectKeys.RESTORE_POINTS,
         page -> {
-          page.forEach(object -> ObjectKeys.restorePointNumber(object.key()).ifPresent(numbers::add));
+          page.forEach(
+              object -> ObjectKeys.restorePointNumber(object.key()).ifPresent(numbers::add));
           numbers.removeIf(number -> number < first || number > last);
           while (numbers.size() > PAGE_KEYS) {
             numbers.removeLast();
@@ -238,13 +244,15 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
    */
   public boolean commit(RestorePoint restorePoint) throws IOException {
     return store.create(
-            absolute(ObjectKeys.restorePoint(restorePoint.number())), ArchiveJson.encode(restorePoint))
+            absolute(ObjectKeys.restorePoint(restorePoint.number())),
+            ArchiveJson.encode(restorePoint))
         || restorePoint(restorePoint.number()).equals(restorePoint);
   }
 
   /**
-   * Like {@link #commit}, for a writer's first restore point. Its key may be free only because it was
-   * collected while the writer was paused, so this also checks that there is no later restore point.
+   * Like {@link #commit}, for a writer's first restore point. Its key may be free only because it
+   * was collected while the writer was paused, so this also checks that there is no later restore
+   * point.
    */
   public boolean commitFirst(RestorePoint restorePoint) throws IOException {
     return commit(restorePoint) && newestNumber() == restorePoint.number();
@@ -517,7 +525,7 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
                     onDeleted.accept(object.sizeBytes());
                   }
                 }));
-    var leases = new OwnerLeases(this);
+    var leases = new BackupLeases(this);
     leases.delete(leases.list());
     delete(SpaceReserve.KEY);
     delete(newest);

@@ -10,7 +10,8 @@ import com.fasterxml.jackson.annotation.JsonProperty;
  * @param index the index of that entry, which is not below the index of the snapshot
  * @param checksum distinguishes that entry from one that a clone of the cluster wrote at the same
  *     term and index
- * @param walBytes approximately how much WAL follows the snapshot, with a minimum for each restore point
+ * @param walBytes approximately how much WAL follows the snapshot, with a minimum for each restore
+ *     point
  */
 public record GroupCut(
     @JsonProperty("group") int group,

@@ -16,13 +16,13 @@ import java.util.regex.Pattern;
  * snapshot/<group>/<index>.json-<generation>-<random>
  * snapshot/<group>/<index>.checkpoint-<generation>-<random>
  * segment/<topic id>/<partition>/<file name>-<generation>-<random>
- * owner/...                                           see OwnerLease
+ * lease/...                                           see BackupLease
  * reserve                                             see SpaceReserve
  * }</pre>
  *
  * <p>The <em>generation</em> of an object is the number of the newest restore point when its upload
- * began, and that of a restore point is its own number. Garbage collection ignores the generations at or
- * above the low-water mark, which protects uploads that no restore point references yet.
+ * began, and that of a restore point is its own number. Garbage collection ignores the generations
+ * at or above the low-water mark, which protects uploads that no restore point references yet.
  */
 public final class ObjectKeys {
   static final String RESTORE_POINTS = "restore-point/";
@@ -72,9 +72,12 @@ public final class ObjectKeys {
         : OptionalLong.empty();
   }
 
-  /** Returns whether a key is that of a restore point or a snapshot, which refer to other objects. */
+  /**
+   * Returns whether a key is that of a restore point or a snapshot, which refer to other objects.
+   */
   public static boolean isDocument(String key) {
-    return key.startsWith(RESTORE_POINTS) || (key.startsWith("snapshot/") && key.contains(".json-"));
+    return key.startsWith(RESTORE_POINTS)
+        || (key.startsWith("snapshot/") && key.contains(".json-"));
   }
 
   /** Returns whether a key is that of a segment. */

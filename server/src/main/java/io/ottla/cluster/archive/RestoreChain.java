@@ -17,8 +17,8 @@ import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
 /**
- * A restore point, with the unbroken WAL that leads from each group's snapshot to its cut. The WAL is
- * found by following parents, never by a listing, which would include the uploads of fenced
+ * A restore point, with the unbroken WAL that leads from each group's snapshot to its cut. The WAL
+ * is found by following parents, never by a listing, which would include the uploads of fenced
  * writers. Thread-safe.
  *
  * @param wal in journal order for each group
@@ -95,8 +95,8 @@ public record RestoreChain(
   }
 
   /** Omits the restore points that are too large to keep without a reservation. */
-  private static Map<Long, RestorePoint> readEndingAt(
-      ClusterArchive archive, long last, int count) throws IOException {
+  private static Map<Long, RestorePoint> readEndingAt(ClusterArchive archive, long last, int count)
+      throws IOException {
     List<Long> numbers =
         LongStream.rangeClosed(Math.max(1, last - count + 1), last).boxed().toList();
     return ParallelIo.map(
@@ -181,8 +181,8 @@ public record RestoreChain(
   }
 
   /**
-   * Reads the snapshots, and returns all objects of this restore point except the restore points, always
-   * in the same order.
+   * Reads the snapshots, and returns all objects of this restore point except the restore points,
+   * always in the same order.
    */
   public List<ObjectRef> objects() throws IOException {
     Set<ObjectRef> objects = new LinkedHashSet<>();

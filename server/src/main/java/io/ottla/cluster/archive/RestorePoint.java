@@ -9,15 +9,15 @@ import java.util.UUID;
  * The record of one restore point: a consistent cut through the journals of all groups of a
  * cluster. Immutable.
  *
- * <p>Invariants: restore points are numbered consecutively from 1, and each is created only if its key
- * is absent, after every object that it references. The guarded time, the low-water mark and the
- * counters never decrease from one number to the next.
+ * <p>Invariants: restore points are numbered consecutively from 1, and each is created only if its
+ * key is absent, after every object that it references. The guarded time, the low-water mark and
+ * the counters never decrease from one number to the next.
  *
- * @param parent the restore point whose history this one continues, or 0. Only a restore makes it differ
- *     from the preceding number
+ * @param parent the restore point whose history this one continues, or 0. Only a restore makes it
+ *     differ from the preceding number
  * @param writer the random id of the coordinator, restore or copy that wrote the restore point
- * @param isFirstOfWriter whether the preceding restore point has another writer. Such a restore point is
- *     never collected, because it occupies the key that the other writer would create next
+ * @param isFirstOfWriter whether the preceding restore point has another writer. Such a restore
+ *     point is never collected, because it occupies the key that the other writer would create next
  * @param timeMs by the wall clock, in epoch milliseconds. The cut contains everything acknowledged
  *     before this time
  * @param clockSkewMs how far that is ahead of {@link #guardedTimeMs}
@@ -111,7 +111,9 @@ public record RestorePoint(
     return wal.stream().mapToLong(WalObject::heapBytes).sum();
   }
 
-  /** Returns whether a cluster may still be writing to the backup that ends with this restore point. */
+  /**
+   * Returns whether a cluster may still be writing to the backup that ends with this restore point.
+   */
   public boolean isLive() {
     return kind == Kind.CONTINUOUS || kind == Kind.TAKE_OVER;
   }
@@ -120,10 +122,10 @@ public record RestorePoint(
    * Returns the successor of {@code newest} with which a restore of this restore point takes over.
    *
    * @param raised the counters with which the restored cluster starts
-   * @throws IllegalArgumentException if this restore point is below the low-water mark of {@code newest}
+   * @throws IllegalArgumentException if this restore point is below the low-water mark of {@code
+   *     newest}
    */
-  public RestorePoint takeOver(
-      RestorePoint newest, UUID newWriter, long nowMs, Counters raised) {
+  public RestorePoint takeOver(RestorePoint newest, UUID newWriter, long nowMs, Counters raised) {
     if (number < newest.lowWaterMark) {
       throw new IllegalArgumentException("restore point " + number + " has expired");
     }

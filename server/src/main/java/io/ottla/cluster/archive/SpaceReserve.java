@@ -7,14 +7,16 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * An object that only occupies space. A full bucket gives it up for the restore point that a garbage
- * collection or a restore needs (decision 116). Its bytes are random, because a file system may
- * compress them. Not thread-safe.
+ * An object that only occupies space. A full bucket gives it up for the restore point that a
+ * garbage collection or a restore needs (decision 116). Its bytes are random, because a file system
+ * may compress them. Not thread-safe.
  */
 public final class SpaceReserve {
   static final String KEY = "reserve";
 
-  /** Enough for several restore points, and for the blocks and directory entries of a file system. */
+  /**
+   * Enough for several restore points, and for the blocks and directory entries of a file system.
+   */
   private static final int BASE_BYTES = 64 << 10;
 
   private static final int BYTES_PER_GROUP = 2 << 10;

@@ -51,7 +51,10 @@ final class UnreadableObjects {
     }
   }
 
-  /** Reads a byte of a recent restore point. Returns false if there is none, and throws in an outage. */
+  /**
+   * Reads a byte of a recent restore point. Returns false if there is none, and throws in an
+   * outage.
+   */
   private static boolean readsOtherObject(ClusterArchive archive, String key) throws IOException {
     String directory = archive.directory() + "/";
     Optional<String> other =

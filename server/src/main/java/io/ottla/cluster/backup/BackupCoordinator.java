@@ -1,8 +1,8 @@
 package io.ottla.cluster.backup;
 
-import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.GroupCut;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.backup.BackupException.Failure;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.storage.bucket.BucketSettings;
@@ -45,7 +45,7 @@ final class BackupCoordinator {
   private final BucketSettings settings;
   private final long term;
   private final Executor executor;
-  private final LeaseHolder lease;
+  private final LeaseRenewer lease;
 
   /** The time between garbage collections, and between the snapshots of a group that changes. */
   private final Duration period;
@@ -94,7 +94,7 @@ final class BackupCoordinator {
     this.settings = settings;
     this.term = term;
     this.executor = executor;
-    this.lease = new LeaseHolder(host, settings, term);
+    this.lease = new LeaseRenewer(host, settings, term);
     this.period = Collections.min(List.of(MAX_PERIOD, settings.backupRetention()));
     this.announcementInterval = Collections.min(List.of(SLOW_ROUND, settings.backupInterval()));
     this.status =
@@ -176,10 +176,7 @@ final class BackupCoordinator {
         .isPresent()) {
       recollectAtMs = 0; // The previous coordinator may not have finished its collection.
     }
-    if (writer
-        .base()
-        .filter(newest -> newest.kind() != RestorePoint.Kind.CONTINUOUS)
-        .isPresent()) {
+    if (writer.base().filter(newest -> newest.kind() != RestorePoint.Kind.CONTINUOUS).isPresent()) {
       recollectAtMs = 0; // Finds missing offloaded segments, which a restore does not read.
     }
     return new BackupSession(participants, writer, Optional.empty(), this::announce);
@@ -252,7 +249,8 @@ final class BackupCoordinator {
     if (newest != null && !current.writer().isNewestCorrupt()) {
       long mark = lowWaterMarkAfter(retryInterval, newest, current).orElse(0);
       if (mark > newest.lowWaterMark()) {
-        recollectAtMs = 0; // Set first, because the restore point may be committed by a later round.
+        recollectAtMs =
+            0; // Set first, because the restore point may be committed by a later round.
         current.raiseMark(mark);
       }
     }
@@ -304,7 +302,7 @@ final class BackupCoordinator {
     collection = new CompletableFuture<>();
     var pass =
         new GarbageCollection(
-            archive.withRetries(() -> isClosed), newest, host.ownerId(), () -> isClosed);
+            archive.withRetries(() -> isClosed), newest, host.holderId(), () -> isClosed);
     PolledTasks.run(executor, collection, pass::run);
   }
 

@@ -1,8 +1,8 @@
 package io.ottla.cluster.backup;
 
-import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.cluster.archive.BackupLeases;
 import io.ottla.cluster.archive.ClusterArchive;
-import io.ottla.cluster.archive.OwnerLeases;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.UnsupportedArchiveException;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
@@ -116,8 +116,7 @@ public final class BackupNames {
     if (!bucket.listings().tryAcquire(DEFAULT_CLUSTER_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
       throw new BucketException("earlier listings of the bucket have not ended");
     }
-    Predicate<RestorePoint> wasContinuous =
-        newest -> newest.kind() != RestorePoint.Kind.STANDALONE;
+    Predicate<RestorePoint> wasContinuous = newest -> newest.kind() != RestorePoint.Kind.STANDALONE;
     try {
       return hasBackup(bucket, _ -> true, wasContinuous);
     } finally {
@@ -137,22 +136,22 @@ public final class BackupNames {
   }
 
   /**
-   * Deletes the leases of a deleted cluster and writes its last restore point, unless the backup is not
-   * its own.
+   * Deletes the leases of a deleted cluster and writes its last restore point, unless the backup is
+   * not its own.
    *
    * @param writer a writer of this process. The writers in the metadata prove nothing, because a
    *     clone has those of the original
    */
-  static void release(ClusterArchive archive, UUID ownerId, UUID writer, long nowMs) {
+  static void release(ClusterArchive archive, UUID holderId, UUID writer, long nowMs) {
     Callable<Boolean> markDeleted =
         () -> {
           Optional<RestorePoint> own;
           do { // The last coordinator may still have had a restore point in flight.
             own = archive.newest().filter(newest -> newest.writer().equals(writer));
             if (own.isPresent()) {
-              var leases = new OwnerLeases(archive);
+              var leases = new BackupLeases(archive);
               leases.delete(
-                  leases.list().stream().filter(lease -> lease.isOfWriter(ownerId)).toList());
+                  leases.list().stream().filter(lease -> lease.isOfWriter(holderId)).toList());
             }
           } while (own.isPresent() && !archive.commitFirst(own.get().deleted(nowMs)));
           return true;

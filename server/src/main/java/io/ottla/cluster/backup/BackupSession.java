@@ -1,8 +1,8 @@
 package io.ottla.cluster.backup;
 
-import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.GroupCut;
 import io.ottla.cluster.archive.ObjectRef;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.SpaceReserve;
 import io.ottla.cluster.archive.WalObject;
 import io.ottla.cluster.backup.BackupException.Failure;
@@ -25,9 +25,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Produces the restore points of one {@link RestorePointWriter}. A round calls {@link #prepare}, and
- * then {@link #commit} if a restore point is possible and wanted, or {@link #uploadWalAhead} while
- * it is not possible. Confined to one thread.
+ * Produces the restore points of one {@link RestorePointWriter}. A round calls {@link #prepare},
+ * and then {@link #commit} if a restore point is possible and wanted, or {@link #uploadWalAhead}
+ * while it is not possible. Confined to one thread.
  */
 final class BackupSession {
   private static final Logger LOG = LoggerFactory.getLogger(BackupSession.class);
@@ -49,7 +49,9 @@ final class BackupSession {
   /** Whether the last restore point that this session has tried to create has no new cut. */
   private boolean hasOnlyRaisedMark;
 
-  /** When {@link #uploadWalAhead} is due, or empty if it has not been called since a restore point. */
+  /**
+   * When {@link #uploadWalAhead} is due, or empty if it has not been called since a restore point.
+   */
   private OptionalLong uploadAheadAtMs = OptionalLong.empty();
 
   /** Whether a caller is waiting for the current round, which then ignores all backoffs. */
@@ -65,7 +67,10 @@ final class BackupSession {
    * @param onProgress called within a long round, when the {@link #retainedIndexes} have risen
    */
   BackupSession(
-      Participants participants, RestorePointWriter writer, Optional<String> url, Runnable onProgress) {
+      Participants participants,
+      RestorePointWriter writer,
+      Optional<String> url,
+      Runnable onProgress) {
     this.wal = new PendingWal(participants, writer.archive(), groups, onProgress);
     this.host = participants.host();
     this.participants = participants;
@@ -75,7 +80,8 @@ final class BackupSession {
     this.cuts = new ConsistentCuts(participants);
     continuedCut().forEach(cut -> groups.add(new GroupBackup(cut.group(), Optional.of(cut))));
     if (writer.isNewestCorrupt()) {
-      restartFromSnapshots(); // Segments may be offloaded to objects that only that restore point lists.
+      restartFromSnapshots(); // Segments may be offloaded to objects that only that restore point
+      // lists.
     }
   }
 
@@ -209,7 +215,9 @@ final class BackupSession {
     return Optional.empty();
   }
 
-  /** A group that a split has created since the newest restore point reuses its parent's objects. */
+  /**
+   * A group that a split has created since the newest restore point reuses its parent's objects.
+   */
   private Optional<ObjectRef> baseSnapshot(int group) {
     return writer
         .base()
@@ -263,7 +271,8 @@ final class BackupSession {
   }
 
   /**
-   * Takes a cut, uploads the entries up to it, and creates its restore point. Requires {@link #isReady}.
+   * Takes a cut, uploads the entries up to it, and creates its restore point. Requires {@link
+   * #isReady}.
    *
    * @param newLowWaterMark present if a garbage collection is to follow
    */

@@ -1,11 +1,11 @@
 package io.ottla.cluster.backup;
 
-import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.DamagedArchiveException;
 import io.ottla.cluster.archive.ObjectKeys;
 import io.ottla.cluster.archive.ObjectRef;
 import io.ottla.cluster.archive.RestoreChain;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.backup.BackupRequest.FindOffloaded;
 import io.ottla.cluster.backup.BackupRequest.OffloadedObject;
 import io.ottla.cluster.backup.BackupRequest.OffloadedObjects;
@@ -95,10 +95,10 @@ final class DamageCheck {
   /**
    * Runs the check.
    *
-   * @param restorePoint the number of a restore point that the cluster has written, or 0 if the bucket
-   *     may be the wrong one. Nothing is then examined
-   * @param unreadableDocuments the restore points and snapshots that stop the garbage collection, or
-   *     empty to keep those that are known
+   * @param restorePoint the number of a restore point that the cluster has written, or 0 if the
+   *     bucket may be the wrong one. Nothing is then examined
+   * @param unreadableDocuments the restore points and snapshots that stop the garbage collection,
+   *     or empty to keep those that are known
    */
   BackupDamage run(long restorePoint, Optional<List<String>> unreadableDocuments)
       throws IOException {
@@ -139,7 +139,9 @@ final class DamageCheck {
     return hasReadRestorePoint;
   }
 
-  /** Returns the newest restore point, unless it or one of its ancestors or snapshots is damaged. */
+  /**
+   * Returns the newest restore point, unless it or one of its ancestors or snapshots is damaged.
+   */
   private Optional<RestorePoint> compareWithListing(long restorePoint) throws IOException {
     long number = Math.max(restorePoint, archive.newestNumber());
     try (RestoreChain chain = RestoreChain.load(archive, archive.restorePoint(number))) {
@@ -237,7 +239,10 @@ final class DamageCheck {
 
   /** The objects of a restore point that has expired during the check are rightly missing. */
   private void requireUnexpired(RestorePoint checked) throws IOException {
-    if (archive.intactRestorePoint(archive.newestNumber()).map(RestorePoint::lowWaterMark).orElse(0L)
+    if (archive
+            .intactRestorePoint(archive.newestNumber())
+            .map(RestorePoint::lowWaterMark)
+            .orElse(0L)
         > checked.number()) {
       throw BackupException.retriable(
           ObjectKeys.restorePoint(checked.number()) + " has expired during its check");

@@ -124,7 +124,8 @@ final class DamageMonitor {
   }
 
   /**
-   * Returns the number of a restore point that this cluster has written, or 0 if there is none to check.
+   * Returns the number of a restore point that this cluster has written, or 0 if there is none to
+   * check.
    */
   private long restorePoint() {
     return participants

@@ -1,15 +1,15 @@
 package io.ottla.cluster.backup;
 
 import io.ottla.cluster.archive.ArchiveMemory;
-import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.cluster.archive.BackupLease;
+import io.ottla.cluster.archive.BackupLeases;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.DamagedArchiveException;
 import io.ottla.cluster.archive.GroupCut;
 import io.ottla.cluster.archive.ObjectKeys;
 import io.ottla.cluster.archive.ObjectRef;
-import io.ottla.cluster.archive.OwnerLease;
-import io.ottla.cluster.archive.OwnerLeases;
 import io.ottla.cluster.archive.RestoreChain;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.WalObject;
 import io.ottla.platform.concurrent.ParallelIo;
 import io.ottla.storage.bucket.ObjectInfo;
@@ -32,12 +32,12 @@ import org.slf4j.LoggerFactory;
  * one exist. Single use; not thread-safe.
  *
  * <p>Invariant: an object is deleted only if its generation is below a committed low-water mark,
- * and no restore point from that mark on needs it. A later restore point references only objects of those
- * restore points, or of a generation at or above the mark. A deletion is therefore safe however late it
- * arrives, even from a writer that has been fenced.
+ * and no restore point from that mark on needs it. A later restore point references only objects of
+ * those restore points, or of a generation at or above the mark. A deletion is therefore safe
+ * however late it arrives, even from a writer that has been fenced.
  *
- * <p>An earlier owner of the backup may still read segments that no such restore point needs, so those
- * that its {@link OwnerLease} protects are kept too.
+ * <p>An earlier holder of the backup may still read segments that no such restore point needs, so
+ * those that its {@link BackupLease} protects are kept too.
  */
 final class GarbageCollection {
   private static final Logger LOG = LoggerFactory.getLogger(GarbageCollection.class);
@@ -45,7 +45,7 @@ final class GarbageCollection {
 
   private final ClusterArchive archive;
   private final RestorePoint newest;
-  private final UUID ownerId;
+  private final UUID holderId;
   private final BooleanSupplier isCancelled;
 
   /** The keys below the low-water mark that are still needed. */
@@ -61,11 +61,11 @@ final class GarbageCollection {
    * Creates a pass.
    *
    * @param newest a committed restore point, whose low-water mark applies
-   * @param ownerId the {@link OwnerLease#owner} of the cluster that wrote it
+   * @param holderId the {@link BackupLease#holder} of the cluster that wrote it
    */
   GarbageCollection(
-      ClusterArchive archive, RestorePoint newest, UUID ownerId, BooleanSupplier isCancelled) {
-    this.ownerId = ownerId;
+      ClusterArchive archive, RestorePoint newest, UUID holderId, BooleanSupplier isCancelled) {
+    this.holderId = holderId;
     this.archive = archive;
     this.newest = newest;
     this.memory = new ArchiveMemory(archive);
@@ -73,8 +73,8 @@ final class GarbageCollection {
   }
 
   /**
-   * Runs the pass. It deletes nothing if a restore point or snapshot that has not expired is unreadable,
-   * because it is then unknown what that one needs.
+   * Runs the pass. It deletes nothing if a restore point or snapshot that has not expired is
+   * unreadable, because it is then unknown what that one needs.
    *
    * @return the keys of the objects that were found to be missing or corrupt
    */
@@ -93,11 +93,12 @@ final class GarbageCollection {
       damaged.add(e.key());
     }
     if (archive.newest().orElse(newest).lowWaterMark() > newest.lowWaterMark()) {
-      // Some of the restore points may have been collected, and their keys reused by fenced writers.
+      // Some of the restore points may have been collected, and their keys reused by fenced
+      // writers.
       throw BackupException.retriable("a later garbage collection has begun");
     }
     boolean mayDelete = damaged.isEmpty();
-    List<OwnerLease> others = findOtherOwners();
+    List<BackupLease> others = findOtherHolders();
     archive.forEachPage(
         page -> {
           requireNotCancelled();
@@ -116,16 +117,16 @@ final class GarbageCollection {
     return damaged;
   }
 
-  private List<OwnerLease> findOtherOwners() throws IOException {
-    List<OwnerLease> others =
-        new OwnerLeases(archive)
-            .list().stream().filter(lease -> !lease.isOfWriter(ownerId)).toList();
+  private List<BackupLease> findOtherHolders() throws IOException {
+    List<BackupLease> others =
+        new BackupLeases(archive)
+            .list().stream().filter(lease -> !lease.isOfWriter(holderId)).toList();
     if (!others.isEmpty()) {
       LOG.warn(
-          "keeping the segments of earlier owners of the backup, including deleted events, until"
-              + " they are retired with 'ottla backup retire': cluster={} owners={}",
+          "keeping the segments of earlier holders of the backup, including deleted events, until"
+              + " they are retired with 'ottla backup retire': cluster={} holders={}",
           archive.name(),
-          others.stream().map(OwnerLease::owner).distinct().toList());
+          others.stream().map(BackupLease::holder).distinct().toList());
     }
     return others;
   }
@@ -158,7 +159,9 @@ final class GarbageCollection {
     }
   }
 
-  /** Runs on several threads. Returns the restore point without its WAL, so that a batch is small. */
+  /**
+   * Runs on several threads. Returns the restore point without its WAL, so that a batch is small.
+   */
   private RestorePoint markOwnWal(long number) throws IOException {
     RestorePoint restorePoint = archive.restorePoint(number);
     keepWal(ObjectKeys.restorePoint(number), restorePoint.wal());
@@ -169,7 +172,8 @@ final class GarbageCollection {
     // Apart from its own WAL, a restore point needs none that its parent does not need.
     if (restorePoint.parent() < newest.lowWaterMark()) {
       String source = ObjectKeys.restorePoint(restorePoint.number());
-      try (RestoreChain chain = RestoreChain.load(archive, archive.restorePoint(restorePoint.number()))) {
+      try (RestoreChain chain =
+          RestoreChain.load(archive, archive.restorePoint(restorePoint.number()))) {
         keepWal(source, chain.wal());
         for (long number : chain.ancestors()) {
           keep(source, ObjectKeys.restorePoint(number));
@@ -208,7 +212,10 @@ final class GarbageCollection {
     return ObjectKeys.generation(key).orElse(Long.MAX_VALUE) < newest.lowWaterMark();
   }
 
-  /** Keeps each writer's first restore point, and any corrupt one, which may be such a restore point. */
+  /**
+   * Keeps each writer's first restore point, and any corrupt one, which may be such a restore
+   * point.
+   */
   private void deleteUnlessFence(String key) throws IOException {
     OptionalLong number = ObjectKeys.restorePointNumber(key);
     if (number.isEmpty()

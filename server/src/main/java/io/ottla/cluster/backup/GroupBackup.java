@@ -1,8 +1,8 @@
 package io.ottla.cluster.backup;
 
-import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.GroupCut;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.SnapshotRef;
 import io.ottla.cluster.archive.WalObject;
 import io.ottla.cluster.backup.BackupRequest.LeaderReport;
@@ -19,8 +19,8 @@ import java.util.Optional;
  * Confined to the coordinator's thread.
  *
  * <p>Invariant: there is at most one uncommitted snapshot, and its base is the group's snapshot in
- * the newest restore point. So every object that it reuses is still referenced, and no closed segment
- * changes its object.
+ * the newest restore point. So every object that it reuses is still referenced, and no closed
+ * segment changes its object.
  *
  * <p>Invariant: the group's ranges in the {@link PendingWal} have no gap and no overlap above the
  * index of any snapshot that is accepted. Those that were given up end at or below it.
@@ -28,7 +28,9 @@ import java.util.Optional;
 final class GroupBackup {
   private static final long MIN_WAL_BYTES_PER_SNAPSHOT = 256L << 20;
 
-  /** What a restore point counts as at least, because a restore reads each one since the snapshot. */
+  /**
+   * What a restore point counts as at least, because a restore reads each one since the snapshot.
+   */
   private static final long MIN_WAL_BYTES_PER_RESTORE_POINT = 64L << 10;
 
   private final int group;
@@ -43,7 +45,9 @@ final class GroupBackup {
   /** The leader's commit index when the latest upload was requested. */
   private long requestedAtIndex;
 
-  /** The last entry in the {@link PendingWal}, if the next restore point can use the group's ranges. */
+  /**
+   * The last entry in the {@link PendingWal}, if the next restore point can use the group's ranges.
+   */
   private Optional<Position> pendingEnd = Optional.empty();
 
   /** The WAL cannot continue a snapshot with a lower index. */

@@ -19,9 +19,9 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /**
- * The WAL objects that have been uploaded since the newest restore point. They are kept across failures
- * and while snapshots are uploaded, so that the journals need not retain their entries (decision
- * 116). Confined to the coordinator's thread.
+ * The WAL objects that have been uploaded since the newest restore point. They are kept across
+ * failures and while snapshots are uploaded, so that the journals need not retain their entries
+ * (decision 116). Confined to the coordinator's thread.
  */
 final class PendingWal {
   /** Keeps the restore point that lists the objects at a few MiB. */

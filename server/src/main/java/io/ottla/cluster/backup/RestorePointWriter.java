@@ -1,11 +1,11 @@
 package io.ottla.cluster.backup;
 
-import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.cluster.archive.BackupLeases;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.DamagedArchiveException;
 import io.ottla.cluster.archive.GroupCut;
 import io.ottla.cluster.archive.ObjectKeys;
-import io.ottla.cluster.archive.OwnerLeases;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.SnapshotRef;
 import io.ottla.cluster.archive.WalObject;
 import io.ottla.replication.api.LeaderJournal;
@@ -21,8 +21,8 @@ import java.util.OptionalLong;
 import java.util.UUID;
 
 /**
- * The right to append restore points to a backup under one writer id. It ends when another writer has
- * taken a number. Confined to the coordinator's thread.
+ * The right to append restore points to a backup under one writer id. It ends when another writer
+ * has taken a number. Confined to the coordinator's thread.
  *
  * <h2>Fencing</h2>
  *
@@ -117,7 +117,7 @@ final class RestorePointWriter {
     }
     RestorePointWriter writer =
         read(host, ClusterArchive.of(bucket, host.identity()), OptionalLong.of(term));
-    new Ownership(host, term).establish(); // A fenced cluster has a lease too.
+    new HolderIdentity(host, term).establish(); // A fenced cluster has a lease too.
     Optional<String> objection = writer.findObjection(known);
     if (objection.isPresent() && !takesOver) {
       requireLeadership(host, term); // A deposed coordinator does not know its successor either.
@@ -142,7 +142,9 @@ final class RestorePointWriter {
               "its newest restore point, %s, is corrupt, and may be that of another server"
                   .formatted(ObjectKeys.restorePoint(newestNumber)));
     }
-    if (newest.filter(restorePoint -> restorePoint.kind() == RestorePoint.Kind.STANDALONE).isPresent()) {
+    if (newest
+        .filter(restorePoint -> restorePoint.kind() == RestorePoint.Kind.STANDALONE)
+        .isPresent()) {
       return Optional.of(
           "it has one-off backups or copies, which would then expire. To keep them, set bucket to"
               + " another location");
@@ -158,9 +160,11 @@ final class RestorePointWriter {
     return newest.filter(restorePoint -> !known.ids().contains(restorePoint.writer())).isPresent();
   }
 
-  /** Decides without reading the restore point. No writer leaves a gap, so a key after one is stray. */
+  /**
+   * Decides without reading the restore point. No writer leaves a gap, so a key after one is stray.
+   */
   private boolean hasWrittenNewest(BackupWriters known) throws IOException {
-    List<UUID> writers = new OwnerLeases(archive).lastWriters();
+    List<UUID> writers = new BackupLeases(archive).lastWriters();
     return !writers.isEmpty()
         && known.ids().containsAll(writers)
         && archive.lastNumberUpTo(newestNumber - 1) == newestNumber - 1;
@@ -206,8 +210,8 @@ final class RestorePointWriter {
   }
 
   /**
-   * Ends this writer and forgets all writers, because a journal contradicts the newest restore point.
-   * The cluster thus remains fenced after that part of the journal has been purged.
+   * Ends this writer and forgets all writers, because a journal contradicts the newest restore
+   * point. The cluster thus remains fenced after that part of the journal has been purged.
    */
   void renounce() throws IOException {
     hasEnded = true;
@@ -252,7 +256,9 @@ final class RestorePointWriter {
     return newest.filter(restorePoint -> restorePoint.writer().equals(id));
   }
 
-  /** Ends this writer if its newest restore point is gone, as after a directory has been unmounted. */
+  /**
+   * Ends this writer if its newest restore point is gone, as after a directory has been unmounted.
+   */
   void requireNewestIntact() throws IOException {
     if (base().isPresent() && archive.intactRestorePoint(base().get().number()).isEmpty()) {
       hasEnded = true;
@@ -269,7 +275,8 @@ final class RestorePointWriter {
   }
 
   /**
-   * Creates the next restore point. After a failure, {@link #settle} must succeed before the next call.
+   * Creates the next restore point. After a failure, {@link #settle} must succeed before the next
+   * call.
    *
    * @param timeMs when the cut began, by the guarded clock
    * @param newLowWaterMark present if a garbage collection is to follow
@@ -298,8 +305,7 @@ final class RestorePointWriter {
             own().isEmpty(),
             guardedMs + skewMs,
             skewMs,
-            newLowWaterMark.orElse(
-                newest.map(RestorePoint::lowWaterMark).orElse(newestNumber + 1)),
+            newLowWaterMark.orElse(newest.map(RestorePoint::lowWaterMark).orElse(newestNumber + 1)),
             newLowWaterMark.isPresent()
                 ? timeMs
                 : newest.map(RestorePoint::collectedAtMs).orElse(timeMs),
@@ -319,21 +325,21 @@ final class RestorePointWriter {
   }
 
   /**
-   * Continues after the restore points that the other writer has added during a take-over's uploads,
-   * unless it has begun a garbage collection that may delete those uploads.
+   * Continues after the restore points that the other writer has added during a take-over's
+   * uploads, unless it has begun a garbage collection that may delete those uploads.
    */
   private void skipForeignRestorePoints() throws IOException {
     Optional<RestorePoint> latest = archive.intactRestorePoint(archive.newestNumber());
     if (latest.isPresent()
-        && latest
-            .map(RestorePoint::lowWaterMark)
-            .equals(newest.map(RestorePoint::lowWaterMark))) {
+        && latest.map(RestorePoint::lowWaterMark).equals(newest.map(RestorePoint::lowWaterMark))) {
       newest = latest.map(RestorePoint::withoutWal);
       newestNumber = latest.get().number();
     }
   }
 
-  /** Completes an append whose outcome is unknown, and returns its restore point if there was one. */
+  /**
+   * Completes an append whose outcome is unknown, and returns its restore point if there was one.
+   */
   Optional<RestorePoint> settle() throws IOException {
     RestorePoint restorePoint = inDoubt.orElse(null);
     if (restorePoint == null) {
@@ -341,7 +347,8 @@ final class RestorePointWriter {
     }
     if (!commit(restorePoint)) {
       hasEnded = true;
-      throw BackupException.retriable("another writer has created restore point " + restorePoint.number());
+      throw BackupException.retriable(
+          "another writer has created restore point " + restorePoint.number());
     }
     if (term.isPresent() && hasNewDataSnapshot(restorePoint)) {
       // Segments may now be offloaded to objects that an earlier copy of the bucket lacks.
@@ -365,7 +372,9 @@ final class RestorePointWriter {
 
   private boolean commit(RestorePoint restorePoint) throws IOException {
     try {
-      return restorePoint.isFirstOfWriter() ? archive.commitFirst(restorePoint) : archive.commit(restorePoint);
+      return restorePoint.isFirstOfWriter()
+          ? archive.commitFirst(restorePoint)
+          : archive.commit(restorePoint);
     } catch (DamagedArchiveException e) {
       return false;
     }

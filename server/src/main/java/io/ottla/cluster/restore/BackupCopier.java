@@ -1,11 +1,11 @@
 package io.ottla.cluster.restore;
 
-import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.DamagedArchiveException;
 import io.ottla.cluster.archive.EventRange;
 import io.ottla.cluster.archive.ObjectKeys;
 import io.ottla.cluster.archive.ObjectRef;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.platform.concurrent.ParallelIo;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
@@ -22,8 +22,8 @@ import java.util.function.Consumer;
 /**
  * Copies one restore point to another store, as an independent backup. Needs no server. Stateless.
  *
- * <p>Invariant: the restore point is written last, so an interrupted copy adds no restore point. The
- * next copy reads the objects that have arrived, and skips those that are intact.
+ * <p>Invariant: the restore point is written last, so an interrupted copy adds no restore point.
+ * The next copy reads the objects that have arrived, and skips those that are intact.
  */
 public final class BackupCopier {
   private static final int PARALLEL_COPIES = 4;
@@ -35,8 +35,8 @@ public final class BackupCopier {
    * that it copies. The target may already have earlier copies. See {@link SelectedBackup#use} for
    * {@code cluster} and {@code at}.
    *
-   * <p>A damaged segment is copied as it is. The copy then gets its restore point, but the result is
-   * {@code DAMAGED_BACKUP}.
+   * <p>A damaged segment is copied as it is. The copy then gets its restore point, but the result
+   * is {@code DAMAGED_BACKUP}.
    */
   public static ServiceResult<RestorePointSummary> copy(
       ObjectStore from,

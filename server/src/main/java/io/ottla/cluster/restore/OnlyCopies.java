@@ -1,10 +1,10 @@
 package io.ottla.cluster.restore;
 
-import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.DamagedArchiveException;
 import io.ottla.cluster.archive.GroupCut;
 import io.ottla.cluster.archive.RestoreChain;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.state.datagroup.DataCommand;
 import io.ottla.state.datagroup.DataEntryCodec;
 import java.io.IOException;
@@ -24,7 +24,9 @@ public final class OnlyCopies {
    */
   public static boolean existIn(ClusterArchive archive) throws IOException {
     Optional<RestorePoint> newest =
-        archive.newest().filter(restorePoint -> restorePoint.kind() != RestorePoint.Kind.STANDALONE);
+        archive
+            .newest()
+            .filter(restorePoint -> restorePoint.kind() != RestorePoint.Kind.STANDALONE);
     if (newest.isEmpty()) {
       return false;
     }

@@ -1,8 +1,8 @@
 package io.ottla.cluster.restore;
 
-import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.RestoreChain;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.state.metadata.BackupPeriod;
 import io.ottla.state.metadata.BackupWriters;
@@ -15,8 +15,9 @@ import java.util.Optional;
  * Tells the restore points of a cluster from those that another server has added to its backup; see
  * decision 117. Immutable.
  *
- * <p>The cluster knows the writers of its restore points from {@link BackupWriters#knownRestorePoint} on. An
- * earlier restore point is its own if the cluster in it is this one, or one that it descends from.
+ * <p>The cluster knows the writers of its restore points from {@link
+ * BackupWriters#knownRestorePoint} on. An earlier restore point is its own if the cluster in it is
+ * this one, or one that it descends from.
  *
  * @param writers must have been read after the backup was selected
  */

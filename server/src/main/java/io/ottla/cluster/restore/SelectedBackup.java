@@ -1,12 +1,12 @@
 package io.ottla.cluster.restore;
 
-import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.DamagedArchiveException;
 import io.ottla.cluster.archive.GroupCut;
 import io.ottla.cluster.archive.ObjectKeys;
 import io.ottla.cluster.archive.ObjectRef;
 import io.ottla.cluster.archive.RestoreChain;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.platform.concurrent.ParallelIo;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
@@ -31,7 +31,8 @@ import java.util.stream.Collectors;
 /**
  * The restore point that a request has selected, by cluster and time. Immutable.
  *
- * @param newest the newest restore point of its archive at the time of the selection, without its WAL
+ * @param newest the newest restore point of its archive at the time of the selection, without its
+ *     WAL
  * @param objects all objects of the restore point, except the restore points
  */
 public record SelectedBackup(RestoreChain chain, RestorePoint newest, List<ObjectRef> objects) {
@@ -118,8 +119,8 @@ public record SelectedBackup(RestoreChain chain, RestorePoint newest, List<Objec
   }
 
   /**
-   * Returns the newest restore point. If it is corrupt, the newest intact one stands in for it under its
-   * number, so that earlier restore points remain usable.
+   * Returns the newest restore point. If it is corrupt, the newest intact one stands in for it
+   * under its number, so that earlier restore points remain usable.
    */
   private static RestorePoint newestOf(ClusterArchive archive) throws IOException {
     long newestNumber = archive.newestNumber();
@@ -161,9 +162,11 @@ public record SelectedBackup(RestoreChain chain, RestorePoint newest, List<Objec
     return found.get().number();
   }
 
-  /** Skips restore points that only repeat a cut, because their time overstates what it contains. */
-  private static RestorePoint originalOf(
-      ClusterArchive archive, long number, RestorePoint newest) throws IOException {
+  /**
+   * Skips restore points that only repeat a cut, because their time overstates what it contains.
+   */
+  private static RestorePoint originalOf(ClusterArchive archive, long number, RestorePoint newest)
+      throws IOException {
     RestorePoint restorePoint = archive.restorePoint(number);
     while ((restorePoint.kind() == RestorePoint.Kind.TAKE_OVER
             || restorePoint.kind() == RestorePoint.Kind.DELETED)

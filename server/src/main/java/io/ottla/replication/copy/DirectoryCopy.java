@@ -16,8 +16,8 @@ import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * Synchronizes a local directory with a file list of a {@link TransferSource}, and fetches only what
- * is missing locally. Not thread-safe.
+ * Synchronizes a local directory with a file list of a {@link TransferSource}, and fetches only
+ * what is missing locally. Not thread-safe.
  *
  * <p>No progress is recorded. Bytes found in the directory are compared with the source by
  * checksum, so a copy resumes after any failure, and from any source. Later passes of the same
@@ -71,7 +71,9 @@ public final class DirectoryCopy {
     /** Returns true to compare only the end of each local version, and false to compare it all. */
     boolean isIntact();
 
-    /** Called in file list order when a file is complete and fsynced, unless the pass skipped it. */
+    /**
+     * Called in file list order when a file is complete and fsynced, unless the pass skipped it.
+     */
     void onCopied(int fileIndex, Path copy, Reuse reuse) throws IOException;
   }
 

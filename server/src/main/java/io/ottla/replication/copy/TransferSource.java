@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.zip.CRC32;
 
 /**
- * Files that another node can copy. A source has one or more file lists, each
- * identified by a number.
+ * Files that another node can copy. A source has one or more file lists, each identified by a
+ * number.
  */
 public interface TransferSource extends AutoCloseable {
   /** Maximum number of bytes that one read or checksum covers. */

@@ -11,15 +11,16 @@ import java.util.UUID;
  * What a cluster knows about its own backup. It may continue a backup only if it knows the writer
  * of the newest restore point. Immutable.
  *
- * @param ids the writer of the newest restore point that the cluster has read, then those registered
- *     since
- * @param knownRestorePoint the bucket has a restore point with at least this number; 0 if none is known
- * @param owner empty until the cluster has first read its bucket
+ * @param ids the writer of the newest restore point that the cluster has read, then those
+ *     registered since
+ * @param knownRestorePoint the bucket has a restore point with at least this number; 0 if none is
+ *     known
+ * @param holder empty until the cluster has first read its bucket
  */
 public record BackupWriters(
     @JsonProperty("ids") List<UUID> ids,
     @JsonProperty("known_restore_point") long knownRestorePoint,
-    @JsonProperty("owner") Optional<Owner> owner) {
+    @JsonProperty("lease_holder") Optional<LeaseHolder> holder) {
   /** The state of a cluster that has never had a bucket. */
   public static final BackupWriters NONE = new BackupWriters(List.of(), 0, Optional.empty());
 
@@ -29,9 +30,9 @@ public record BackupWriters(
    * @param locations by broker id, a hash of where that broker was last seen to run. Empty after a
    *     restore
    */
-  public record Owner(
+  public record LeaseHolder(
       @JsonProperty("id") UUID id, @JsonProperty("locations") Map<Integer, UUID> locations) {
-    public Owner {
+    public LeaseHolder {
       locations = ImmutableSortedMap.copyOf(locations);
     }
   }
@@ -41,16 +42,16 @@ public record BackupWriters(
   }
 
   /** Returns the state of a cluster that a restore has created, which knows only one writer. */
-  public static BackupWriters ofRestore(UUID writer, long knownRestorePoint, UUID ownerId) {
+  public static BackupWriters ofRestore(UUID writer, long knownRestorePoint, UUID holderId) {
     return new BackupWriters(
-        List.of(writer), knownRestorePoint, Optional.of(new Owner(ownerId, Map.of())));
+        List.of(writer), knownRestorePoint, Optional.of(new LeaseHolder(holderId, Map.of())));
   }
 
   public BackupWriters with(List<UUID> newIds, long newKnownRestorePoint) {
-    return new BackupWriters(newIds, newKnownRestorePoint, owner);
+    return new BackupWriters(newIds, newKnownRestorePoint, holder);
   }
 
-  public BackupWriters with(Owner newOwner) {
-    return new BackupWriters(ids, knownRestorePoint, Optional.of(newOwner));
+  public BackupWriters with(LeaseHolder newHolder) {
+    return new BackupWriters(ids, knownRestorePoint, Optional.of(newHolder));
   }
 }

@@ -22,8 +22,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The probe is needed because some S3-compatible services ignore {@code If-None-Match} without
  * an error. Two writers could then overwrite each other's restore points. Others do not sort their
- * listings, so that a restore would not find the newest restore point. Reads do not trigger the probe,
- * so they work with read-only credentials.
+ * listings, so that a restore would not find the newest restore point. Reads do not trigger the
+ * probe, so they work with read-only credentials.
  */
 public final class Bucket implements ObjectStore {
   private static final Logger LOG = LoggerFactory.getLogger(Bucket.class);

@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * Validates keys. They may come from a corrupt or forged restore point, and must not address anything
- * outside the store.
+ * Validates keys. They may come from a corrupt or forged restore point, and must not address
+ * anything outside the store.
  */
 final class ObjectKeys {
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_-][A-Za-z0-9._-]*");

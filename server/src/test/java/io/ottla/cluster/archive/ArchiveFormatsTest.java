@@ -111,10 +111,12 @@ class ArchiveFormatsTest {
   }
 
   private static RestorePoint decodeRestorePoint(int level, String content) throws IOException {
-    return decodeRestorePoint("\"version\":" + FormatVersion.CURRENT + ",\"level\":" + level, content);
+    return decodeRestorePoint(
+        "\"version\":" + FormatVersion.CURRENT + ",\"level\":" + level, content);
   }
 
-  private static RestorePoint decodeRestorePoint(String markers, String content) throws IOException {
+  private static RestorePoint decodeRestorePoint(String markers, String content)
+      throws IOException {
     String body = markers + ",\"content\":" + content + "}";
     String text =
         "{\"sha256\":\""

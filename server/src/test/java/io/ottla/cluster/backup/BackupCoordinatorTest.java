@@ -5,14 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.cluster.archive.BackupLease;
+import io.ottla.cluster.archive.BackupLeases;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.GroupCut;
 import io.ottla.cluster.archive.ObjectKeys;
 import io.ottla.cluster.archive.ObjectRef;
-import io.ottla.cluster.archive.OwnerLease;
-import io.ottla.cluster.archive.OwnerLeases;
 import io.ottla.cluster.archive.RestoreChain;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.backup.BackupRequest.Hold;
 import io.ottla.cluster.backup.BackupRequest.UploadSnapshot;
 import io.ottla.cluster.backup.BackupStatus.State;
@@ -110,8 +110,8 @@ class BackupCoordinatorTest {
     assertBackedUp(cluster);
   }
 
-  private List<OwnerLease> leases() throws IOException {
-    return new OwnerLeases(archive).list();
+  private List<BackupLease> leases() throws IOException {
+    return new BackupLeases(archive).list();
   }
 
   @Test
@@ -125,7 +125,7 @@ class BackupCoordinatorTest {
     assertThat(leases())
         .filteredOn(lease -> lease.isValidAt(cluster.nowMs.get()))
         .singleElement()
-        .matches(OwnerLease::isFenced);
+        .matches(BackupLease::isFenced);
   }
 
   @Test
@@ -141,7 +141,7 @@ class BackupCoordinatorTest {
     assertThat(archive.contains(inherited)).isTrue();
     assertThat(archive.contains(own)).isFalse();
 
-    new OwnerLeases(archive).delete(leases().stream().filter(OwnerLease::isFenced).toList());
+    new BackupLeases(archive).delete(leases().stream().filter(BackupLease::isFenced).toList());
     runForDays(clone, 1);
     assertThat(archive.contains(inherited)).isFalse();
   }
@@ -299,7 +299,7 @@ class BackupCoordinatorTest {
 
     assertThat(store.requests().stream().skip(before))
         .filteredOn(request -> request.operation() == Operation.CREATE)
-        .filteredOn(request -> !request.key().contains("/owner/"))
+        .filteredOn(request -> !request.key().contains("/lease/"))
         .extracting(Request::key)
         .satisfies(keys -> assertThat(Set.copyOf(keys)).hasSize(2));
     assertThat(cluster.coordinator().status().state()).isEqualTo(State.FAILING);
@@ -418,7 +418,8 @@ class BackupCoordinatorTest {
   }
 
   @Test
-  void deposedCoordinatorWritesNoRestorePointEvenAfterItsSuccessorsHaveExpired() throws IOException {
+  void deposedCoordinatorWritesNoRestorePointEvenAfterItsSuccessorsHaveExpired()
+      throws IOException {
     BackupCoordinator deposed = cluster.failOver();
     runForDays(cluster, 6);
     String prefix = archive.directory() + "/restore-point/";
@@ -707,9 +708,10 @@ class BackupCoordinatorTest {
   void unreadableRestorePointPreventsDeletionsUntilItExpires() throws IOException {
     runForDays(cluster, 4);
     objects.overwrite(
-        archive.directory() + "/" + ObjectKeys.restorePoint(archive.newestNumber() - 1), new byte[3]);
+        archive.directory() + "/" + ObjectKeys.restorePoint(archive.newestNumber() - 1),
+        new byte[3]);
     List<ObjectInfo> before =
-        objects.list("").stream().filter(object -> !object.key().contains("/owner/")).toList();
+        objects.list("").stream().filter(object -> !object.key().contains("/lease/")).toList();
 
     runForDays(cluster, 1);
     assertThat(objects.list("")).containsAll(before);

@@ -30,8 +30,8 @@ import org.junit.jupiter.params.provider.EnumSource;
  * <p>Invariants:
  *
  * <ol>
- *   <li>Each restore point from the low-water mark on has all its objects, including the offloaded ones,
- *       and replays to the log of the server that wrote it.
+ *   <li>Each restore point from the low-water mark on has all its objects, including the offloaded
+ *       ones, and replays to the log of the server that wrote it.
  *   <li>A writer considers a restore point committed only if it was the newest when it was created.
  *   <li>No server from before a restore continues the backup after it.
  * </ol>
@@ -145,7 +145,8 @@ class BackupModelTest {
       this.rules = rules;
       this.random = random;
       var base = new Base(List.of(), upload(0), Map.of());
-      restorePoints.put(1, new Point(1, 0, true, 1, 0, new Cut(base, List.of(), List.of(), Map.of())));
+      restorePoints.put(
+          1, new Point(1, 0, true, 1, 0, new Cut(base, List.of(), List.of(), Map.of())));
       Arrays.setAll(servers, _ -> new Server(List.of(), Map.of(), Set.of(0), 0));
     }
 
@@ -322,7 +323,8 @@ class BackupModelTest {
     /** Returns whether the writer considers the restore point committed. */
     private boolean create(Point point) {
       Point previous = newest();
-      if (!passes(Rule.CREATE_RESTORE_POINT_ONLY_IF_ABSENT, !restorePoints.containsKey(point.number()))) {
+      if (!passes(
+          Rule.CREATE_RESTORE_POINT_ONLY_IF_ABSENT, !restorePoints.containsKey(point.number()))) {
         return false;
       }
       restorePoints.put(point.number(), point);

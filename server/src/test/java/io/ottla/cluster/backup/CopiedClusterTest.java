@@ -2,10 +2,10 @@ package io.ottla.cluster.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.cluster.archive.BackupLeases;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.ObjectKeys;
 import io.ottla.cluster.archive.ObjectRef;
-import io.ottla.cluster.archive.OwnerLeases;
 import io.ottla.storage.bucket.Content;
 import io.ottla.storage.bucket.MemoryStore;
 import java.io.IOException;
@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests when three nodes that start from the same data are the same owner of their backup. */
+/** Tests when three nodes that start from the same data are the same holder of their backup. */
 class CopiedClusterTest {
   private final MemoryStore store = new MemoryStore();
   private final SimulatedCluster original =
@@ -55,16 +55,16 @@ class CopiedClusterTest {
 
   @ParameterizedTest
   @CsvSource({"0, 1", "1, 1", "2, 2", "3, 2"})
-  void segmentsAreKeptForTheOriginalUnlessMostNodesAreWhereTheyWere(int movedNodes, int owners)
+  void segmentsAreKeptForTheOriginalUnlessMostNodesAreWhereTheyWere(int movedNodes, int holders)
       throws IOException {
     runForDays(startCopy(movedNodes));
 
-    assertThat(archive.contains(segment)).isEqualTo(owners > 1);
-    assertThat(new OwnerLeases(archive).list()).hasSize(owners);
+    assertThat(archive.contains(segment)).isEqualTo(holders > 1);
+    assertThat(new BackupLeases(archive).list()).hasSize(holders);
   }
 
   @Test
-  void nodesThatMoveOneAtATimeRemainTheSameOwner() throws IOException {
+  void nodesThatMoveOneAtATimeRemainTheSameHolder() throws IOException {
     for (int node = 1; node <= 3; node++) {
       original.locations.put(node, UUID.randomUUID());
       original.advance(Duration.ofMinutes(1));

@@ -3,9 +3,9 @@ package io.ottla.cluster.backup;
 import static io.ottla.cluster.backup.SimulatedCluster.DAY;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.ObjectKeys;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.backup.BackupStatus.State;
 import io.ottla.storage.bucket.Content;
 import io.ottla.storage.bucket.FaultyStore;

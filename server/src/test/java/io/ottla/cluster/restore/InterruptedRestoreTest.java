@@ -56,7 +56,8 @@ class InterruptedRestoreTest {
     store.inject(
         Fault.UNAVAILABLE,
         request -> {
-          if (request.operation() == Operation.CREATE && request.key().contains("/restore-point/")) {
+          if (request.operation() == Operation.CREATE
+              && request.key().contains("/restore-point/")) {
             assertThat(races.incrementAndGet()).isLessThan(1_000);
             cut();
           }

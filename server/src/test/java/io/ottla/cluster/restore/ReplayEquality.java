@@ -2,10 +2,10 @@ package io.ottla.cluster.restore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.GroupCut;
 import io.ottla.cluster.archive.RestoreChain;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.Snapshot;
 import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.platform.disk.SystemDisk;

@@ -2,11 +2,11 @@ package io.ottla.cluster.restore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.GroupCut;
 import io.ottla.cluster.archive.ObjectKeys;
 import io.ottla.cluster.archive.ObjectRef;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.Snapshot;
 import io.ottla.cluster.archive.SnapshotRef;
 import io.ottla.cluster.archive.WalObject;
@@ -199,7 +199,8 @@ final class ScriptedBackup {
       archivedIndexes[group] = indexes[group];
       cuts.add(new GroupCut(group, 1, indexes[group], 0, snapshots.get(group), 0));
     }
-    ObjectRef object = archive.upload(ObjectKeys.newWal(restorePoints), Content.of(wal.toByteArray()));
+    ObjectRef object =
+        archive.upload(ObjectKeys.newWal(restorePoints), Content.of(wal.toByteArray()));
     wal.reset();
     long number = ++restorePoints;
     var restorePoint =

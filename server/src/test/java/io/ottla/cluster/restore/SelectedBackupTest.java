@@ -6,10 +6,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.ObjectKeys;
 import io.ottla.cluster.archive.ObjectRef;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.WalObject;
 import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.platform.disk.SystemDisk;
@@ -158,7 +158,8 @@ class SelectedBackupTest {
 
   @Test
   void corruptNewestRestorePointDoesNotPreventTakingOverAnEarlierOne() throws IOException {
-    backup.store.overwrite(backup.archive.directory() + "/" + ObjectKeys.restorePoint(3), new byte[10]);
+    backup.store.overwrite(
+        backup.archive.directory() + "/" + ObjectKeys.restorePoint(3), new byte[10]);
     assertThat(error(verify(backup.store, NEWEST)).detail()).endsWith("--at 1970-01-01T00:00:02Z");
 
     select(at(2)).takeOver(UUID.randomUUID(), 9000, false);

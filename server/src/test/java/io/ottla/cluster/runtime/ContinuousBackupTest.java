@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.append.Event;
-import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.FileDownloader;
 import io.ottla.cluster.archive.RestoreChain;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.Snapshot;
 import io.ottla.cluster.archive.Snapshot.StoredFile;
 import io.ottla.cluster.archive.SnapshotDownload;

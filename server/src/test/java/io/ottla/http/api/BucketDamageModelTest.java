@@ -10,11 +10,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.ObjectKeys;
 import io.ottla.cluster.archive.ObjectRef;
 import io.ottla.cluster.archive.RestoreChain;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.Snapshot;
 import io.ottla.cluster.backup.ClusterArchiver;
 import io.ottla.cluster.restore.BackupVerifier;
@@ -141,7 +141,8 @@ class BucketDamageModelTest {
           surviving.removeAll(offsets);
         }
       } else {
-        // A restore point or a snapshot cannot be written again, so earlier restore points stay damaged.
+        // A restore point or a snapshot cannot be written again, so earlier restore points stay
+        // damaged.
         assertThat(status.findValuesAsString("object"))
             .allMatch(object -> ObjectKeys.isDocument(object) && key.endsWith(object));
       }
@@ -263,7 +264,8 @@ class BucketDamageModelTest {
       List<String> keys =
           (switch (target) {
                 case NEWEST_RESTORE_POINT -> Stream.of(ObjectKeys.restorePoint(newest.number()));
-                case EARLIER_RESTORE_POINT -> chain.ancestors().stream().map(ObjectKeys::restorePoint);
+                case EARLIER_RESTORE_POINT ->
+                    chain.ancestors().stream().map(ObjectKeys::restorePoint);
                 case WAL -> objects.filter(key -> key.startsWith("wal/"));
                 case SNAPSHOT -> objects.filter(ObjectKeys::isDocument);
                 case CHECKPOINT -> objects.filter(key -> key.contains(".checkpoint-"));

@@ -62,8 +62,8 @@ class PermissionsTest {
       POST /backup/init | o
       POST /backup/list?from=/none | o
       DELETE /backup/none | o
-      GET /backup/none/owners | o
-      DELETE /backup/none/owners/none | o
+      GET /backup/none/leases | o
+      DELETE /backup/none/leases/none | o
       GET /backup/none/progress | o
       GET /restore | o
       POST /restore | o

@@ -154,12 +154,12 @@ class SecondServerTest {
 
       try (var production = open("production", store)) {
         assertHistoryIsReadable(production.api());
-        eventually(() -> assertThat(owner(api).get("state").asString()).isEqualTo("fenced"));
-        api.delete("/backup/c/owners/" + owner(api).get("id").asString())
+        eventually(() -> assertThat(lease(api).get("state").asString()).isEqualTo("fenced"));
+        api.delete("/backup/c/leases/" + lease(api).get("holder").asString())
             .problem(409, "backup_in_use");
       }
 
-      api.delete("/backup/c/owners/" + owner(api).get("id").asString()).ok(204);
+      api.delete("/backup/c/leases/" + lease(api).get("holder").asString()).ok(204);
       api.delete("/backup/c").ok(204);
       assertThat(store.list("")).isEmpty();
     }
@@ -271,10 +271,10 @@ class SecondServerTest {
     }
   }
 
-  private static JsonNode owner(Api api) {
-    JsonNode owners = api.get("/backup/c/owners").ok(200).get("owners");
-    assertThat(owners).hasSize(1);
-    return owners.get(0);
+  private static JsonNode lease(Api api) {
+    JsonNode leases = api.get("/backup/c/leases").ok(200).get("leases");
+    assertThat(leases).hasSize(1);
+    return leases.get(0);
   }
 
   private List<ObjectInfo> objects(String part) {

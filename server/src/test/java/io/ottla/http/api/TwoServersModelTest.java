@@ -58,7 +58,7 @@ class TwoServersModelTest {
     DELETE_TOPIC,
     DELETE_CLUSTER,
     DELETE_BACKUPS,
-    RETIRE_OWNERS
+    RETIRE_HOLDERS
   }
 
   @Test
@@ -171,7 +171,7 @@ class TwoServersModelTest {
         case DELETE_CLUSTER -> api.delete("/cluster/c");
         case DELETE_BACKUPS ->
             store.listDirectories("").forEach(name -> api.delete("/backup/" + name));
-        case RETIRE_OWNERS -> retireOwners();
+        case RETIRE_HOLDERS -> retireHolders();
       }
     }
 
@@ -221,11 +221,11 @@ class TwoServersModelTest {
     }
 
     /** Retiring the first server while it is stopped is the one way to give up its events. */
-    private void retireOwners() {
-      String path = "/backup/" + backup + "/owners";
+    private void retireHolders() {
+      String path = "/backup/" + backup + "/leases";
       if (first != null) {
-        for (JsonNode owner : second.api().get(path).ok(200).get("owners")) {
-          second.api().delete(path + "/" + owner.get("id").asString());
+        for (JsonNode lease : second.api().get(path).ok(200).get("leases")) {
+          second.api().delete(path + "/" + lease.get("holder").asString());
         }
       }
     }
@@ -247,10 +247,11 @@ class TwoServersModelTest {
       ClusterArchiver archiver = first.deployment().onlineClusters().getFirst().backup();
       eventually(
           () ->
-              assertThat(second.api().get("/backup/" + backup + "/owners").ok(200).get("owners"))
+              assertThat(second.api().get("/backup/" + backup + "/leases").ok(200).get("leases"))
                   .filteredOn(
-                      owner -> owner.get("id").asString().equals(archiver.ownerId().toString()))
-                  .anyMatch(owner -> !owner.get("state").asString().equals("expired")));
+                      lease ->
+                          lease.get("holder").asString().equals(archiver.holderId().toString()))
+                  .anyMatch(lease -> !lease.get("state").asString().equals("expired")));
     }
 
     @Override

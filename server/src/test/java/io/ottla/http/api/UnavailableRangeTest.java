@@ -55,7 +55,9 @@ class UnavailableRangeTest {
     server.close();
   }
 
-  /** First ends the pending round, whose restore point could otherwise arrive after the deletions. */
+  /**
+   * First ends the pending round, whose restore point could otherwise arrive after the deletions.
+   */
   private void emptyBucket() throws IOException {
     backUp(api, "").ok(200);
     bucket.empty();
@@ -328,7 +330,7 @@ class UnavailableRangeTest {
 
     backUp(api, "\"take_over\":true,\"accept_loss\":true").ok(200);
 
-    assertThat(api.get("/backup/c1/owners").ok(200).required("owners")).hasSize(1);
+    assertThat(api.get("/backup/c1/leases").ok(200).required("leases")).hasSize(1);
   }
 
   @Test

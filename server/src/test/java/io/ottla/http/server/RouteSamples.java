@@ -146,8 +146,8 @@ final class RouteSamples {
       POST /backup/init
       POST /backup/list {"from":"/none"}
       DELETE /backup/none
-      GET /backup/none/owners
-      DELETE /backup/none/owners/none
+      GET /backup/none/leases
+      DELETE /backup/none/leases/none
       GET /backup/none/progress
       GET /restore
       POST /restore {"name":"none"}

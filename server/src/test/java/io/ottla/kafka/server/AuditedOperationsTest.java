@@ -195,8 +195,8 @@ class AuditedOperationsTest {
         failed cluster.restore c1/c1 from=$backup take_over=false drill=false restore_point=* cluster_exists
       DELETE /backup/c1?force=true
         failed backup.delete /c1 force=true no_bucket
-      DELETE /backup/c1/owners/old
-        failed backup.retire /c1 owner=old no_bucket
+      DELETE /backup/c1/leases/old
+        failed backup.retire /c1 holder=old no_bucket
       POST /feature/upgrade?level=999
         failed feature.upgrade / level=999 invalid_feature_level
       POST /node/2/replace?peer=host:1
@@ -220,7 +220,7 @@ class AuditedOperationsTest {
       GET /, GET /favicon.ico, GET /openapi.yaml, GET /docs, GET /docs/{file}, GET /console, GET /console/{file},
       GET /health/live, GET /health/ready, GET /metrics, GET /history, GET /limits, GET /feature, GET /node,
       GET /caller, GET /audit, GET /token, GET /backup, GET /backup/{name}/progress, GET /restore,
-      GET /backup/{name}/owners,
+      GET /backup/{name}/leases,
       GET /cluster, GET /cluster/{name}, GET /cluster/{name}/check,
       GET /topic, GET /topic/{name}, GET /topic/{name}/volume, GET /topic/{name}/rejections,
       POST /events, GET /events, GET /search, POST /producer, GET /producer, POST /transaction, GET /transaction,

@@ -65,8 +65,8 @@ class ForeignObjectsTest {
       POST /backup/init
       POST /backup/list?from=/none
       DELETE /backup/c1
-      GET /backup/c1/owners
-      DELETE /backup/c1/owners/none
+      GET /backup/c1/leases
+      DELETE /backup/c1/leases/none
       GET /backup/c1/progress
       GET /restore
       POST /restore

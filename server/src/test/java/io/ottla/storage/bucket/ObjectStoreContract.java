@@ -72,7 +72,8 @@ abstract class ObjectStoreContract {
           IntStream.range(0, 8)
               .mapToObj(
                   writer ->
-                      executor.submit(() -> store.create("restore-point/1", new byte[] {(byte) writer})))
+                      executor.submit(
+                          () -> store.create("restore-point/1", new byte[] {(byte) writer})))
               .toList();
     }
 

@@ -16,8 +16,8 @@ public final class ApiDescription {
   public static final Set<String> NEED_BUCKET_OR_NODES =
       Set.of(
           "initializeBucket",
-          "listBackupOwners",
-          "retireBackupOwner",
+          "listBackupLeases",
+          "retireLeaseHolder",
           "listBackups",
           "backUpCluster",
           "restoreBackup",

@@ -60,24 +60,24 @@ final class SecondServerIncident implements Incident {
 
   @Override
   public void recover() throws IOException, InterruptedException {
-    requireOtherOwnersCannotBeRetired();
+    requireOtherHoldersCannotBeRetired();
     context.ledger().verify(context.deployment(), Workload.HISTORY_TOPIC);
     backups.takeOver();
     requireStagingIsFenced();
   }
 
-  private void requireOtherOwnersCannotBeRetired() throws IOException, InterruptedException {
-    String path = "/backup/" + Deployment.CLUSTER + "/owners";
+  private void requireOtherHoldersCannotBeRetired() throws IOException, InterruptedException {
+    String path = "/backup/" + Deployment.CLUSTER + "/leases";
     try (Api api = stagingApi()) {
-      JsonNode owners = api.get(path).expect(200).required("owners");
+      JsonNode leases = api.get(path).expect(200).required("leases");
       JsonNode production =
-          owners
+          leases
               .valueStream()
-              .filter(owner -> !owner.required("local").asBoolean())
+              .filter(lease -> !lease.required("local").asBoolean())
               .findAny()
-              .orElseThrow(() -> new IOException("the deployment is not an owner: " + owners));
+              .orElseThrow(() -> new IOException("the deployment has no lease: " + leases));
       Backups.requireProblem(
-          api.delete(path + "/" + production.required("id").asString()), "backup_in_use");
+          api.delete(path + "/" + production.required("holder").asString()), "backup_in_use");
     }
   }
 

@@ -19,10 +19,10 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.security.authorization.Action;
 import io.ottla.service.Services;
 import io.ottla.service.admin.backup.BackupListing;
-import io.ottla.service.admin.backup.BackupOwner;
 import io.ottla.service.admin.backup.BackupProgress;
 import io.ottla.service.admin.backup.BackupSelector;
 import io.ottla.service.admin.backup.Backups;
+import io.ottla.service.admin.backup.LeaseStatus;
 import io.ottla.service.admin.backup.RestoreBackup;
 import io.ottla.service.admin.backup.RestoreStatus;
 import io.ottla.storage.bucket.BucketUrl;
@@ -64,8 +64,8 @@ public final class BackupRoutes {
         Route.of("POST", "/backup/init", this::initialize).requires(OPERATE),
         Route.of("POST", "/backup/list", this::listAt).requires(OPERATE),
         Route.of("DELETE", "/backup/{name}", this::delete).requires(OPERATE),
-        Route.of("GET", "/backup/{name}/owners", this::owners).requires(OPERATE),
-        Route.of("DELETE", "/backup/{name}/owners/{id}", this::retire).requires(OPERATE),
+        Route.of("GET", "/backup/{name}/leases", this::leases).requires(OPERATE),
+        Route.of("DELETE", "/backup/{name}/leases/{holder}", this::retire).requires(OPERATE),
         Route.of("GET", "/backup/{name}/progress", this::progress).requires(OPERATE),
         Route.of("POST", "/cluster/{name}/backup", this::backUp).requires(OPERATE),
         Route.of("GET", "/restore", this::restoreStatus).requires(OPERATE),
@@ -170,26 +170,26 @@ public final class BackupRoutes {
     return Reply.noContent();
   }
 
-  record OwnersJson(List<OwnerJson> owners) {}
+  record LeasesJson(List<LeaseJson> leases) {}
 
-  record OwnerJson(UUID id, String state, boolean local, Instant leaseUntil) {
-    static OwnerJson of(BackupOwner owner) {
-      return new OwnerJson(
-          owner.id(),
-          owner.state().name().toLowerCase(Locale.ROOT),
-          owner.isLocal(),
-          owner.leaseUntil());
+  record LeaseJson(UUID holder, String state, boolean local, Instant expiresAt) {
+    static LeaseJson of(LeaseStatus lease) {
+      return new LeaseJson(
+          lease.holder(),
+          lease.state().name().toLowerCase(Locale.ROOT),
+          lease.isLocal(),
+          lease.expiresAt());
     }
   }
 
-  /** {@code GET /backup/{name}/owners}: lists the clusters that may need a backup. */
-  private Reply owners(Request request) throws InvalidJsonException, ProblemException {
+  /** {@code GET /backup/{name}/leases}: lists the clusters that may need a backup. */
+  private Reply leases(Request request) throws InvalidJsonException, ProblemException {
     request.fields(Set.of());
-    List<BackupOwner> owners = orProblem(services.backups().owners(request.pathParameter(0)));
-    return Reply.json(200, new OwnersJson(owners.stream().map(OwnerJson::of).toList()));
+    List<LeaseStatus> leases = orProblem(services.backups().leases(request.pathParameter(0)));
+    return Reply.json(200, new LeasesJson(leases.stream().map(LeaseJson::of).toList()));
   }
 
-  /** {@code DELETE /backup/{name}/owners/{id}}: retires an owner that will never run again. */
+  /** {@code DELETE /backup/{name}/leases/{holder}}: retires a holder that will never run again. */
   private Reply retire(Request request) throws InvalidJsonException, ProblemException {
     request.fields(Set.of());
     orProblem(services.backups().retire(request.pathParameter(0), request.pathParameter(1)));

@@ -1,11 +1,11 @@
 package io.ottla.service.admin.backup;
 
 import com.google.common.util.concurrent.Uninterruptibles;
-import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.DamagedArchiveException;
 import io.ottla.cluster.archive.EventRange;
 import io.ottla.cluster.archive.ObjectKeys;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.UnsupportedArchiveException;
 import io.ottla.cluster.backup.BackupStatus;
 import io.ottla.cluster.runtime.Cluster;

@@ -1,10 +1,10 @@
 package io.ottla.service.admin.backup;
 
-import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.cluster.archive.BackupLease;
+import io.ottla.cluster.archive.BackupLeases;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.EventRange;
-import io.ottla.cluster.archive.OwnerLease;
-import io.ottla.cluster.archive.OwnerLeases;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.UnsupportedArchiveException;
 import io.ottla.cluster.backup.BackupStatus;
 import io.ottla.cluster.backup.ClusterArchiver;
@@ -405,11 +405,11 @@ public final class Backups {
                     + " only copy of its older events; use force to delete it anyway")
                 .formatted(archive.name()));
       }
-      if (!isForced && !new OwnerLeases(archive).list().isEmpty()) {
+      if (!isForced && !new BackupLeases(archive).list().isEmpty()) {
         return ServiceResult.rejected(
             ErrorCode.BACKUP_IN_USE,
             ("another server has run cluster %1$s, and this backup may hold the only copy of its"
-                    + " older events: see 'ottla backup owners %2$s', and retire it first")
+                    + " older events: see 'ottla backup leases %2$s', and retire it first")
                 .formatted(archive.name(), name));
       }
       if (!isForced && OnlyCopies.existIn(archive)) {
@@ -425,43 +425,43 @@ public final class Backups {
     }
   }
 
-  /** Lists the owners of a backup in the configured bucket. See {@link #delete} for the name. */
-  public ServiceResult<List<BackupOwner>> owners(String name) {
+  /** Lists the leases of a backup in the configured bucket. See {@link #delete} for the name. */
+  public ServiceResult<List<LeaseStatus>> leases(String name) {
     return withLeases(
         name,
-        leases -> ServiceResult.ok(BackupOwner.of(leases.list(), localIds(), clock.millis())));
+        leases -> ServiceResult.ok(LeaseStatus.of(leases.list(), localIds(), clock.millis())));
   }
 
   /**
-   * Declares that an owner of a backup will never run again, so that the objects that only it needs
+   * Declares that a holder of a backup will never run again, so that the objects that only it needs
    * may be deleted. Fails while its lease is valid.
    *
-   * @param owner see {@link BackupOwner#id}. That of a local cluster retires its fenced clones
+   * @param holder see {@link LeaseStatus#holder}. That of a local cluster retires its fenced clones
    */
-  public ServiceResult<Done> retire(String name, String owner) {
-    var audit = AuditedOperation.begin(OperationType.BACKUP_RETIRE, name).with("owner", owner);
-    return audit.end(withLeases(name, leases -> retire(leases, owner)));
+  public ServiceResult<Done> retire(String name, String holder) {
+    var audit = AuditedOperation.begin(OperationType.BACKUP_RETIRE, name).with("holder", holder);
+    return audit.end(withLeases(name, leases -> retire(leases, holder)));
   }
 
-  private ServiceResult<Done> retire(OwnerLeases leases, String owner) throws IOException {
+  private ServiceResult<Done> retire(BackupLeases leases, String holder) throws IOException {
     Set<UUID> localIds = localIds();
-    List<OwnerLease> named =
+    List<BackupLease> named =
         leases.list().stream()
-            .filter(lease -> lease.owner().toString().equals(owner))
+            .filter(lease -> lease.holder().toString().equals(holder))
             .filter(lease -> localIds.stream().noneMatch(lease::isOfWriter))
             .toList();
     if (named.isEmpty()) {
       return ServiceResult.rejected(
           ErrorCode.BACKUP_NOT_FOUND,
-          "the backup has no owner %s outside this deployment"
-              .formatted(ServiceError.abbreviate(owner)));
+          "the backup has no lease holder %s outside this deployment"
+              .formatted(ServiceError.abbreviate(holder)));
     }
-    for (OwnerLease lease : named) {
+    for (BackupLease lease : named) {
       if (lease.isValidAt(clock.millis())) {
         return ServiceResult.rejected(
             ErrorCode.BACKUP_IN_USE,
-            "owner %s may still run, because its lease lasts until %s: stop its server, or wait"
-                .formatted(owner, Instant.ofEpochMilli(lease.expiresAtMs())));
+            "holder %s may still run, because its lease lasts until %s: stop its server, or wait"
+                .formatted(holder, Instant.ofEpochMilli(lease.expiresAtMs())));
       }
     }
     leases.delete(named);
@@ -470,18 +470,18 @@ public final class Backups {
 
   private Set<UUID> localIds() {
     return deployment.onlineClusters().stream()
-        .map(cluster -> cluster.backup().ownerId())
+        .map(cluster -> cluster.backup().holderId())
         .collect(Collectors.toSet());
   }
 
   private <T> ServiceResult<T> withLeases(
-      String name, ParallelIo.IoFunction<OwnerLeases, ServiceResult<T>> operation) {
+      String name, ParallelIo.IoFunction<BackupLeases, ServiceResult<T>> operation) {
     return requireBucket()
         .then(bucket -> find(bucket, name))
         .then(
             archive -> {
               try {
-                return operation.apply(new OwnerLeases(archive));
+                return operation.apply(new BackupLeases(archive));
               } catch (IOException e) {
                 return unavailable(e);
               }
@@ -511,7 +511,8 @@ public final class Backups {
   private static boolean mayBeInUseElsewhere(ClusterArchive archive) throws IOException {
     long newest = archive.newestNumber();
     try {
-      return newest == 0 || archive.intactRestorePoint(newest).map(RestorePoint::isLive).orElse(true);
+      return newest == 0
+          || archive.intactRestorePoint(newest).map(RestorePoint::isLive).orElse(true);
     } catch (UnsupportedArchiveException e) {
       return true; // Another build may still write it.
     }

@@ -242,20 +242,21 @@ public final class RestoreBackup {
     return history.isPresent() ? history.get().useNewest(selected, search) : search.run(selected);
   }
 
-  /** Returns empty unless the target cluster owns the backup. */
+  /** Returns empty unless the target cluster writes the backup. */
   private Optional<OwnHistory> findOwnHistory(SelectedBackup backup, RestoreRequest request)
       throws RestoreRejectedException {
     ClusterArchive archive = backup.chain().archive();
-    Optional<Cluster> owner =
+    Optional<Cluster> writer =
         deployment
             .resolveCluster(Optional.of(request.cluster().orElse(archive.name())))
             .toOptional()
             .filter(cluster -> cluster.identity().backupId().equals(archive.id()))
             .filter(cluster -> !cluster.identity().isDrill());
-    if (owner.isPresent() && !owner.get().awaitCurrentView()) {
-      throw new RestoreRejectedException(owner.get().staleViewError());
+    if (writer.isPresent() && !writer.get().awaitCurrentView()) {
+      throw new RestoreRejectedException(writer.get().staleViewError());
     }
-    return owner.map(cluster -> new OwnHistory(cluster.identity(), cluster.view().backupWriters()));
+    return writer.map(
+        cluster -> new OwnHistory(cluster.identity(), cluster.view().backupWriters()));
   }
 
   private RestoreResult copyTopics(

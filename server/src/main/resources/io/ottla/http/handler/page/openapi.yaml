@@ -391,7 +391,7 @@ paths:
         '409':
           description: |
             - `no_bucket`: the server has no `bucket` setting.
-            - `backup_in_use`: the cluster exists or is not known to be deleted, or the backup has offloaded segments or an owner that is not retired.
+            - `backup_in_use`: the cluster exists or is not known to be deleted, or the backup has offloaded segments or a lease.
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
@@ -408,7 +408,7 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
 
-  /backup/{name}/owners:
+  /backup/{name}/leases:
     parameters:
       - name: name
         in: path
@@ -417,33 +417,33 @@ paths:
         schema: {type: string}
         example: c1
     get:
-      operationId: listBackupOwners
+      operationId: listBackupLeases
       tags: [Operating]
       x-stability: experimental
-      summary: List the owners of a backup
-      description: An owner is a cluster that writes the backup, or that wrote it and has been neither deleted nor retired. Its segments are kept.
+      summary: List the leases of a backup
+      description: A cluster takes a lease before it offloads its first segment. Its segments are then kept until it is deleted or retired.
       responses:
         '200':
-          description: The owners
+          description: The leases
           content:
             application/json:
               schema:
                 type: object
-                required: [owners]
+                required: [leases]
                 properties:
-                  owners:
+                  leases:
                     type: array
                     items:
                       type: object
-                      required: [id, state, local, lease_until]
+                      required: [holder, state, local, expires_at]
                       properties:
-                        id: {type: string, format: uuid, description: A restored cluster has a new id. A copy of a data directory has the same}
+                        holder: {type: string, format: uuid, description: "A restored, copied or moved cluster has a new id"}
                         state:
                           type: string
                           enum: [active, fenced, expired]
-                          description: 'A `fenced` owner runs, but only reads the backup. An `expired` one has stopped, or cannot reach the bucket'
-                        local: {type: boolean, description: Whether it is a cluster of this deployment that writes the backup}
-                        lease_until: {type: string, format: date-time}
+                          description: 'A `fenced` holder runs, but only reads the backup. An `expired` one has stopped, or cannot reach the bucket'
+                        local: {type: boolean, description: Whether the holder is a cluster of this deployment that writes the backup}
+                        expires_at: {type: string, format: date-time}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -465,7 +465,7 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
 
-  /backup/{name}/owners/{id}:
+  /backup/{name}/leases/{holder}:
     parameters:
       - name: name
         in: path
@@ -473,27 +473,27 @@ paths:
         description: The name of the cluster, or `NAME-ID` if several backups have that name
         schema: {type: string}
         example: c1
-      - name: id
+      - name: holder
         in: path
         required: true
-        description: The id of the owner
+        description: The id of the holder
         schema: {type: string}
         example: 0b9d6c3e-58f1-4c7a-9a52-7e1f0c2d4b68
     delete:
-      operationId: retireBackupOwner
+      operationId: retireLeaseHolder
       tags: [Operating]
       x-stability: experimental
-      summary: Retire an owner of a backup
-      description: Declares that the owner will never run again. The objects that only it needs are then deleted, including its offloaded events.
+      summary: Retire a lease holder of a backup
+      description: Declares that the holder will never run again. The objects that only it needs are then deleted, including its offloaded events.
       responses:
         '204':
-          description: The owner is retired
+          description: The holder is retired
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404':
           description: |
-            - `backup_not_found`: the bucket has no such cluster, or the backup has no such owner outside this deployment.
+            - `backup_not_found`: the bucket has no such cluster, or the backup has no such lease holder outside this deployment.
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
@@ -501,7 +501,7 @@ paths:
         '409':
           description: |
             - `no_bucket`: the server has no `bucket` setting.
-            - `backup_in_use`: the lease of the owner has not expired.
+            - `backup_in_use`: the lease has not expired.
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}

@@ -1,7 +1,7 @@
 package io.ottla.cluster.backup;
 
 import io.ottla.cluster.backup.BackupRequest.QueryLocations;
-import io.ottla.state.metadata.BackupWriters.Owner;
+import io.ottla.state.metadata.BackupWriters.LeaseHolder;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -10,42 +10,42 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes a cluster that may be a copy a new {@link Owner} of its backup (decision 115). The lease of
- * the previous owner then keeps the segments that the original may need. Confined to the
+ * Makes a cluster that may be a copy a new {@link LeaseHolder} of its backup (decision 115). The
+ * lease of the previous holder then keeps the segments that the original may need. Confined to the
  * coordinator's thread.
  *
  * @param term that of the local metadata leader
  */
-record Ownership(BackupHost host, long term) {
-  private static final Logger LOG = LoggerFactory.getLogger(Ownership.class);
+record HolderIdentity(BackupHost host, long term) {
+  private static final Logger LOG = LoggerFactory.getLogger(HolderIdentity.class);
 
   /** Decides who the cluster is. Must precede a coordinator's first use of a lease. */
   void establish() throws BackupException {
     Map<Integer, UUID> locations = findLocations();
-    Optional<Owner> previous = host.view().backupWriters().owner();
-    if (previous.filter(owner -> isInPlace(owner.locations(), locations)).isPresent()) {
+    Optional<LeaseHolder> previous = host.view().backupWriters().holder();
+    if (previous.filter(holder -> isInPlace(holder.locations(), locations)).isPresent()) {
       update(previous.get(), locations);
       return;
     }
-    commit(new Owner(UUID.randomUUID(), locations));
+    commit(new LeaseHolder(UUID.randomUUID(), locations));
     previous.ifPresent(
-        owner ->
+        holder ->
             LOG.warn(
                 "the cluster has another machine, directory or address than before, and may be a"
                     + " copy. The bucket keeps the segments of the original, including deleted"
                     + " events. If the cluster has only moved, run 'ottla backup retire {} {}'",
                 host.identity().name(),
-                owner.id()));
+                holder.id()));
   }
 
   /** Records the brokers that have moved while the coordinator ran, which proves continuity. */
   void refresh() throws BackupException {
-    update(host.view().backupWriters().owner().orElseThrow(), findLocations());
+    update(host.view().backupWriters().holder().orElseThrow(), findLocations());
   }
 
   /** Returns whether a broker has never been seen, as after a split. */
   boolean lacksLocations() {
-    return host.view().backupWriters().owner().orElseThrow().locations().size()
+    return host.view().backupWriters().holder().orElseThrow().locations().size()
         < host.identity().brokers().size();
   }
 
@@ -66,18 +66,18 @@ record Ownership(BackupHost host, long term) {
     return locations;
   }
 
-  private void update(Owner owner, Map<Integer, UUID> current) throws BackupException {
-    Map<Integer, UUID> locations = new HashMap<>(owner.locations());
+  private void update(LeaseHolder holder, Map<Integer, UUID> current) throws BackupException {
+    Map<Integer, UUID> locations = new HashMap<>(holder.locations());
     locations.putAll(current);
-    if (!locations.equals(owner.locations())) {
-      commit(new Owner(owner.id(), locations));
+    if (!locations.equals(holder.locations())) {
+      commit(new LeaseHolder(holder.id(), locations));
     }
   }
 
   /** The command replaces the writers too, so the view must be current before and after it. */
-  private void commit(Owner owner) throws BackupException {
+  private void commit(LeaseHolder holder) throws BackupException {
     if (!host.awaitCurrentView()
-        || !host.setWriters(term, host.view().backupWriters().with(owner))
+        || !host.setWriters(term, host.view().backupWriters().with(holder))
         || !host.awaitCurrentView()) {
       throw BackupException.noLeader(0);
     }

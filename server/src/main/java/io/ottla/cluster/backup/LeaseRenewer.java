@@ -1,8 +1,8 @@
 package io.ottla.cluster.backup;
 
+import io.ottla.cluster.archive.BackupLease;
+import io.ottla.cluster.archive.BackupLeases;
 import io.ottla.cluster.archive.ClusterArchive;
-import io.ottla.cluster.archive.OwnerLease;
-import io.ottla.cluster.archive.OwnerLeases;
 import io.ottla.storage.bucket.BucketSettings;
 import java.io.IOException;
 import java.time.Duration;
@@ -13,34 +13,34 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Renews a cluster's {@link OwnerLease}. A renewal takes three requests: it checks that the newest
- * restore point is still the writer's, creates the next lease, and deletes the previous one. Confined to
- * the coordinator's thread.
+ * Renews a cluster's {@link BackupLease}. A renewal takes three requests: it checks that the newest
+ * restore point is still the writer's, creates the next lease, and deletes the previous one.
+ * Confined to the coordinator's thread.
  *
- * <p>Invariants: a writer has a lease with its id from before its first restore point on, and the lease
- * covers the generations of a snapshot before a restore point references it.
+ * <p>Invariants: a writer has a lease with its id from before its first restore point on, and the
+ * lease covers the generations of a snapshot before a restore point references it.
  */
-final class LeaseHolder {
-  private static final Logger LOG = LoggerFactory.getLogger(LeaseHolder.class);
+final class LeaseRenewer {
+  private static final Logger LOG = LoggerFactory.getLogger(LeaseRenewer.class);
   private static final Duration RENEWAL_INTERVAL = Duration.ofMinutes(1);
   private static final int RENEWALS_PER_LEASE = 3;
 
   private final BackupHost host;
-  private final Ownership ownership;
-  private final OwnerLeases leases;
+  private final HolderIdentity identity;
+  private final BackupLeases leases;
   private final long durationMs;
 
-  private Optional<OwnerLease> current = Optional.empty();
+  private Optional<BackupLease> current = Optional.empty();
 
   /** Whether {@link #current} is known to be the only lease that the next renewal must delete. */
   private boolean isOnlyLease;
 
   private long renewedAtMs;
 
-  LeaseHolder(BackupHost host, BucketSettings settings, long term) {
+  LeaseRenewer(BackupHost host, BucketSettings settings, long term) {
     this.host = host;
-    this.ownership = new Ownership(host, term);
-    this.leases = new OwnerLeases(ClusterArchive.of(settings.bucket(), host.identity()));
+    this.identity = new HolderIdentity(host, term);
+    this.leases = new BackupLeases(ClusterArchive.of(settings.bucket(), host.identity()));
     // A renewal is part of a round, so rounds that are further apart need a longer lease.
     this.durationMs =
         RENEWALS_PER_LEASE
@@ -58,8 +58,8 @@ final class LeaseHolder {
    */
   void renewIfDue(RestorePointWriter writer) throws IOException {
     boolean isDue = isDue(Optional.of(writer.id()));
-    if (isDue || ownership.lacksLocations()) {
-      ownership.refresh();
+    if (isDue || identity.lacksLocations()) {
+      identity.refresh();
     }
     if (isDue) {
       writer.requireNoOtherWriter();
@@ -77,7 +77,7 @@ final class LeaseHolder {
 
   /**
    * Shows that a fenced cluster still runs, unless the bucket is not the one with its backup. That
-   * is its only protection from a clone with the same owner id. Never fails.
+   * is its only protection from a clone with the same holder id. Never fails.
    */
   void renewWhileFenced() {
     long knownRestorePoint = host.view().backupWriters().knownRestorePoint();
@@ -103,7 +103,7 @@ final class LeaseHolder {
 
   /** Lets the lease expire at once, because the cluster is stopping. Never fails. */
   void release() {
-    OwnerLease lease = current.orElse(null);
+    BackupLease lease = current.orElse(null);
     try {
       if (lease != null && leases.archive().newestNumber() > 0) {
         replace(lease.generation(), lease.writer(), 0);
@@ -115,13 +115,13 @@ final class LeaseHolder {
 
   private void replace(long generation, Optional<UUID> writer, long validityMs) throws IOException {
     boolean isFenced = writer.isEmpty();
-    Optional<OwnerLease> known =
+    Optional<BackupLease> known =
         current.filter(lease -> isOnlyLease && lease.isFenced() == isFenced);
-    List<OwnerLease> previous = known.isPresent() ? List.of(known.get()) : listOwn(isFenced);
+    List<BackupLease> previous = known.isPresent() ? List.of(known.get()) : listOwn(isFenced);
     var next =
-        new OwnerLease(
-            host.ownerId(),
-            previous.stream().mapToLong(OwnerLease::generation).reduce(generation, Math::max),
+        new BackupLease(
+            host.holderId(),
+            previous.stream().mapToLong(BackupLease::generation).reduce(generation, Math::max),
             host.clock().wallMs() + validityMs,
             writer);
     isOnlyLease = false;
@@ -137,9 +137,9 @@ final class LeaseHolder {
     }
   }
 
-  private List<OwnerLease> listOwn(boolean isFenced) throws IOException {
+  private List<BackupLease> listOwn(boolean isFenced) throws IOException {
     return leases.list().stream()
-        .filter(lease -> lease.owner().equals(host.ownerId()) && lease.isFenced() == isFenced)
+        .filter(lease -> lease.holder().equals(host.holderId()) && lease.isFenced() == isFenced)
         .toList();
   }
 }
