@@ -43,7 +43,7 @@ public final class ContractClient {
   }
 
   private static void work(String queue, int concurrency) {
-    OttlaWorker worker = OttlaWorker.of(URL, queue).parallel(concurrency);
+    OttlaWorker worker = OttlaWorker.of(URL, queue).concurrency(concurrency);
     onSigterm(worker::close);
     worker.run(ContractClient::handleJob);
   }
@@ -91,7 +91,7 @@ public final class ContractClient {
         Thread.currentThread().interrupt();
         throw new StackOverflowError();
       }
-      case "reject" -> throw new OttlaWorker.RejectedEvent("\ud800" + "🫖".repeat(300));
+      case "reject" -> throw new OttlaWorker.Rejected("\ud800" + "🫖".repeat(300));
       case "retry-soon" -> throw new OttlaWorker.RetryLater(Duration.ofMillis(1), "busy");
       case "retry-in-20-days" -> throw new OttlaWorker.RetryLater(Duration.ofDays(20), "busy");
       case "postpone" -> throw new OttlaWorker.Postpone(Duration.ofHours(1), "busy");

@@ -34,7 +34,7 @@ const clients = {
   CLI: {
     command(mode, name, handler, concurrency) {
       const program = handler === 'handle' ? ['sh', 'contract-command.sh'] : [handler];
-      if (mode === 'work') return ['ottla', 'work', name, '--parallel', concurrency, '--postpone', '1h', '--', ...program];
+      if (mode === 'work') return ['ottla', 'work', name, '--concurrency', concurrency, '--postpone', '1h', '--', ...program];
       return ['ottla', 'consume', name, '--follow', '--format', 'start %o 1\\n%v\\n', ...(mode === 'consume' ? ['--group', name] : [])];
     },
     failureLog: /exit code 3/,

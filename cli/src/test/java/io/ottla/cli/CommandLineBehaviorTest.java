@@ -66,7 +66,7 @@ class CommandLineBehaviorTest {
           .singleElement()
           .asString()
           .startsWith("ottla: No response from " + url)
-          .endsWith("(connection_failed)");
+          .endsWith("(no_response)");
     }
   }
 

@@ -72,10 +72,10 @@ public final class WorkCommand extends ServerCommand {
   private List<String> command;
 
   @Option(
-      names = "--parallel",
+      names = "--concurrency",
       paramLabel = "N",
       description = "Number of commands to run concurrently. Default: 1.")
-  private int parallel = 1;
+  private int concurrency = 1;
 
   @Option(
       names = "--postpone",
@@ -102,14 +102,14 @@ public final class WorkCommand extends ServerCommand {
 
   @Override
   public Integer call() {
-    if (parallel < 1 || parallel > 1000) {
-      throw CommandFailure.usage("--parallel must be from 1 to 1000");
+    if (concurrency < 1 || concurrency > 1000) {
+      throw CommandFailure.usage("--concurrency must be from 1 to 1000");
     }
     if (postponeMs != null && (postponeMs < 1 || postponeMs > MAX_POSTPONE_MS)) {
       throw CommandFailure.usage("--postpone must be from 1ms to 30d");
     }
     OttlaWorker worker =
-        OttlaWorker.of(server(), queue).cluster(cluster.name()).parallel(parallel).raw(raw);
+        OttlaWorker.of(server(), queue).cluster(cluster.name()).concurrency(concurrency).raw(raw);
     console().onStopSignals(() -> stop(worker), () -> killCommands(worker));
     worker.onWarning(this::printWarning).run(job -> handle(worker, job));
     if (fatalError != null) {
@@ -159,7 +159,7 @@ public final class WorkCommand extends ServerCommand {
     }
     String reason = "exit code " + exitCode;
     if (exitCode == EX_DATAERR) {
-      throw new OttlaWorker.RejectedEvent(reason);
+      throw new OttlaWorker.Rejected(reason);
     }
     if (exitCode == EX_TEMPFAIL && postponeMs != null) {
       throw new OttlaWorker.Postpone(Duration.ofMillis(postponeMs), reason);

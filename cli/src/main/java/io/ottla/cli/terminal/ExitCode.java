@@ -46,7 +46,7 @@ public final class ExitCode {
       return NOT_FOUND;
     }
     return switch (failure.code()) {
-      case "connection_failed", "request_timeout", "untrusted_server" -> UNREACHABLE;
+      case "no_response", "tls_failed" -> UNREACHABLE;
       default -> FAILED;
     };
   }

@@ -53,7 +53,7 @@ class RetrierTest {
               first ->
                   assertThat(first)
                       .startsWith("ottla: No response from " + url)
-                      .endsWith("(connection_failed); retrying"),
+                      .endsWith("(no_response); retrying"),
               second -> assertThat(second).isEqualTo("ottla: the server is available again"));
     }
   }

@@ -9,11 +9,11 @@ import org.jspecify.annotations.Nullable;
  * An error returned by the server or detected by the client. Immutable.
  *
  * <p>Error codes are stable, so programs can match on them. In addition to the server's codes, the
- * client uses {@code connection_failed}, {@code request_timeout}, {@code untrusted_server}, {@code
- * certificates_unusable}, {@code bad_response} (malformed response), {@code class_missing}, {@code
- * interrupted}, {@code delivery_timeout}, {@code buffer_full}, {@code record_too_large}, {@code
- * invalid_record}, {@code producer_failed}, {@code worker_failed}, {@code source_failed}, {@code
- * closed} and {@code wakeup}.
+ * client uses {@code no_response} (the connection failed or the request timed out), {@code
+ * tls_failed}, {@code certificates_unusable}, {@code bad_response} (malformed response), {@code
+ * class_missing}, {@code interrupted}, {@code delivery_timeout}, {@code buffer_full}, {@code
+ * record_too_large}, {@code invalid_record}, {@code producer_failed}, {@code worker_failed}, {@code
+ * source_failed}, {@code closed} and {@code wakeup}.
  */
 @Stable
 public final class OttlaException extends RuntimeException {

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * indefinitely. The full contract is in {@code docs/internals/workers.md}.
  *
  * <pre>{@code
- * OttlaWorker.of(url, "senders").parallel(8).run(job -> send(job.event().valueText()));
+ * OttlaWorker.of(url, "senders").concurrency(8).run(job -> send(job.event().valueText()));
  * }</pre>
  *
  * <p>A worker must be configured and run by a single thread, and can run only once. Any thread may
@@ -35,7 +35,7 @@ public final class OttlaWorker implements AutoCloseable {
   private final String queue;
   private final AtomicBoolean closed = new AtomicBoolean();
   private @Nullable String cluster;
-  private int parallel = 1;
+  private int concurrency = 1;
   private boolean raw;
   private BiConsumer<String, @Nullable Throwable> warnings =
       (message, failure) -> LOG.log(System.Logger.Level.WARNING, message, failure);
@@ -49,8 +49,8 @@ public final class OttlaWorker implements AutoCloseable {
      *
      * @param job the event and its lease
      * @throws Exception to have the event retried by the queue's retry policy. {@link RetryLater}
-     *     chooses the delay, {@link Postpone} uses no attempt, and {@link RejectedEvent}
-     *     dead-letters the event. Any failure is logged
+     *     chooses the delay, {@link Postpone} uses no attempt, and {@link Rejected} dead-letters
+     *     the event. Any failure is logged
      */
     void handle(Job job) throws Exception;
   }
@@ -117,7 +117,7 @@ public final class OttlaWorker implements AutoCloseable {
   }
 
   /** Thrown by a handler to dead-letter an event that can never be processed. */
-  public static final class RejectedEvent extends Exception {
+  public static final class Rejected extends Exception {
     private static final long serialVersionUID = 1;
 
     /**
@@ -125,7 +125,7 @@ public final class OttlaWorker implements AutoCloseable {
      *
      * @param reason the reason shown in the dead-letter list
      */
-    public RejectedEvent(String reason) {
+    public Rejected(String reason) {
       super(reason);
     }
   }
@@ -172,11 +172,11 @@ public final class OttlaWorker implements AutoCloseable {
    * @param threads 1 to 1000; 1 by default
    * @return this worker
    */
-  public OttlaWorker parallel(int threads) {
+  public OttlaWorker concurrency(int threads) {
     if (threads < 1 || threads > 1000) {
-      throw new IllegalArgumentException("parallel must be from 1 to 1000, not " + threads);
+      throw new IllegalArgumentException("concurrency must be from 1 to 1000, not " + threads);
     }
-    parallel = threads;
+    concurrency = threads;
     return this;
   }
 
@@ -217,13 +217,13 @@ public final class OttlaWorker implements AutoCloseable {
     // limits.
     var executor =
         new ScheduledThreadPoolExecutor(
-            2 * parallel + 1, Transport.daemonThreadFactory("ottla-worker"));
+            2 * concurrency + 1, Transport.daemonThreadFactory("ottla-worker"));
     executor.setRemoveOnCancelPolicy(true);
     try (Transport transport = new Transport(server)) {
       var client = new QueueClient(transport, cluster, queue, raw, warnings);
       var takes = new TakeCombiner(client, closed);
       List<WorkerLoop> loops = new ArrayList<>();
-      for (int i = 0; i < parallel; i++) {
+      for (int i = 0; i < concurrency; i++) {
         loops.add(new WorkerLoop(client, takes, executor, handler, closed));
       }
       runAll(loops, executor);

@@ -161,7 +161,7 @@ final class WorkerLoop implements Runnable {
   }
 
   private Outcome outcomeOf(Throwable failure) {
-    if (failure instanceof OttlaWorker.RejectedEvent) {
+    if (failure instanceof OttlaWorker.Rejected) {
       return new Outcome("reject", reasonOf(failure), null);
     }
     if (failure instanceof OttlaWorker.RetryLater retry) {

@@ -123,7 +123,7 @@ public final class Transport implements AutoCloseable {
   private static void checkHostName(URI url) {
     if (url.getHost() == null && "https".equals(url.getScheme())) {
       throw OttlaException.of(
-          "untrusted_server",
+          "tls_failed",
           "Java cannot verify a certificate for the host name "
               + rawHost(url)
               + ". Use a host name that contains only letters, digits and hyphens.");
@@ -341,9 +341,7 @@ public final class Transport implements AutoCloseable {
     }
     if (cause instanceof TimeoutException || cause instanceof HttpConnectTimeoutException) {
       return OttlaException.noResponse(
-          "request_timeout",
-          "Timed out waiting for a response from " + describeUrls() + ".",
-          cause);
+          "no_response", "Timed out waiting for a response from " + describeUrls() + ".", cause);
     }
     if (cause instanceof RejectedExecutionException) {
       return OttlaException.of("closed", "The request was aborted because the client is closed.");
@@ -351,14 +349,18 @@ public final class Transport implements AutoCloseable {
     Optional<String> trustFailure = Tls.describeTrustFailure(cause);
     if (trustFailure.isPresent()) {
       return OttlaException.of(
-          "untrusted_server",
-          describeUrls() + " is not trusted: " + trustFailure.get() + ".",
+          "tls_failed", describeUrls() + " is not trusted: " + trustFailure.get() + ".", cause);
+    }
+    if (cause instanceof SSLException && NO_TLS.matcher(cause.toString()).find()) {
+      return OttlaException.of(
+          "tls_failed",
+          describeUrls() + " does not use TLS; use http:// instead of https://.",
           cause);
     }
     String requestInfo =
         request == null ? "" : " (" + request.method() + " " + request.target() + ")";
     return OttlaException.noResponse(
-        "connection_failed",
+        "no_response",
         "No response from " + describeUrls() + requestInfo + ": " + describeCause(cause) + ".",
         cause);
   }
@@ -375,9 +377,6 @@ public final class Transport implements AutoCloseable {
       return "could not connect";
     }
     String message = cause.getMessage();
-    if (cause instanceof SSLException && message != null && NO_TLS.matcher(message).find()) {
-      return "the server does not use TLS; use http:// instead of https://";
-    }
     return message == null
         ? "the connection failed"
         : TRAILING_PUNCTUATION.matcher(message).replaceAll("");

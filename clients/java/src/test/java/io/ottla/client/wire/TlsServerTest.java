@@ -11,6 +11,8 @@ import io.ottla.client.ServerAddress;
 import io.ottla.testkit.LoadPause;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,6 +20,7 @@ import java.security.KeyStore;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -115,10 +118,32 @@ class TlsServerTest {
     try (Transport transport = new Transport(serverAddress("localhost"))) {
       assertThatThrownBy(() -> transport.send(Request.get("cluster")))
           .isInstanceOf(OttlaException.class)
-          .hasFieldOrPropertyWithValue("code", "untrusted_server")
+          .hasFieldOrPropertyWithValue("code", "tls_failed")
           .returns(false, e -> ((OttlaException) e).retriable())
           .hasMessageContaining("ServerAddress.withCertificates")
           .hasMessageNotContaining("PKIX");
+    }
+  }
+
+  @Test
+  void serverWithoutTlsIsNotRetried() throws Exception {
+    try (var listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+        var transport =
+            new Transport(ServerAddress.of("https://127.0.0.1:" + listener.getLocalPort()))) {
+      var response =
+          CompletableFuture.supplyAsync(() -> transport.send(Request.post("topic")), executor);
+
+      try (Socket socket = listener.accept()) {
+        socket
+            .getOutputStream()
+            .write("HTTP/1.1 400 Bad Request\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+
+        assertThatThrownBy(response::join)
+            .cause()
+            .hasFieldOrPropertyWithValue("code", "tls_failed")
+            .returns(false, e -> ((OttlaException) e).retriable())
+            .hasMessageContaining("does not use TLS");
+      }
     }
   }
 
@@ -166,7 +191,7 @@ class TlsServerTest {
     ServerAddress address = serverAddress("127.0.0.1").withCertificates(certificate);
     try (Transport transport = new Transport(address)) {
       assertThatThrownBy(() -> transport.send(Request.get("cluster")))
-          .hasFieldOrPropertyWithValue("code", "untrusted_server")
+          .hasFieldOrPropertyWithValue("code", "tls_failed")
           .hasMessageContaining("failed validation")
           .hasMessageContaining("127.0.0.1");
     }

@@ -47,14 +47,14 @@ class WorkerIT {
             .send(ProducerRecord.ofJson("worked", "k", "" + n).withDelay(Duration.ofHours(n / 2)))
             .get();
       }
-      OttlaWorker worker = OttlaWorker.of(url, "workers").parallel(2);
+      OttlaWorker worker = OttlaWorker.of(url, "workers").concurrency(2);
 
       worker.run(
           job -> {
             deliveredValues.add(job.event().valueText());
             if (deliveredValues.size() <= 2) {
               throw job.event().offset() == 0
-                  ? new OttlaWorker.RejectedEvent("never")
+                  ? new OttlaWorker.Rejected("never")
                   : new IOException();
             }
             worker.close();

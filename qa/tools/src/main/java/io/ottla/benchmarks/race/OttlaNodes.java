@@ -81,7 +81,7 @@ final class OttlaNodes extends SystemUnderTest implements JobQueues {
     for (int node : nodes()) {
       int handlers = (count + node - 1) / nodes().size();
       OttlaWorker worker =
-          workers.stopWith(OttlaWorker.of(url(node).toString(), queue).parallel(handlers));
+          workers.stopWith(OttlaWorker.of(url(node).toString(), queue).concurrency(handlers));
       workers.repeat(
           () -> worker.run(job -> workers.handle(String.valueOf(job.event().valueText()))));
     }
