@@ -11,13 +11,14 @@ data_dir: /var/lib/ottla/data
 
 # Kafka listeners use the ports from 9092 upwards. A secured server advertises the first host name of its certificate. Set this to advertise
 # another name from the certificate.
-#kafka_advertised: events.example.org
+#kafka:
+#  advertised: events.example.org
 
 # By default, the server accepts only local connections, without authentication. To allow remote clients, create a certificate and a token
 # as described in docs/install.md, and uncomment these settings:
 #host: 0.0.0.0
 #port: 8443
-#tokens: /var/lib/ottla/tokens.json
+#token_file: /var/lib/ottla/tokens.json
 #tls:
 #  cert: /var/lib/ottla/certs/server.pem
 #  key: /var/lib/ottla/certs/server-key.pem

@@ -221,8 +221,8 @@ test('the pages', async (suite) => {
 });
 
 test('the live page needs a login but no token, and survives a killed server', { timeout }, async (t) => {
-  const admin = (await run(t, 'ottla token create me --role admin --tokens live.json'.split(' '))).trim();
-  const server = await startOttla(t, ['--tokens', 'live.json'], admin);
+  const admin = (await run(t, 'ottla token create me --role admin --token-file live.json'.split(' '))).trim();
+  const server = await startOttla(t, ['--token-file', 'live.json'], admin);
   const created = await run(t, ['sh', '-e', extract('live.sh', server)], { OTTLA_URL: server.url, OTTLA_TOKEN: admin });
   const html = readFileSync(extract('live.html', server));
   const application = await serve(t, ({ url, headers }, response) => {

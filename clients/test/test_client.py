@@ -39,14 +39,14 @@ class Server:
         self.directory, self.port = tempfile.mkdtemp(dir="."), free_port()
         self.url = f"https://127.0.0.1:{self.port}"
         self.run("ottla certs --host 127.0.0.1")
-        self.token = self.run("ottla token create me --role admin --tokens tokens.json").strip()
+        self.token = self.run("ottla token create me --role admin --token-file tokens.json").strip()
         self.tls = ssl.create_default_context(cafile=f"{self.directory}/ottla-certs/ca.pem")
 
     def run(self, command):
         return subprocess.run(command.split(), cwd=self.directory, check=True, capture_output=True, text=True).stdout
 
     def start(self):
-        command = f"""ottla serve --port {self.port} --kafka-port off --log-level error --log-audit off --tokens tokens.json
+        command = f"""ottla serve --port {self.port} --kafka-port off --log-level error --log-audit off --token-file tokens.json
                       --tls-cert ottla-certs/server.pem --tls-key ottla-certs/server-key.pem"""
         self.process = subprocess.Popen(command.split(), cwd=self.directory, stdout=subprocess.DEVNULL)
         while self.process.poll() is None:

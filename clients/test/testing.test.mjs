@@ -60,7 +60,7 @@ for (const [name, { command, documented, shared }] of Object.entries(runners)) {
   const it = (claim, body) => test(`${name}: ${claim}`, { timeout }, body);
 
   it('the example passes despite settings for another server, and leaves no files', async (t) => {
-    const runner = startRunner(t, [...command, documented], { OTTLA_DATA_DIR: 'production', OTTLA_TOKENS: 'tokens.json' });
+    const runner = startRunner(t, [...command, documented], { OTTLA_DATA_DIR: 'production', OTTLA_TOKEN_FILE: 'tokens.json' });
 
     assert.equal(await runner.exitCode, 0, runner.output);
     assert.doesNotMatch(runner.output, /Ottla server log/);

@@ -31,7 +31,7 @@ services:
     restart: unless-stopped
     environment:
       OTTLA_PORT: 8443
-      OTTLA_TOKENS: /var/lib/ottla/tokens.json
+      OTTLA_TOKEN_FILE: /var/lib/ottla/tokens.json
       OTTLA_TLS_CERT: /var/lib/ottla-certs/server.pem
       OTTLA_TLS_KEY: /var/lib/ottla-certs/server-key.pem
       # The address advertised to Kafka clients. Because it includes a port, all brokers share that port.

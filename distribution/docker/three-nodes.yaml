@@ -24,7 +24,7 @@ x-node: &node
   restart: unless-stopped
 
 x-settings: &settings
-  OTTLA_TOKENS: /var/lib/ottla/tokens.json
+  OTTLA_TOKEN_FILE: /var/lib/ottla/tokens.json
   OTTLA_TLS_CERT: /var/lib/ottla-certs/server.pem
   OTTLA_TLS_KEY: /var/lib/ottla-certs/server-key.pem
   OTTLA_JOIN: ottla-1:9091,ottla-2:9091,ottla-3:9091

@@ -53,7 +53,7 @@ spec:
             - {name: OTTLA_KAFKA_PORT, value: "30092"}
             # The address advertised to Kafka clients. Because it includes a port, all brokers share that port.
             - {name: OTTLA_KAFKA_ADVERTISED, value: "$(PUBLIC_HOST):30092"}
-            - {name: OTTLA_TOKENS, value: /var/lib/ottla/tokens.json}
+            - {name: OTTLA_TOKEN_FILE, value: /var/lib/ottla/tokens.json}
             - {name: OTTLA_TLS_CERT, value: /etc/ottla/tls/tls.crt}
             - {name: OTTLA_TLS_KEY, value: /etc/ottla/tls/tls.key}
           startupProbe:

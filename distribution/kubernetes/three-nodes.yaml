@@ -172,7 +172,7 @@ spec:
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}
             - {name: OTTLA_PORT, value: "30443"}
-            - {name: OTTLA_TOKENS, value: /var/lib/ottla/tokens.json}
+            - {name: OTTLA_TOKEN_FILE, value: /var/lib/ottla/tokens.json}
             - {name: OTTLA_TLS_CERT, value: /etc/ottla/tls/tls.crt}
             - {name: OTTLA_TLS_KEY, value: /etc/ottla/tls/tls.key}
             - {name: PEERS, value: "peers.ottla.svc.cluster.local:9091"}

@@ -32,7 +32,7 @@ export async function startStack(endpointUrl, serverOptions = []) {
   const { keys, keyFile, tokenFile, adminToken, appToken } = createCredentials();
   const server = await startServer(
     '--config=ottla.yaml',
-    `--tokens=${tokenFile}`,
+    `--token-file=${tokenFile}`,
     `--oidc-keys=${keyFile}`,
     `--allowed-origins=${site.url}`,
     `--restricted-webhook-hosts=${new URL(endpointUrl).host}`,
@@ -78,6 +78,6 @@ function createCredentials() {
 }
 
 function createToken(tokenFile, name, options) {
-  const args = ['token', 'create', name, `--tokens=${tokenFile}`, ...options];
+  const args = ['token', 'create', name, `--token-file=${tokenFile}`, ...options];
   return execFileSync(process.env.OTTLA_COMMAND ?? 'ottla', args, { encoding: 'utf8', stdio: 'pipe' }).trim();
 }

@@ -31,12 +31,18 @@ class ReadGrantIT {
         Files.writeString(directory.resolve("config.yaml"), "filters:\n  mine: key == auth.sub\n");
     admin =
         CliProcess.withoutServer(directory)
-            .run("token", "create", "me", "--role", "admin", "--tokens", tokens)
+            .run("token", "create", "me", "--role", "admin", "--token-file", tokens)
             .lines()
             .getLast();
     server =
         CliProcess.startServer(
-            directory, "--tokens", tokens, "--config", config.toString(), "--kafka-port", "off");
+            directory,
+            "--token-file",
+            tokens,
+            "--config",
+            config.toString(),
+            "--kafka-port",
+            "off");
     cli = CliProcess.forServer(server, directory);
     run(admin, "cluster create c1 --brokers 1 --partitions 2");
     run(admin, "topic create notes");

@@ -38,7 +38,7 @@ function CurrentPrincipal() {
           { tone: 'warning' },
           h('strong', null, 'Authentication is off.'),
           ' Anyone who can reach this server has full access. Start it with ',
-          h('kbd', null, '--tokens'),
+          h('kbd', null, '--token-file'),
           ' to require a token.',
         )
       : [h('p', null, 'Signed in as ', h('strong', null, principal.name), `. Permissions: ${principal.permissions.join(', ')}`), h(Tokens)],

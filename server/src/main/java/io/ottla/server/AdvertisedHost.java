@@ -17,7 +17,7 @@ import java.util.Optional;
 record AdvertisedHost(
     String bindHost, Optional<String> peerHost, Optional<HostNames> certificateNames) {
 
-  /** Returns the host to advertise if {@code kafka_advertised} is not set. */
+  /** Returns the host to advertise if {@code kafka.advertised} is not set. */
   String choose() throws IOException {
     boolean isWildcardBind = InetAddress.getByName(bindHost).isAnyLocalAddress();
     if (peerHost.isPresent()) {
@@ -46,7 +46,7 @@ record AdvertisedHost(
         ? Optional.empty()
         : Optional.of(
             ("Kafka clients will fail the TLS handshake: the advertised host is %s, but the"
-                    + " certificate covers only %s. Set kafka_advertised to a name that it"
+                    + " certificate covers only %s. Set kafka.advertised to a name that it"
                     + " covers, or create a certificate with --host %1$s")
                 .formatted(host, certificateNames.orElseThrow().all()));
   }

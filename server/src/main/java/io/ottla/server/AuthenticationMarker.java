@@ -56,7 +56,7 @@ record AuthenticationMarker(Disk disk, Configuration configuration) {
   private static IOException missingAuthentication(String reason) {
     return new IOException(
         reason
-            + ", but none is configured: set --tokens, --oidc-issuer or --tls-client-ca. To give"
-            + " every client full access instead, start with --disable-authentication");
+            + ", but none is configured: set --token-file, --oidc-issuer or --tls-client-ca. To"
+            + " give every client full access instead, start with --disable-authentication");
   }
 }

@@ -124,7 +124,7 @@ final class KafkaServerSetup implements AutoCloseable {
           LOG.warn("{}", warning.get());
         } else if (configured.isEmpty() && !advertisedHost.equals(host)) {
           LOG.info(
-              "advertising host {} to Kafka clients; set kafka_advertised to override it",
+              "advertising host {} to Kafka clients; set kafka.advertised to override it",
               advertisedHost);
         }
       }

@@ -93,7 +93,7 @@ final class RunningServer {
   private void printNextSteps(int port) {
     boolean isUnsecured =
         configuration.find(Settings.TLS_CERT).isEmpty()
-            && configuration.find(Settings.TOKENS).isEmpty();
+            && configuration.find(Settings.TOKEN_FILE).isEmpty();
     if (isUnsecured
         && Optional.ofNullable(System.console()).filter(Console::isTerminal).isPresent()) {
       String urlOption = port == DEFAULT_PORT ? "" : " --url http://127.0.0.1:" + port;

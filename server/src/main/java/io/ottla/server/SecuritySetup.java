@@ -68,13 +68,13 @@ final class SecuritySetup implements AutoCloseable {
     Clock clock = Clock.systemUTC();
     List<Authenticator> authenticators = new ArrayList<>();
     Optional<Tokens> tokens = Optional.empty();
-    Optional<Path> tokenFile = configuration.find(Settings.TOKENS);
+    Optional<Path> tokenFile = configuration.find(Settings.TOKEN_FILE);
     if (tokenFile.isPresent()) {
       TokenFile file = new TokenFile(new SystemDisk(), tokenFile.get());
       if (!file.exists()) {
         throw new IOException(
             ("token file %s does not exist; create it with: ./ottla token create me --role admin"
-                    + " --tokens %s")
+                    + " --token-file %s")
                 .formatted(file.path(), file.path()));
       }
       TokenRegistry registry = TokenRegistry.start(file, clock);

@@ -86,7 +86,7 @@ public final class StartUpTraining {
   static Configuration configure(Path directory, String name, String settings)
       throws IOException, InvalidConfigurationException {
     Path file = directory.resolve(name + ".yaml");
-    Files.writeString(file, "port: 0\nkafka_port: 0\ndata_dir: " + name + "\n" + settings);
+    Files.writeString(file, "port: 0\nkafka: {port: 0}\ndata_dir: " + name + "\n" + settings);
     return Configuration.read(
         SettingFlags.commandLine(new Main()).parseArgs("--config", file.toString()),
         Map.of()); // ignore the environment, which may point to real data

@@ -54,6 +54,6 @@ class AdvertisedHostTest {
 
     assertThat(host.certificateWarning(host.choose()).orElseThrow())
         .contains(
-            "advertised host is " + host.choose(), "[" + certificateName + "]", "kafka_advertised");
+            "advertised host is " + host.choose(), "[" + certificateName + "]", "kafka.advertised");
   }
 }

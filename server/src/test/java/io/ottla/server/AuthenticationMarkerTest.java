@@ -36,7 +36,7 @@ class AuthenticationMarkerTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "--tokens=$/tokens.json",
+        "--token-file=$/tokens.json",
         PROVIDER,
         "--tls-cert=$/server.pem --tls-key=$/server-key.pem --tls-client-ca=$/ca.pem"
       })

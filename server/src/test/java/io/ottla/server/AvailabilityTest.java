@@ -170,7 +170,7 @@ class AvailabilityTest {
                 "--port=" + httpPort,
                 "--kafka-port=" + kafkaPort,
                 "--data-dir=data",
-                "--tokens=tokens.json"),
+                "--token-file=tokens.json"),
             directory,
             directory.resolve("server.log"));
     ServerProcess server = ServerProcess.start(command, HangTimeout.DURATION);

@@ -280,7 +280,7 @@ class NodeReadinessTest {
 
     try (Api api = api(4, adminToken)) {
       assertThat(api.post("/quorum/recover", recovery).expect(503).toString())
-          .contains("--tokens FILE");
+          .contains("--token-file FILE");
     }
 
     Tokens local =
@@ -355,7 +355,7 @@ class NodeReadinessTest {
     flags.add("--kafka-port=off");
     flags.add("--max-view-age=5s");
     flags.add("--data-dir=" + directory.resolve("node-" + node));
-    flags.add("--tokens=" + tokenFile(node));
+    flags.add("--token-file=" + tokenFile(node));
     flags.add("--peer=" + peerAddress(node));
     flags.add("--join=" + String.join(",", peerAddress(1), peerAddress(2), peerAddress(3)));
     CommandLine parser =

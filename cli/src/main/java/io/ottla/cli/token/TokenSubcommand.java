@@ -9,11 +9,11 @@ import picocli.CommandLine.Option;
 
 /**
  * Base class of the token commands. They operate on a running server, or on the file given by
- * {@code --tokens}.
+ * {@code --token-file}.
  */
 abstract class TokenSubcommand extends ServerCommand {
   @Option(
-      names = "--tokens",
+      names = "--token-file",
       paramLabel = "FILE",
       description = {
         "Use this token file instead of a server, for example to create the first admin token.",

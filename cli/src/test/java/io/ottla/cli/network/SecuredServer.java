@@ -66,10 +66,12 @@ final class SecuredServer implements AutoCloseable {
       String adminToken;
       try (ShellSession shell = new ShellSession(workDir, Map.of("LC_ALL", "C"))) {
         run(shell, "./ottla certs --host " + HOST_NAME + " --host " + machine.address());
-        adminToken = run(shell, "./ottla token create me --role admin --tokens ottla-tokens.json");
+        adminToken =
+            run(shell, "./ottla token create me --role admin --token-file ottla-tokens.json");
       }
       List<String> arguments = new ArrayList<>(List.of("--host", "0.0.0.0"));
-      arguments.addAll(List.of("--port", Integer.toString(PORT), "--tokens", "ottla-tokens.json"));
+      arguments.addAll(
+          List.of("--port", Integer.toString(PORT), "--token-file", "ottla-tokens.json"));
       arguments.addAll(List.of("--tls-cert", "ottla-certs/server.pem"));
       arguments.addAll(List.of("--tls-key", "ottla-certs/server-key.pem"));
       arguments.addAll(List.of(options));

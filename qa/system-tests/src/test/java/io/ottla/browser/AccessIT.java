@@ -34,7 +34,7 @@ class AccessIT {
       tokens = new Tokens(new TokenFile(new SystemDisk(), file), InstantSource.system());
       adminToken = createToken("boss", "admin");
       return ConsoleServer.start(
-          List.of(), "--tokens", file.toString(), "--restricted-webhook-hosts", "127.0.0.1:1");
+          List.of(), "--token-file", file.toString(), "--restricted-webhook-hosts", "127.0.0.1:1");
     } catch (Exception e) {
       throw new IllegalStateException(e);
     }

@@ -25,7 +25,8 @@ class ArgumentsIT {
   void rejectsNonLoopbackAddressWithoutTlsAndAuthentication()
       throws IOException, InterruptedException {
     assertRejected(
-        "--tls-cert with --tls-key and --tokens (or --oidc-issuer, or --tls-client-ca) must be set",
+        "--tls-cert with --tls-key and --token-file (or --oidc-issuer, or --tls-client-ca) must be"
+            + " set",
         "--host",
         "0.0.0.0");
   }

@@ -225,7 +225,7 @@ class ConfigurationIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"--tokens=no.json", "--tls-cert=no.pem --tls-key=no.pem"})
+  @ValueSource(strings = {"--token-file=no.json", "--tls-cert=no.pem --tls-key=no.pem"})
   void configCommandValidatesTokenAndTlsFiles(String options) throws Exception {
     String[] arguments = options.split(" ", -1);
 

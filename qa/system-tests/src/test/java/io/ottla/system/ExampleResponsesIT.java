@@ -183,7 +183,7 @@ class ExampleResponsesIT {
                 "0",
                 "--data-dir",
                 data,
-                "--tokens",
+                "--token-file",
                 tokenFile.toString(),
                 "--kafka-port",
                 "off"),

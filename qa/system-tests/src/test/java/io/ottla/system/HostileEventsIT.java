@@ -96,7 +96,7 @@ class HostileEventsIT {
     var base =
         new TestServer(directory)
             .command("--port", "0", "--kafka-port", "0", "--data-dir", directory + "/data")
-            .withArguments("--tokens", tokenFile.toString(), "--config", config.toString());
+            .withArguments("--token-file", tokenFile.toString(), "--config", config.toString());
     List<String> options = new ArrayList<>(base.jvmOptions());
     options.addAll(List.of("-Xms128m", "-Xmx128m", "-XX:+ExitOnOutOfMemoryError"));
     command =

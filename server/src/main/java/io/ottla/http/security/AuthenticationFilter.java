@@ -173,7 +173,7 @@ public final class AuthenticationFilter implements AutoCloseable {
             "This node is isolated from the other nodes, so it cannot verify tokens. Use another"
                 + " node. GET /node shows which ones it can reach. To recover the controller quorum"
                 + " from here, use a new token that you create on this machine with ottla token"
-                + " create --tokens FILE.",
+                + " create --token-file FILE.",
             Map.of("isolated", true)));
   }
 

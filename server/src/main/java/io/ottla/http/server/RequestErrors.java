@@ -76,7 +76,7 @@ final class RequestErrors {
 
   private static String missingRouteHint(String path) {
     return path.equals("/token")
-        ? ". Token management requires a server that was started with --tokens."
+        ? ". Token management requires a server that was started with --token-file."
         : ". See /docs for all routes.";
   }
 

@@ -131,7 +131,7 @@ public final class Configuration {
 
   /** Returns whether clients must authenticate, with a token, a JWT or a certificate. */
   public boolean hasAuthentication() {
-    return find(Settings.TOKENS).isPresent()
+    return find(Settings.TOKEN_FILE).isPresent()
         || find(Settings.OIDC_ISSUER).isPresent()
         || find(Settings.TLS_CLIENT_CA).isPresent();
   }

@@ -47,7 +47,7 @@ final class ConfigurationValidator {
       errors.add(
           configuration.errorMessage(
               Settings.DISABLE_AUTHENTICATION,
-              "cannot be combined with tokens, oidc.issuer or tls.client_ca"));
+              "cannot be combined with token_file, oidc.issuer or tls.client_ca"));
     }
     checkDataDirectories(configuration, errors);
     checkBucket(configuration, errors);
@@ -84,7 +84,7 @@ final class ConfigurationValidator {
       missing.add(
           "%s (or %s, or %s)"
               .formatted(
-                  Settings.TOKENS.flag(),
+                  Settings.TOKEN_FILE.flag(),
                   Settings.OIDC_ISSUER.flag(),
                   Settings.TLS_CLIENT_CA.flag()));
     }
@@ -176,13 +176,13 @@ final class ConfigurationValidator {
     if (!withPorts.isEmpty() && configuration.get(Settings.KAFKA_PORT).isEmpty()) {
       errors.add(
           configuration.errorMessage(
-              Settings.KAFKA_ADVERTISED, "specifies a port, but kafka_port is off"));
+              Settings.KAFKA_ADVERTISED, "specifies a port, but kafka.port is off"));
     }
     if (!withPorts.isEmpty()
         && configuration.get(Settings.KAFKA_PORT).equals(OptionalInt.of(KafkaPorts.ANY))) {
       errors.add(
           configuration.errorMessage(
-              Settings.KAFKA_ADVERTISED, "specifies a port, but kafka_port is 0"));
+              Settings.KAFKA_ADVERTISED, "specifies a port, but kafka.port is 0"));
     }
     if (Set.copyOf(withPorts).size() < withPorts.size()) {
       errors.add(
@@ -206,7 +206,7 @@ final class ConfigurationValidator {
     if (!listeners.isEmpty() && kafkaPort.isEmpty()) {
       errors.add(
           configuration.errorMessage(
-              Settings.KAFKA_EXTRA_LISTENERS, "is set, but kafka_port is off"));
+              Settings.KAFKA_EXTRA_LISTENERS, "is set, but kafka.port is off"));
     }
     List<AdvertisedAddress> advertised =
         configuration.find(Settings.KAFKA_ADVERTISED).orElse(List.of());

@@ -54,7 +54,7 @@ public final class Settings {
           "false",
           "Run like a single Kafka broker, for development and tests: start with a cluster that"
               + " has one broker and one partition per topic. Changes the defaults of"
-              + " kafka_auto_create_topics and insecure to true.");
+              + " kafka.auto_create_topics and insecure to true.");
 
   public static final Setting<Boolean> SAFE_MODE =
       define(
@@ -73,7 +73,7 @@ public final class Settings {
           ValueType.text(),
           "127.0.0.1",
           "The address to listen on. A non-loopback address requires TLS and authentication"
-              + " (tokens, oidc or client certificates).");
+              + " (token_file, oidc or client certificates).");
 
   public static final Setting<Integer> PORT =
       define(
@@ -93,7 +93,7 @@ public final class Settings {
 
   public static final Setting<OptionalInt> KAFKA_PORT =
       define(
-          "kafka_port",
+          "kafka.port",
           STABLE,
           ValueType.portOrOff(),
           "9092",
@@ -102,7 +102,7 @@ public final class Settings {
 
   public static final Setting<List<AdvertisedAddress>> KAFKA_ADVERTISED =
       defineOptional(
-          "kafka_advertised",
+          "kafka.advertised",
           STABLE,
           ValueType.commaSeparated(ValueType.advertised()),
           "The address advertised to Kafka clients for each broker of this server. A single"
@@ -112,7 +112,7 @@ public final class Settings {
 
   public static final Setting<List<ExtraListener>> KAFKA_EXTRA_LISTENERS =
       defineOptional(
-          "kafka_extra_listeners",
+          "kafka.extra_listeners",
           STABLE,
           ValueType.commaSeparated(ValueType.extraListener()),
           "Additional Kafka listeners for clients in other networks, each as its first port and"
@@ -120,7 +120,7 @@ public final class Settings {
 
   public static final Setting<Boolean> KAFKA_AUTO_CREATE_TOPICS =
       define(
-          "kafka_auto_create_topics",
+          "kafka.auto_create_topics",
           STABLE,
           ValueType.bool(),
           "false",
@@ -135,9 +135,9 @@ public final class Settings {
           "ottla-data",
           "The data directory. Specify several to distribute the brokers across disks.");
 
-  public static final Setting<Path> TOKENS =
+  public static final Setting<Path> TOKEN_FILE =
       defineOptional(
-          "tokens",
+          "token_file",
           STABLE,
           ValueType.path(),
           "The token file. If set, requests must be authenticated. Create tokens with ./ottla"

@@ -86,7 +86,7 @@ class HttpEdgeCasesTest {
 
   @Test
   void missingTokenRouteNamesTheRequiredOption() throws IOException {
-    assertThat(body("/token")).contains("route_not_found", "started with --tokens");
+    assertThat(body("/token")).contains("route_not_found", "started with --token-file");
   }
 
   @ParameterizedTest

@@ -58,6 +58,26 @@ class ConfigurationTest {
   }
 
   @Test
+  void kafkaSettingsFormASectionOfTheFile() throws Exception {
+    Path file = writeFile("kafka:", "  port: 1000", "  auto_create_topics: true");
+
+    Configuration configuration =
+        read(Map.of("OTTLA_KAFKA_PORT", "2000"), "--config", file.toString());
+
+    assertThat(configuration.get(Settings.KAFKA_PORT)).hasValue(2000);
+    assertThat(configuration.get(Settings.KAFKA_AUTO_CREATE_TOPICS)).isTrue();
+  }
+
+  @Test
+  void keyThatIsSpelledLikeAVariableIsRejected() throws IOException {
+    Path file = writeFile("kafka_port: 1000", "tokens: tokens.json");
+
+    assertRejected("--config", file.toString())
+        .hasMessageContainingAll(
+            "unknown setting kafka_port", "kafka.port", "unknown setting tokens");
+  }
+
+  @Test
   void namedFiltersMayContainCommasAndEqualsSigns() throws Exception {
     String text = "key in [auth.sub, 'all'] && topic == 't'";
 
@@ -204,7 +224,7 @@ class ConfigurationTest {
 
   @Test
   void authenticationCannotBeBothConfiguredAndDisabled() {
-    assertRejected("--disable-authentication", "--tokens=tokens.json")
+    assertRejected("--disable-authentication", "--token-file=tokens.json")
         .hasMessageContaining("cannot be combined with");
   }
 
@@ -293,7 +313,7 @@ class ConfigurationTest {
     String localAddress = "127.0.0.1:9091";
 
     assertRejected("--kafka-advertised", "a:1", "--kafka-port", "off")
-        .hasMessageContaining("kafka_port is off");
+        .hasMessageContaining("kafka.port is off");
     assertRejected("--kafka-advertised", "a:1,a:1,a:1").hasMessageContaining("a duplicate address");
     assertRejected("--kafka-advertised", "a:1,b:1", "--peer", localAddress, "--join", localAddress)
         .hasMessageContaining("must list only this node's address");
@@ -363,7 +383,7 @@ class ConfigurationTest {
     assertRejected("--kafka-extra-listeners=9093=a").hasMessageContaining("overlapping");
     assertRejected("--kafka-extra-listeners=a:29092").hasMessageContaining("such as 29092=ottla");
     assertRejected("--kafka-extra-listeners=29092=a", "--kafka-port=off")
-        .hasMessageContaining("kafka_port is off");
+        .hasMessageContaining("kafka.port is off");
   }
 
   @Test

@@ -91,7 +91,8 @@ record Deployment(Path directory, List<ServerProcess> servers, Api api, Endpoint
     for (int node = 1; node <= NODES; node++) {
       List<String> options =
           List.of(
-              "--tokens=" + Files.copy(tokenFile, directory.resolve("tokens-" + node + ".json")),
+              "--token-file="
+                  + Files.copy(tokenFile, directory.resolve("tokens-" + node + ".json")),
               "--tls-cert=certs/server.pem",
               "--tls-key=certs/server-key.pem",
               "--peer-tls=peers",

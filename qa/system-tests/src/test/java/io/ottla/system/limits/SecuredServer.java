@@ -71,7 +71,7 @@ final class SecuredServer implements AutoCloseable {
                 ports.getFirst().toString(),
                 "--data-dir",
                 directory.resolve("data").toString(),
-                "--tokens",
+                "--token-file",
                 tokenFile.toString(),
                 "--kafka-port",
                 Integer.toString(kafkaPort),

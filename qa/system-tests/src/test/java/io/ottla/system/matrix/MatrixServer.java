@@ -163,7 +163,7 @@ final class MatrixServer implements AutoCloseable {
     List<String> arguments = new ArrayList<>(List.of(extraArguments));
     arguments.addAll(List.of("--port", Integer.toString(httpPort)));
     arguments.addAll(List.of("--kafka-port", Integer.toString(admin.kafkaPort())));
-    arguments.addAll(List.of("--data-dir", "data", "--tokens", "tokens.json"));
+    arguments.addAll(List.of("--data-dir", "data", "--token-file", "tokens.json"));
     BucketDirectories.initialize(directory.resolve("bucket"));
     arguments.addAll(List.of("--bucket", directory.resolve("bucket").toString()));
     arguments.addAll(List.of("--kafka-advertised", "127.0.0.1"));

@@ -90,7 +90,7 @@ final class Deployment implements AutoCloseable {
       nodes.add(node);
       disks.add(NodeDisk.mount(node.dataDirectory(), tokens.file()));
       node.addArguments(
-          "--tokens",
+          "--token-file",
           disk(id).tokenFile().toString(),
           "--max-view-age",
           MAX_VIEW_AGE.toSeconds() + "s");

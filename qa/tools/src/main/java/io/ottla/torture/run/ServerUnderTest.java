@@ -84,7 +84,7 @@ public final class ServerUnderTest {
     arguments.addAll(List.of("--port", Integer.toString(port)));
     arguments.addAll(List.of("--data-dir", dataDirectory.toString()));
     tokens.ifPresent(
-        serverTokens -> arguments.addAll(List.of("--tokens", serverTokens.file().toString())));
+        serverTokens -> arguments.addAll(List.of("--token-file", serverTokens.file().toString())));
     certificate.ifPresent(
         files ->
             arguments.addAll(

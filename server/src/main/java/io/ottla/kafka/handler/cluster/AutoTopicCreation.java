@@ -81,7 +81,7 @@ public final class AutoTopicCreation {
     return switch (call.services().topics().create(request)) {
       case ServiceResult.Ok<TopicDescription> _ -> {
         LOG.info(
-            "created topic on first use (kafka_auto_create_topics): cluster={} topic={}",
+            "created topic on first use (kafka.auto_create_topics): cluster={} topic={}",
             cluster,
             topic);
 

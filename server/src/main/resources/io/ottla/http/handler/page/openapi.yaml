@@ -4861,7 +4861,7 @@ paths:
       description: >-
         For use after two of the three voters are lost. Any surviving node accepts the request. Event data is not modified, but administrative changes
         that reached only the lost nodes are discarded. After a `503`, repeat the request. An isolated node rejects replicated tokens, so create
-        one on its machine with `ottla token create --tokens FILE`.
+        one on its machine with `ottla token create --token-file FILE`.
       requestBody:
         content:
           application/json:
