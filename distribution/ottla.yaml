@@ -6,8 +6,8 @@ data_dir: /var/lib/ottla/data
 # Continuous backup and tiered storage. See docs/backup.md for credentials, and for using a directory instead.
 #bucket: s3://example-backups/ottla?region=eu-west-1
 
-# The JVM heap size. Many limits are derived from it.
-#memory: 2GiB
+# The memory of the whole process. The heap and many limits are derived from it. Default: 1280MiB.
+#memory: 4GiB
 
 # Kafka listeners use the ports from 9092 upwards. A secured server advertises the first host name of its certificate. Set this to advertise
 # another name from the certificate.

@@ -142,7 +142,7 @@ test('the types of the Node helper accept both scopes', () => {
     `import { test } from 'node:test';
     import { useServer } from 'ottla/testing';
     await useServer(test);
-    test(async (t) => console.log((await useServer(t, '--memory', '1GiB')).url));`,
+    test(async (t) => console.log((await useServer(t, '--memory', '2GiB')).url));`,
   );
   execFileSync('npx', ['tsc', '--strict', '--noEmit', '--module', 'nodenext', '--target', 'es2022', 'scopes.ts'], { stdio: 'inherit' });
 });

@@ -193,7 +193,7 @@ spec:
           readinessProbe:
             httpGet: {scheme: HTTPS, port: 30443, path: "/health/ready?scope=node"}
             timeoutSeconds: 5
-          # Sized for the default heap. If you set OTTLA_MEMORY, allow 1.5 times the heap plus 512 MiB.
+          # The default of the memory setting. If you change this, set OTTLA_MEMORY to the same size.
           resources:
             requests: {cpu: 500m, memory: 1280Mi}
             limits: {memory: 1280Mi}

@@ -46,12 +46,6 @@ import org.slf4j.LoggerFactory;
 final class Wiring {
   private static final Logger LOG = LoggerFactory.getLogger(Wiring.class);
 
-  /**
-   * The off-heap memory that a server needs regardless of its heap size. See {@code
-   * docs/internals/bounds.md} for measurements.
-   */
-  private static final long FIXED_OFF_HEAP_BYTES = 512L * 1024 * 1024;
-
   private final Deployment deployment;
   private final Services services;
   private final HttpServer http;
@@ -94,13 +88,9 @@ final class Wiring {
   static Wiring open(
       Configuration configuration, Consumer<String> onFatalError, BooleanSupplier isStopping)
       throws IOException {
-    configuration.find(Settings.MEMORY).ifPresent(Wiring::checkHeap);
+    warnAboutMemory(configuration);
     MemoryBudget memory = MemoryBudget.ofThisProcess();
     LOG.debug("memory budget: {}", memory);
-    if (ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system) {
-      memoryWarning(Runtime.getRuntime().maxMemory(), system.getTotalMemorySize())
-          .ifPresent(warning -> LOG.warn("{}", warning));
-    }
     // Requests are forwarded, so budget descriptors for the clients of the three nodes of a cell.
     int nodes = configuration.find(Settings.PEER).isPresent() ? ClusterLayout.CELL_BROKERS : 1;
     DescriptorBudget descriptors =
@@ -204,35 +194,15 @@ final class Wiring {
     return allowed;
   }
 
-  /**
-   * Returns a warning if the machine or container has less memory than a fully loaded server needs.
-   * Off-heap memory is used by the JVM and by the buffers of replicas, whose number grows with the
-   * heap.
-   */
-  static Optional<String> memoryWarning(long heapBytes, long machineBytes) {
-    long neededBytes = heapBytes + heapBytes / 2 + FIXED_OFF_HEAP_BYTES;
-    return machineBytes >= neededBytes
-        ? Optional.empty()
-        : Optional.of(
-            ("the server may run out of memory and be killed under load; add memory or"
-                    + " reduce the heap: availableBytes=%d neededBytes=%d heapBytes=%d")
-                .formatted(machineBytes, neededBytes, heapBytes));
-  }
-
-  /**
-   * Warns if the heap size differs from the {@code memory} setting. The launcher applies that
-   * setting before the JVM starts, and recognizes it in a configuration file only if it is on a
-   * separate line.
-   */
-  private static void checkHeap(long configuredBytes) {
+  private static void warnAboutMemory(Configuration configuration) {
     long heapBytes = Runtime.getRuntime().maxMemory();
-    // Some garbage collectors report less than the configured heap size.
-    if (Math.abs(heapBytes - configuredBytes) > configuredBytes / 8) {
-      LOG.warn(
-          "heap size differs from the memory setting: heapBytes={} memoryBytes={}; ./ottla serve"
-              + " applies the setting unless OTTLA_JAVA_OPTS contains -Xmx",
-          heapBytes,
-          configuredBytes);
+    configuration
+        .find(Settings.MEMORY)
+        .flatMap(memoryBytes -> ProcessMemory.settingWarning(heapBytes, memoryBytes))
+        .ifPresent(warning -> LOG.warn("{}", warning));
+    if (ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system) {
+      ProcessMemory.machineWarning(heapBytes, system.getTotalMemorySize())
+          .ifPresent(warning -> LOG.warn("{}", warning));
     }
   }
 

@@ -1,8 +1,11 @@
 package io.ottla.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.server.config.Settings;
+import io.ottla.server.config.TestConfigurations;
 import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -18,6 +21,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the {@code ./ottla} launcher, with shell scripts as stubs for Java and Maven. */
 class LauncherTest {
@@ -166,7 +171,61 @@ class LauncherTest {
   @Test
   void backupCommandsUseTheMemorySetting() throws IOException, InterruptedException {
     assertThat(awaitOutput(launch("backup", Map.of("OTTLA_MEMORY", "2GiB"))))
-        .containsPattern("-Xmx512m .*-Xmx2G ");
+        .containsPattern("-Xmx512m .*-Xmx1024m ");
+  }
+
+  @Test
+  void backupCommandsRejectAnInvalidMemorySetting() throws IOException, InterruptedException {
+    assertThat(awaitOutput(launch("backup", Map.of("OTTLA_MEMORY", "512MiB"))))
+        .contains("from 704MiB")
+        .doesNotContain("ran ");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "'', 512",
+    "704MiB, 128",
+    "01GiB, 341",
+    "2097152KiB, 1024",
+    "5368709121B, 3072",
+    "1TiB, 698709"
+  })
+  void launcherAndServerDeriveTheSameHeap(String memory, long heapMib) throws Exception {
+    String output = awaitOutput(serve(Map.of("OTTLA_MEMORY", memory)));
+    long memoryBytes =
+        TestConfigurations.of("--memory", memory.isEmpty() ? "1280MiB" : memory)
+            .get(Settings.MEMORY);
+
+    assertThat(output).contains("-Xms64m -Xmx" + heapMib + "m ");
+    assertThat(ProcessMemory.heapBytes(memoryBytes)).isEqualTo(heapMib << 20);
+  }
+
+  @Test
+  void memoryOutsideTheHeapIsBounded() throws IOException, InterruptedException {
+    Path file = Files.writeString(workDirectory.resolve("ottla.yaml"), "port: 1\nmemory: '2GiB'\n");
+
+    assertThat(awaitOutput(serve(Map.of("OTTLA_CONFIG", file.toString()))))
+        .contains(
+            "-Xmx1024m",
+            "MaxDirectMemorySize=537m",
+            "MaxMetaspaceSize=160m",
+            "ReservedCodeCacheSize=96m");
+  }
+
+  @Test
+  void memoryBelowTheMinimumIsLeftToTheServerToReject() throws IOException, InterruptedException {
+    assertThat(awaitOutput(serve(Map.of("OTTLA_MEMORY", "703MiB"))))
+        .contains("ran ")
+        .doesNotContain("-Xms");
+    assertThatThrownBy(() -> TestConfigurations.of("--memory", "703MiB"))
+        .hasMessageContaining("from 704MiB");
+  }
+
+  @Test
+  void customHeapGetsNoLimitsThatWereDerivedForAnother() throws IOException, InterruptedException {
+    assertThat(awaitOutput(serve(Map.of("OTTLA_JAVA_OPTS", "-Xmx8g"))))
+        .contains("-Xmx8g")
+        .doesNotContain("MaxDirectMemorySize");
   }
 
   @Test

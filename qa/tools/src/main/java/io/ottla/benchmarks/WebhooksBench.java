@@ -82,7 +82,7 @@ final class WebhooksBench implements Callable<Integer> {
   private int warmUpSeconds;
 
   @Option(
-      names = "--memory",
+      names = "--heap",
       defaultValue = "1g",
       description = "The server's heap. Default: ${DEFAULT-VALUE}.")
   private String heap = "1g";

@@ -26,14 +26,16 @@ public final class NameSuggester {
 
   /**
    * Returns the name with the smallest edit distance to the input, or empty if none is close
-   * enough. The input may omit the name's section prefix.
+   * enough. The input may omit the name's section prefix, but a name without one wins a tie.
    */
   public static Optional<String> closest(String input, Collection<String> names) {
     int maxEdits =
         Math.min(input.length() / 2, Math.max(BASE_EDITS, input.length() / CHARS_PER_EDIT));
     return names.stream()
         .filter(name -> editsTo(input, name) <= maxEdits)
-        .min(Comparator.comparingInt(name -> editsTo(input, name)));
+        .min(
+            Comparator.<String>comparingInt(name -> editsTo(input, name))
+                .thenComparing(name -> name.contains(".")));
   }
 
   private static int editsTo(String input, String name) {

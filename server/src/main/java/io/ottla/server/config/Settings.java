@@ -391,8 +391,10 @@ public final class Settings {
       defineOptional(
           "memory",
           STABLE,
-          ValueType.size("128MiB", "64TiB"),
-          "The server's heap size, from which many limits are derived. Default: 512MiB.");
+          ValueType.size("704MiB", "64TiB"),
+          "The memory of the whole process, such as its container's limit. Two thirds of what"
+              + " exceeds 512MiB is the heap, from which many limits are derived. Default:"
+              + " 1280MiB.");
 
   public static final Setting<LogLevel> LOG_LEVEL =
       define(

@@ -1,0 +1,51 @@
+package io.ottla.server;
+
+import java.util.Optional;
+
+/**
+ * The relation between the {@code memory} setting, which covers the whole process, and the heap:
+ * the heap is two thirds of what exceeds 512 MiB. {@code docs/internals/bounds.md} explains the
+ * rest. Stateless.
+ *
+ * <p>The launcher applies the same rule before the JVM starts, and {@code LauncherTest} checks that
+ * the two agree.
+ */
+final class ProcessMemory {
+  /** The memory outside the heap that a server needs regardless of the heap's size. */
+  private static final long FIXED_BYTES = 512L << 20;
+
+  private ProcessMemory() {}
+
+  /** Returns the maximum heap size for a value of the setting, rounded down to whole MiB. */
+  static long heapBytes(long memoryBytes) {
+    long heapMib = ((memoryBytes - FIXED_BYTES) >> 20) * 2 / 3;
+    return heapMib << 20;
+  }
+
+  /** Returns a warning if the machine or container is too small for a process with this heap. */
+  static Optional<String> machineWarning(long heapBytes, long machineBytes) {
+    long neededBytes = heapBytes + heapBytes / 2 + FIXED_BYTES;
+    return machineBytes >= neededBytes
+        ? Optional.empty()
+        : Optional.of(
+            ("the server may run out of memory and be killed under load; add memory or lower the"
+                    + " memory setting: availableBytes=%d neededBytes=%d heapBytes=%d")
+                .formatted(machineBytes, neededBytes, heapBytes));
+  }
+
+  /**
+   * Returns a warning if the heap is not the one that the setting asks for. The launcher recognizes
+   * the setting in a configuration file only if it is on a separate line.
+   */
+  static Optional<String> settingWarning(long heapBytes, long memoryBytes) {
+    long expectedBytes = heapBytes(memoryBytes);
+    // Some garbage collectors report less than the configured heap size.
+    return Math.abs(heapBytes - expectedBytes) <= expectedBytes / 8
+        ? Optional.empty()
+        : Optional.of(
+            ("the memory setting is not in effect: heapBytes=%d expectedHeapBytes=%d; ./ottla serve"
+                    + " applies it if it has its own line in the file, and OTTLA_JAVA_OPTS contains"
+                    + " no -Xmx")
+                .formatted(heapBytes, expectedBytes));
+  }
+}
