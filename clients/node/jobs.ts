@@ -4,7 +4,7 @@ import { positionOf } from './resources.js';
 import { copyError, OttlaError, type Transport } from './transport.js';
 
 type Skipped = { unreadable?: { topic: string; partition: number; first_offset: number; last_offset: number; count: number }[] };
-type JobPage<T> = Skipped & { events: JobDescription<T>[]; cursor?: string | null };
+type JobPage<T> = Skipped & { events: JobDescription<T>[]; next_cursor: string | null };
 
 /** `dead` counts the new dead letters. If `complete` is false, the call must be repeated later. @experimental */
 export type ClearedKey = { dead: number; complete: boolean };
@@ -24,24 +24,16 @@ export class Jobs {
     this.#transport = transport;
   }
 
-  /** Yields the jobs in a state, sorted by partition and offset, and fetches pages as needed. */
-  async *list<T>(queue: string, state: JobState): AsyncGenerator<JobDescription<T>, void> {
-    let cursor: string | null | undefined;
-    do {
-      const page: JobPage<T> = await this.#transport.get(['queue', queue, 'jobs'], { state, cursor });
-      this.#warnOfSkipped(queue, page);
-      page.events.forEach(extractId);
-      yield* page.events;
-      cursor = page.cursor;
-    } while (cursor);
+  /** Yields the jobs in a state, sorted by topic, partition and offset, and fetches pages as needed. */
+  list<T>(queue: string, state: JobState): AsyncGenerator<JobDescription<T>, void> {
+    return this.#jobs(queue, { state });
   }
 
   /** Returns the selected jobs, with their histories. */
   async describe<T>(queue: string, job: JobSelector): Promise<JobDescription<T>[]> {
-    const page = await this.#transport.get<JobPage<T>>(['queue', queue, 'job'], selectorFields(job));
-    this.#warnOfSkipped(queue, page);
-    page.events.forEach(extractId);
-    return page.events;
+    const jobs = [];
+    for await (const description of this.#jobs<T>(queue, selectorFields(job))) jobs.push(description);
+    return jobs;
   }
 
   /** Cancels waiting jobs, or discards dead letters. Returns their positions. */
@@ -59,12 +51,14 @@ export class Jobs {
     return this.reschedule(queue, job, { delay_ms: 0 });
   }
 
-  /** Requeues the given dead letters, or all of them, without retries. Returns their number. */
-  async redrive(queue: string, deadLetters?: Position[]): Promise<number> {
-    if (deadLetters?.length === 0) return 0;
-    const path = this.#transport.path(['queue', queue, 'redrive']);
-    const { count } = await this.#transport.request<{ count: number }>('POST', path, { events: deadLetters?.map(positionOf) });
-    return count;
+  /** Requeues the given dead letters, without retries. Returns their number. */
+  async redrive(queue: string, deadLetters: Position[]): Promise<number> {
+    return deadLetters.length === 0 ? 0 : this.#redrive(queue, { events: deadLetters.map(positionOf) });
+  }
+
+  /** Requeues all dead letters, without retries. Returns their number. */
+  redriveAll(queue: string): Promise<number> {
+    return this.#redrive(queue, { all: true });
   }
 
   /** Dead-letters the unfinished jobs of a key, except one in flight, without retries. The queue must be ordered by key. */
@@ -80,6 +74,23 @@ export class Jobs {
       total += count;
       if (complete) return total;
     }
+  }
+
+  async *#jobs<T>(queue: string, conditions: object): AsyncGenerator<JobDescription<T>, void> {
+    let cursor: string | null | undefined;
+    do {
+      const page: JobPage<T> = await this.#transport.get(['queue', queue, 'jobs'], { ...conditions, cursor });
+      this.#warnOfSkipped(queue, page);
+      page.events.forEach(extractId);
+      yield* page.events;
+      cursor = page.next_cursor;
+    } while (cursor);
+  }
+
+  async #redrive(queue: string, selection: object): Promise<number> {
+    const path = this.#transport.path(['queue', queue, 'redrive']);
+    const { count } = await this.#transport.request<{ count: number }>('POST', path, selection);
+    return count;
   }
 
   async #backfillPage(queue: string): Promise<{ count: number; complete: boolean }> {

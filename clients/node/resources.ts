@@ -58,12 +58,12 @@ export class Resources<Description, Settings extends object, Changes extends obj
   }
 
   protected async *items<Item>(segments: string[], field: string, conditions?: object): AsyncGenerator<Item, void> {
-    let after: unknown;
+    let cursor: unknown;
     do {
-      const page = await this.transport.get<Record<string, unknown>>(segments, { ...conditions, after });
+      const page = await this.transport.get<Record<string, unknown>>(segments, { ...conditions, cursor });
       yield* page[field] as Item[];
-      after = page.next;
-    } while (after);
+      cursor = page.next_cursor;
+    } while (cursor);
   }
 }
 
@@ -105,25 +105,25 @@ export class Webhooks extends Resources<Webhook, NewWebhook, WebhookChanges, Web
 
   /** Sends one event again, or those of a time range that match the webhook's filter. They keep their `webhook-id`. */
   async resend(name: string, events: Position | TimeRange): Promise<ResentEvents> {
-    const selection = 'offset' in events ? positionOf(events) : events;
+    const selection = 'offset' in events ? positionOf(events) : { ...events, limit: 1000 };
     const total = { count: 0, pending: 0 };
-    let after: string | undefined;
+    let cursor: string | undefined;
     do {
-      const result = await this.transport.retry(() => this.#resendPage(name, selection, after));
+      const result = await this.transport.retry(() => this.#resendPage(name, selection, cursor));
       total.count += result.count;
       total.pending += result.pending;
-      after = result.next ?? undefined;
-    } while (after);
+      cursor = result.next_cursor ?? undefined;
+    } while (cursor);
     return total;
   }
 
-  async #resendPage(name: string, selection: object, after?: string): Promise<ResentEvents & { next: string | null }> {
+  async #resendPage(name: string, selection: object, cursor?: string): Promise<ResentEvents & { next_cursor: string | null }> {
     try {
-      return await this.transport.request('POST', this.transport.path(['webhook', name, 'resend']), { ...selection, after });
+      return await this.transport.request('POST', this.transport.path(['webhook', name, 'resend']), { ...selection, cursor });
     } catch (error) {
       // Space becomes free as the earlier pages are delivered. Starting again would repeat them.
       const isFull = error instanceof OttlaError && error.code === 'too_many_queues';
-      throw isFull && after ? copyError(error, { retriable: true }) : error;
+      throw isFull && cursor ? copyError(error, { retriable: true }) : error;
     }
   }
 }

@@ -232,9 +232,9 @@ const cases = {
     const worker = await fixture.startWorker(['reject', 'ok']);
     await fixture.awaitCounts({ dead: 1, accepted: 1 });
 
-    const [deadLetter] = (await fixture.queue('/dead')).events;
+    const [deadLetter] = (await fixture.queue('/jobs?state=dead')).events;
     assert.equal(deadLetter.delivery, 1);
-    assert.match(deadLetter.reason, /🫖$|^exit code 65$/);
+    assert.match(deadLetter.last_error, /🫖$|^exit code 65$/);
     await until(() => worker.log.includes('offset=0'));
   },
 
@@ -257,7 +257,7 @@ const cases = {
   async 'time-limit'(fixture) {
     const worker = await fixture.startWorker(['wait'], { time_limit_ms: 2000, max_deliveries: 1 });
     await fixture.awaitCounts({ dead: 1 });
-    assert.match((await fixture.queue('/dead')).events[0].reason, /time limit/);
+    assert.match((await fixture.queue('/jobs?state=dead')).events[0].last_error, /time limit/);
     // A renewal can learn of the limit just before the worker's own timer.
     await until(() => /(Time limit exceeded|Lease lost).*offset=0/.test(worker.log));
 

@@ -173,7 +173,8 @@ class BackendTest(unittest.IsolatedAsyncioTestCase):
 
         self.assertEqual(await self.ottla.jobs.clear_key(self.name, b"\xff"), {"dead": 3, "complete": True})
         dead = [job async for job in self.ottla.jobs.list(self.name, "dead")]
-        self.assertEqual([await self.ottla.jobs.redrive(self.name, some) for some in ([], dead[:1], None)], [0, 1, 2])
+        self.assertEqual([await self.ottla.jobs.redrive(self.name, some) for some in ([], dead[:1])], [0, 1])
+        self.assertEqual(await self.ottla.jobs.redrive_all(self.name), 2)
 
     async def test_tests_a_webhook_and_resends_events(self):
         endpoint = self.enterContext(ThreadingHTTPServer(("127.0.0.1", 0), Endpoint))
@@ -192,7 +193,7 @@ class BackendTest(unittest.IsolatedAsyncioTestCase):
         self.assertEqual(await webhooks.resend_range(self.name, datetime(2000, 1, 1, tzinfo=UTC)), {"count": 60, "pending": 1})
 
     async def test_continues_a_resend_when_the_queue_has_space_again(self):
-        first, last = {"count": 1000, "pending": 0, "next": "a-1000"}, {"count": 5, "pending": 0, "next": None}
+        first, last = {"count": 1000, "pending": 0, "next_cursor": "a-1000"}, {"count": 5, "pending": 0, "next_cursor": None}
         with patch("ottla._transport.Transport.request", side_effect=[first, OttlaError("too_many_queues", "full"), last]):
             self.assertEqual(await self.ottla.webhooks.resend_range("hook", datetime.now(UTC)), {"count": 1005, "pending": 0})
 

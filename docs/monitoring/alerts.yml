@@ -403,7 +403,7 @@ groups:
           severity: warning
         annotations:
           summary: Queue {{ $labels.queue }} has {{ $value }} dead letters.
-          description: Check the failure reasons (GET /queue/{{ $labels.queue }}/dead). Redrive or discard the events before retention deletes them.
+          description: Check the failure reasons (GET /queue/{{ $labels.queue }}/jobs?state=dead). Redrive or discard the events before retention deletes them.
 
       - alert: OttlaQueueStalled
         expr: ottla_queue_stalled_partitions > 0

@@ -121,6 +121,7 @@ class AsyncJobs:
         self.reschedule = pool.wrap(jobs.reschedule)
         self.run_now = pool.wrap(jobs.run_now)
         self.redrive = pool.wrap(jobs.redrive)
+        self.redrive_all = pool.wrap(jobs.redrive_all)
         self.clear_key = pool.wrap(jobs.clear_key)
         self.backfill = pool.wrap(jobs.backfill)
 

@@ -41,17 +41,12 @@ class Jobs:
         self._transport = transport
 
     def list(self, queue: str, state: JobState) -> Iterator[JobDescription]:
-        """Yields the jobs in a state, sorted by partition and offset, and fetches pages as needed."""
-        cursor = None
-        while True:
-            page = self._get(queue, "jobs", {"state": state, "cursor": cursor})
-            yield from map(_parse_job, page["events"])
-            if not (cursor := page.get("cursor")):
-                return
+        """Yields the jobs in a state, sorted by topic, partition and offset, and fetches pages as needed."""
+        return self._jobs(queue, {"state": state})
 
     def describe(self, queue: str, job: str | Event | Position) -> Sequence[JobDescription]:
         """Returns the selected jobs, with their histories."""
-        return [_parse_job(fields) for fields in self._get(queue, "job", selector_fields(job))["events"]]
+        return [*self._jobs(queue, selector_fields(job))]
 
     def cancel(self, queue: str, job: str | Event | Position) -> Sequence[Position]:
         """Cancels waiting jobs, or discards dead letters. Returns their positions."""
@@ -68,12 +63,14 @@ class Jobs:
         """Makes waiting jobs due immediately. Returns their positions."""
         return self.reschedule(queue, job, delay=0)
 
-    def redrive(self, queue: str, dead_letters: Iterable[Event | Position] | None = None) -> int:
-        """Requeues the given dead letters, or all of them, without retries. Returns their number."""
-        positions = None if dead_letters is None else [position_of(event) for event in dead_letters]
-        if positions == []:
-            return 0
-        return int(self._transport.request("POST", self._transport.path("queue", queue, "redrive"), encode("events", positions))["count"])
+    def redrive(self, queue: str, dead_letters: Iterable[Event | Position]) -> int:
+        """Requeues the given dead letters, without retries. Returns their number."""
+        positions = [position_of(event) for event in dead_letters]
+        return self._redrive(queue, {"events": positions}) if positions else 0
+
+    def redrive_all(self, queue: str) -> int:
+        """Requeues all dead letters, without retries. Returns their number."""
+        return self._redrive(queue, {"all": True})
 
     def clear_key(self, queue: str, key: str | bytes, *, topic: str | None = None) -> ClearedKey:
         """Dead-letters the unfinished jobs of a key, except one in flight, without retries. The queue must be ordered by key."""
@@ -98,11 +95,18 @@ class Jobs:
                 error.retriable = True
             raise
 
-    def _get(self, queue: str, resource: str, query: Mapping[str, object]) -> Any:
-        path = self._transport.path("queue", queue, resource, **query)
-        response = self._transport.retry(partial(self._transport.request, "GET", path, parse=parse_events))
-        _warn_of_skipped(queue, response)
-        return response
+    def _redrive(self, queue: str, selection: Mapping[str, object]) -> int:
+        return int(self._transport.request("POST", self._transport.path("queue", queue, "redrive"), selection)["count"])
+
+    def _jobs(self, queue: str, conditions: Mapping[str, object]) -> Iterator[JobDescription]:
+        cursor = None
+        while True:
+            path = self._transport.path("queue", queue, "jobs", **conditions, cursor=cursor)
+            page = self._transport.retry(partial(self._transport.request, "GET", path, parse=parse_events))
+            _warn_of_skipped(queue, page)
+            yield from map(_parse_job, page["events"])
+            if not (cursor := page["next_cursor"]):
+                return
 
     def _change(self, queue: str, action: str, fields: Mapping[str, object]) -> Sequence[Position]:
         response = self._transport.send_idempotent("POST", self._transport.path("queue", queue, action), fields)

@@ -48,11 +48,11 @@ class _Resources(Generic[_D]):
         return cast(_D, self._transport.send_idempotent("PATCH", self._path(name), changes))
 
     def _items(self, field: str, *segments: str, **conditions: object) -> Iterator[Any]:
-        after = None
+        cursor = None
         while True:
-            page = self._transport.send_idempotent("GET", self._path(*segments, **conditions, after=after))
+            page = self._transport.send_idempotent("GET", self._path(*segments, **conditions, cursor=cursor))
             yield from page[field]
-            if not (after := page.get("next")):
+            if not (cursor := page.get("next_cursor")):
                 return
 
     def _path(self, *segments: str, **query: object) -> str:
@@ -154,24 +154,25 @@ class Webhooks(_Resources[models.Webhook]):
 
     def resend_range(self, name: str, since: datetime, until: datetime | None = None, *, topic: str | None = None) -> models.ResentEvents:
         """Sends the matching events again whose timestamps are from `since` (inclusive) to `until` (exclusive)."""
-        return self._resend(name, encode("since", epoch_ms(since)) | encode("until", epoch_ms(until)) | encode("topic", topic))
+        times = encode("since", epoch_ms(since)) | encode("until", epoch_ms(until))
+        return self._resend(name, times | encode("topic", topic) | {"limit": 1000})
 
     def _resend(self, name: str, selection: dict[str, object]) -> models.ResentEvents:
         total = models.ResentEvents(count=0, pending=0)
-        after = None
+        cursor = None
         while True:
-            result = self._transport.retry(partial(self._resend_page, name, selection, after))
+            result = self._transport.retry(partial(self._resend_page, name, selection, cursor))
             total["count"] += result["count"]
             total["pending"] += result["pending"]
-            if not (after := result.get("next")):
+            if not (cursor := result.get("next_cursor")):
                 return total
 
-    def _resend_page(self, name: str, selection: dict[str, object], after: str | None) -> Any:
+    def _resend_page(self, name: str, selection: dict[str, object], cursor: str | None) -> Any:
         try:
-            return self._transport.request("POST", self._path(name, "resend"), selection | encode("after", after))
+            return self._transport.request("POST", self._path(name, "resend"), selection | encode("cursor", cursor))
         except OttlaError as error:
             # Space becomes free as the earlier pages are delivered. Starting again would repeat them.
-            if after and error.code == "too_many_queues":
+            if cursor and error.code == "too_many_queues":
                 error.retriable = True
             raise
 

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class ConfirmationPromptTest {
   private static final String[][] DELETE_COMMANDS = {
     {"topic", "delete", "t"},
-    {"topic", "delete-events", "t"},
+    {"topic", "delete-events", "t", "--all"},
     {"cluster", "delete", "c"},
     {"group", "delete", "g"}
   };
@@ -22,7 +22,8 @@ class ConfirmationPromptTest {
   void start() throws IOException {
     shell = new Shell();
     shell.server.stub("DELETE /topic/t", 204, "");
-    shell.server.stub("DELETE /topic/t/events", 200, "{\"topic\":\"t\",\"partitions\":[]}");
+    shell.server.stub(
+        "DELETE /topic/t/events?all=true", 200, "{\"topic\":\"t\",\"partitions\":[]}");
     shell.server.stub("DELETE /cluster/c", 204, "");
     shell.server.stub("DELETE /group/g", 204, "");
   }

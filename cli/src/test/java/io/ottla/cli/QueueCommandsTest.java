@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cli.Shell.Result;
 import java.io.IOException;
+import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -20,9 +21,33 @@ class QueueCommandsTest {
 
   @Test
   void discardOfAnotherEventIsNotFound() {
-    shell.server.stub("DELETE /queue/q/dead", 200, "{\"count\":0}");
+    shell.server.stub("POST /queue/q/discard", 200, "{\"count\":0}");
 
-    assertThat(shell.run("queue", "discard", "q", "t", "0", "7").exitCode()).isEqualTo(3);
+    assertThat(
+            shell.run("job", "discard", "q", "--topic=t", "--partition=0", "--offset=7").exitCode())
+        .isEqualTo(3);
+  }
+
+  @Test
+  void redriveAndDiscardRequireEitherASelectorOrAll() {
+    for (String verb : List.of("redrive", "discard")) {
+      shell.server.stub("POST /queue/q/" + verb, 200, "{\"count\":0}");
+
+      assertThat(shell.run("job", verb, "q").exitCode()).isEqualTo(2);
+      assertThat(shell.run("job", verb, "q", "--topic=t").exitCode()).isEqualTo(2);
+      assertThat(shell.run("job", verb, "q", "--topic=t", "--all").exitCode()).isEqualTo(2);
+      assertThat(shell.run("job", verb, "q", "--all").exitCode()).isZero();
+    }
+  }
+
+  @Test
+  void listFollowsTheNextCursor() {
+    String page =
+        "{\"groups\":[{\"group\":\"%s\",\"cluster\":\"c\",\"state\":\"empty\",\"generation\":1,\"members\":0}],\"next_cursor\":%s}";
+    shell.server.stub("GET /group", 200, page.formatted("first", "\"c\""));
+    shell.server.stub("GET /group?cursor=c", 200, page.formatted("second", "null"));
+
+    assertThat(shell.run("group", "list").out()).contains("first", "second");
   }
 
   @Test

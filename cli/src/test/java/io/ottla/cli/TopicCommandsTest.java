@@ -170,12 +170,12 @@ class TopicCommandsTest {
         "{\"topic\":\"liked\",\"partitions\":[{\"partition\":1,\"start_offset\":17,"
             + "\"end_offset\":42}]}";
     shell.server.stub("DELETE /topic/liked/events?cluster=c1&partition=1&before=17", 200, response);
-    shell.server.stub("DELETE /topic/liked/events", 200, response);
+    shell.server.stub("DELETE /topic/liked/events?all=true", 200, response);
 
     Result partial =
         shell.run(
             "topic", "delete-events", "liked", "--cluster=c1", "--partition=1", "--before=17");
-    Result all = shell.run("topic", "delete-events", "liked", "--json");
+    Result all = shell.run("topic", "delete-events", "liked", "--all", "--json");
 
     assertThat(partial.out())
         .isEqualTo(
@@ -184,6 +184,12 @@ class TopicCommandsTest {
                     1     17   42
             """);
     assertThat(all.out()).isEqualTo(response + "\n");
+  }
+
+  @Test
+  void deleteEventsRequiresAnOffsetOrAll() {
+    assertThat(shell.run("topic", "delete-events", "liked", "--partition=0").exitCode())
+        .isEqualTo(2);
   }
 
   @Test

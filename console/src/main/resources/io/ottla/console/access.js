@@ -1,6 +1,6 @@
 /** The Access view: permissions, clients and the audit log. */
 
-import { get } from './api.js';
+import { get, getAll } from './api.js';
 import { memberName, time } from './format.js';
 import { NO_POLLING, useLive } from './live.js';
 import { h } from './preact.js';
@@ -46,7 +46,7 @@ function CurrentPrincipal() {
 }
 
 function Consumers() {
-  const live = useLive((signal) => get('/consumer', { max_consumers: 1000 }, signal), []);
+  const live = useLive((signal) => getAll('/consumer', 'consumers', {}, signal), []);
   const columns = [
     { name: 'consumer', value: memberName },
     {
@@ -81,7 +81,7 @@ function Consumers() {
 }
 
 function Producers() {
-  const live = useLive((signal) => get('/producer', { max_producers: 1000 }, signal), []);
+  const live = useLive((signal) => getAll('/producer', 'producers', {}, signal), []);
   const columns = [
     { name: 'id', value: (producer) => producer.producer_id },
     { name: 'name', value: (producer) => producer.name },
@@ -101,7 +101,7 @@ function Producers() {
 }
 
 function Audit() {
-  const live = useLive((signal) => get('/audit', { max_entries: 1000 }, signal), []);
+  const live = useLive((signal) => getAll('/audit', 'entries', {}, signal), []);
   const columns = [
     { name: 'time', value: (entry) => entry.time, format: time },
     { name: 'caller', title: 'principal', value: (entry) => entry.caller },

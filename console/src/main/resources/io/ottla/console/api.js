@@ -2,6 +2,9 @@
 
 import { parseEvents } from './json.js';
 
+/** The largest page that a list returns. */
+export const MAX_LIMIT = 1000;
+
 /** The signed-in user's token. It is kept only in memory, and is lost when the page unloads. */
 let token = '';
 let unauthorizedListener = () => {};
@@ -110,6 +113,26 @@ export async function send(method, path, options = {}) {
 export async function get(path, query, signal) {
   const response = await send('GET', path, { query, signal });
   return response.json();
+}
+
+/**
+ * Like `get`, for a list: fetches all pages. Returns the first one, with the items of all in `field`.
+ *
+ * @param {string} path
+ * @param {string} field
+ * @param {!Object} query
+ * @param {AbortSignal=} signal
+ * @return {!Promise<?>}
+ */
+export async function getAll(path, field, query, signal) {
+  const getPage = (cursor) => get(path, { ...query, limit: MAX_LIMIT, cursor }, signal);
+  const list = await getPage(null);
+  for (let cursor = list.next_cursor; cursor; ) {
+    const page = await getPage(cursor);
+    list[field].push(...page[field]);
+    cursor = page.next_cursor;
+  }
+  return list;
 }
 
 /**

@@ -1,6 +1,6 @@
 /** The attempt log of a webhook, and resending events. */
 
-import { get, pathOf, sendJson } from './api.js';
+import { get, MAX_LIMIT, pathOf, sendJson } from './api.js';
 import { useCommands } from './commands.js';
 import { eventRef, fetchEvent, isTombstone, Value } from './event.js';
 import { number, parseTime, pluralize, time, timeToSecond, timeZoneHint } from './format.js';
@@ -49,8 +49,8 @@ function resendRangeCommand(webhook) {
     const progress = progressByRange.get(JSON.stringify(range)) ?? { count: 0, pending: 0, next: undefined };
     progressByRange.set(JSON.stringify(range), progress);
     do {
-      const { count, pending, next } = await resend(webhook, { ...range, after: progress.next });
-      Object.assign(progress, { count: progress.count + count, pending: progress.pending + pending, next });
+      const { count, pending, next_cursor } = await resend(webhook, { ...range, limit: MAX_LIMIT, cursor: progress.next });
+      Object.assign(progress, { count: progress.count + count, pending: progress.pending + pending, next: next_cursor });
     } while (progress.next);
     return `${pluralize(progress.count, 'event')} will be sent again${progress.pending > 0 ? `, in addition to ${number(progress.pending)} already waiting` : ''}.`;
   };
@@ -102,13 +102,13 @@ export function Attempts({ webhook, onChange }) {
   const { outcome = '', search = '' } = useRoute().query;
   const [opened, setOpened] = useState(null);
   const commands = useCommands(onChange);
-  const load = async (after, signal) => {
-    const { attempts, next } = await get(
+  const load = async (cursor, signal) => {
+    const { attempts, next_cursor } = await get(
       pathOf('webhook', webhook.name, 'attempts'),
-      { cluster: webhook.cluster, outcome, id: search, after, limit: PAGE_SIZE },
+      { cluster: webhook.cluster, outcome, id: search, cursor, limit: PAGE_SIZE },
       signal,
     );
-    return { rows: attempts, next };
+    return { rows: attempts, next: next_cursor };
   };
   const outcomeButton = ([name, text]) =>
     h('button', { key: name, type: 'button', 'aria-pressed': name === outcome, onClick: () => updateQuery({ outcome: name }) }, text);

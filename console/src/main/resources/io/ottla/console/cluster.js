@@ -1,7 +1,7 @@
 /** The cluster view: brokers, partition leadership and traffic. */
 
 import { Alerts } from './alerts.js';
-import { get, pathOf, sendJson } from './api.js';
+import { get, getAll, pathOf, sendJson } from './api.js';
 import { MAX_BACKUP_LAG_MS } from './backups.js';
 import { DeleteSection } from './delete.js';
 import { number, retention } from './format.js';
@@ -22,7 +22,7 @@ const MAX_PARTITIONS = 50;
 
 /** The only cluster, or a list to choose from. */
 export function Clusters() {
-  const live = useLive((signal) => get('/cluster', {}, signal), []);
+  const live = useLive((signal) => getAll('/cluster', 'clusters', {}, signal), []);
   return live.value?.clusters.length === 1
     ? h(Cluster, { name: live.value.clusters[0].name })
     : h(
@@ -124,7 +124,10 @@ function backupProblem(backup) {
 function Brokers({ cluster, reload }) {
   const { name, brokers } = cluster;
   const count = useLive(
-    async (signal) => (await get('/topic', { cluster: name, view: 'summary' }, signal)).topics.filter((topic) => !topic.internal).length,
+    async (signal) => {
+      const { topics } = await getAll('/topic', 'topics', { cluster: name, view: 'summary' }, signal);
+      return topics.filter((topic) => !topic.internal).length;
+    },
     [name],
     30_000,
   ).value;

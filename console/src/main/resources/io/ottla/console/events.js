@@ -183,7 +183,7 @@ function SearchResults({ cluster, topic, filters }) {
       do {
         const page = await searchPage({ cluster, topic, filters, cursor, limit: targetCount - events.length }, signal);
         events = [...events, ...page.events];
-        cursor = page.cursor ?? null;
+        cursor = page.next_cursor ?? null;
         scanned += page.scanned_events;
         filterErrors += page.filter_errors ?? 0;
         setState({

@@ -1,6 +1,6 @@
 /** Consumer group lists, with active groups first and then by descending lag. */
 
-import { get } from './api.js';
+import { getAll } from './api.js';
 import { age, number } from './format.js';
 import { useLive } from './live.js';
 import { h } from './preact.js';
@@ -102,7 +102,7 @@ export function Groups() {
 /** Lists the groups of one or all clusters. With `topic`, lists only the groups that consume it, with their lag in that topic. */
 export function GroupList({ cluster, topic = '' }) {
   const { all = '' } = useRoute().query;
-  const live = useLive((signal) => get('/group', { cluster, topic, all, view: 'summary' }, signal), [cluster, topic, all]);
+  const live = useLive((signal) => getAll('/group', 'groups', { cluster, topic, all, view: 'summary' }, signal), [cluster, topic, all]);
   return h(Loaded, { live }, ({ groups }) =>
     h(
       Table,

@@ -1,6 +1,6 @@
 /** Incoming webhooks, through which a provider posts events into a topic. */
 
-import { get, pathOf, sendJson, urlOf } from './api.js';
+import { get, getAll, pathOf, sendJson, urlOf } from './api.js';
 import { AS_LIST, AS_SECONDS, useCommands } from './commands.js';
 import { DeleteSection } from './delete.js';
 import { duration, labelOf, msSince, number, pluralize, timeToSecond } from './format.js';
@@ -52,7 +52,7 @@ function statusOf(webhook) {
 }
 
 function useIncomingWebhooks(intervalMs) {
-  return useLive(async (signal) => (await get(pathOf(RESOURCE), {}, signal)).incoming_webhooks, [], intervalMs);
+  return useLive(async (signal) => (await getAll(pathOf(RESOURCE), 'incoming_webhooks', {}, signal)).incoming_webhooks, [], intervalMs);
 }
 
 /** Reports the incoming webhooks whose topic is missing, or whose latest request was rejected. */

@@ -1,6 +1,6 @@
 /** One job, which is an event as a queue or webhook sees it: its states, commands and history. */
 
-import { getEvents, pathOf, sendJson } from './api.js';
+import { getEvents, MAX_LIMIT, pathOf, sendJson } from './api.js';
 import { useCommands } from './commands.js';
 import { eventRef, isTombstone, Key, Value } from './event.js';
 import { number, parseTime, pluralize, timeToSecond, timeZoneHint } from './format.js';
@@ -43,9 +43,9 @@ export function JobLink({ job }) {
   return h('button', { type: 'button', class: 'plain link', onClick: () => updateQuery({ job: jobRef(job) }) }, jobName(job));
 }
 
-/** Fetches jobs from a resource of the queue, keeping their values as raw JSON text. */
-export function fetchJobs(queue, resource, query, signal) {
-  return getEvents(pathOf('queue', queue.name, resource), { cluster: queue.cluster, ...query }, signal);
+/** Fetches a page of the queue's jobs, keeping their values as raw JSON text. */
+export function fetchJobs(queue, query, signal) {
+  return getEvents(pathOf('queue', queue.name, 'jobs'), { cluster: queue.cluster, ...query }, signal);
 }
 
 /** Warns of the jobs that a response has left out. `ranges` is its field `unreadable`. */
@@ -67,24 +67,21 @@ export function jobButtons(commands, queue, job) {
 
 function deadLetterButtons(commands, queue, job) {
   const { topic, partition, offset } = job;
-  const settle = async (method, resource, verb) => {
-    const { count } = await sendJson(method, pathOf('queue', queue.name, resource), {
-      cluster: queue.cluster,
-      events: [{ topic, partition, offset }],
-    });
+  const settle = async (resource, verb) => {
+    const { count } = await sendJson('POST', pathOf('queue', queue.name, resource), { cluster: queue.cluster, topic, partition, offset });
     if (count === 0) {
       throw new Error(`Event ${jobName(job)} is no longer a dead letter.`);
     }
     return `${verb} ${jobName(job)}.`;
   };
   return [
-    commands.button('Redrive', { perform: () => settle('POST', 'redrive', 'Redrove') }),
+    commands.button('Redrive', { perform: () => settle('redrive', 'Redrove') }),
     commands.button('Discard', {
       title: `Discard ${jobName(job)}`,
       text: 'This event will not be redelivered. It remains in its topic.',
       submitLabel: 'Discard permanently',
       kind: 'danger',
-      perform: () => settle('DELETE', 'dead', 'Discarded'),
+      perform: () => settle('discard', 'Discarded'),
     }),
   ];
 }
@@ -129,7 +126,8 @@ function waitingJobButtons(commands, queue, job) {
 export function JobDialog({ queue, reference, id, onChange }) {
   const [topic, partition, offset] = reference?.split('/') ?? [];
   const load = async (signal) => {
-    const { events, unreadable = [] } = await fetchJobs(queue, 'job', reference ? { topic, partition, offset } : { id }, signal);
+    // An id never selects more jobs than fit on the largest page.
+    const { events, unreadable = [] } = await fetchJobs(queue, reference ? { topic, partition, offset } : { id, limit: MAX_LIMIT }, signal);
     if (!reference && events.length === 1 && unreadable.length === 0) {
       updateQuery({ id: '', job: jobRef(events[0]) }); // only its position finds a job after it has finished
       return null;

@@ -18,10 +18,10 @@ async function fetchPage(queue, state, cursor, signal) {
   const unreadable = [];
   let next = cursor;
   do {
-    const page = await fetchJobs(queue, 'jobs', { state, cursor: next, max_events: PAGE_SIZE - rows.length }, signal);
+    const page = await fetchJobs(queue, { state, cursor: next, limit: PAGE_SIZE - rows.length }, signal);
     rows.push(...page.events);
     unreadable.push(...(page.unreadable ?? []));
-    next = page.cursor;
+    next = page.next_cursor;
   } while (next && rows.length < PAGE_SIZE);
   return { rows, next, warning: unreadable.length > 0 && h(UnreadableJobs, { ranges: unreadable }) };
 }
@@ -49,8 +49,8 @@ function columnsOf(queue, state, commands) {
 }
 
 function allDeadLettersButtons(commands, queue) {
-  const settle = async (method, resource, verb) => {
-    const { count } = await sendJson(method, pathOf('queue', queue.name, resource), { cluster: queue.cluster });
+  const settle = async (resource, verb) => {
+    const { count } = await sendJson('POST', pathOf('queue', queue.name, resource), { cluster: queue.cluster, all: true });
     return `${verb} ${pluralize(count, 'dead letter')}.`;
   };
   return [
@@ -58,14 +58,14 @@ function allDeadLettersButtons(commands, queue) {
       title: 'Redrive all dead letters',
       text: `${pluralize(queue.dead, 'dead letter')} will be delivered again.`,
       submitLabel: 'Redrive now',
-      perform: () => settle('POST', 'redrive', 'Redrove'),
+      perform: () => settle('redrive', 'Redrove'),
     }),
     commands.button('Discard all', {
       title: 'Discard all dead letters',
       text: `${pluralize(queue.dead, 'dead letter')} will not be redelivered. The events remain in their topics.`,
       submitLabel: 'Discard permanently',
       kind: 'danger',
-      perform: () => settle('DELETE', 'dead', 'Discarded'),
+      perform: () => settle('discard', 'Discarded'),
     }),
   ];
 }

@@ -1,7 +1,7 @@
 /** The landing page: health, throughput, consumer lag and backlogs. */
 
 import { Alerts, fetchDisks } from './alerts.js';
-import { get, pathOf, sendJson } from './api.js';
+import { get, getAll, pathOf, sendJson } from './api.js';
 import { ClusterCards, Durability } from './cluster.js';
 import { Features } from './features.js';
 import { bytes, number, pluralize, rate } from './format.js';
@@ -30,14 +30,14 @@ const ABANDONED_MS = 86_400_000;
 /** Each section loads independently, so a cluster without a leader still shows its brokers, and a deployment without a controller its nodes. */
 export function Overview() {
   const [dialog, setDialog] = useState('');
-  const live = useLive((signal) => get('/cluster', {}, signal), []);
+  const live = useLive((signal) => getAll('/cluster', 'clusters', {}, signal), []);
   const deployment = useLive((signal) => get('/node', {}, signal), []);
   const hasSeveralNodes = deployment.value?.nodes.length > 1;
   const topics = useLive(
-    async (signal) => (await get('/topic', { view: 'summary' }, signal)).topics.filter((topic) => !topic.internal),
+    async (signal) => (await getAll('/topic', 'topics', { view: 'summary' }, signal)).topics.filter((topic) => !topic.internal),
     [],
   );
-  const groups = useLive(async (signal) => byUrgency((await get('/group', { view: 'summary' }, signal)).groups), []);
+  const groups = useLive(async (signal) => byUrgency((await getAll('/group', 'groups', { view: 'summary' }, signal)).groups), []);
   const queueHealth = useQueueHealth();
   const create = (resource, kind) =>
     canOperate() && h('button', { type: 'button', class: kind, onClick: () => setDialog(resource) }, `Create a ${resource}`);

@@ -1,6 +1,6 @@
 /** The health and backlog of queues and webhooks, individually and in total. */
 
-import { get } from './api.js';
+import { get, getAll } from './api.js';
 import { pluralize } from './format.js';
 import { useLive } from './live.js';
 import { h } from './preact.js';
@@ -145,8 +145,8 @@ export function bySeverity(queues) {
 export function useQueueHealth(cluster = '') {
   const load = async (signal) => {
     const [{ queues }, { total, summary }] = await Promise.all([
-      get('/queue', { cluster, webhooks: false }, signal),
-      get('/webhook', { cluster, limit: 0, with_summary: true }, signal),
+      getAll('/queue', 'queues', { cluster, webhooks: false }, signal),
+      get('/webhook', { cluster, view: 'summary' }, signal),
     ]);
     return { queues: bySeverity(queues), webhooks: { total, ...summary } };
   };

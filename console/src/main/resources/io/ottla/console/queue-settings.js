@@ -1,6 +1,6 @@
 /** Creates, edits, pauses and deletes queues and outgoing webhooks. A `resource` is `queue` or `webhook`. */
 
-import { get, pathOf, sendJson } from './api.js';
+import { getAll, pathOf, sendJson } from './api.js';
 import { AS_LIST, AS_SECONDS, useCommands } from './commands.js';
 import { DeleteSection } from './delete.js';
 import { duration, labelOf, number, pluralize } from './format.js';
@@ -131,7 +131,7 @@ function settingFields(resource, queue) {
 
 /** Returns the inputs for the name of a new resource and, if there are several clusters, for its cluster. */
 export function useNameFields() {
-  const clusters = useLive((signal) => get('/cluster', {}, signal), [], NO_POLLING).value?.clusters ?? [];
+  const clusters = useLive((signal) => getAll('/cluster', 'clusters', {}, signal), [], NO_POLLING).value?.clusters ?? [];
   const options = [{ value: '', label: 'The one that has the topic' }, ...clusters.map((cluster) => cluster.name)];
   return [
     { name: 'name', label: 'Name', input: { required: true } },

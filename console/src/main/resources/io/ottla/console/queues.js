@@ -1,6 +1,6 @@
 /** Queue lists. */
 
-import { get } from './api.js';
+import { getAll } from './api.js';
 import { useCommands } from './commands.js';
 import { age, msSince, number } from './format.js';
 import { useLive } from './live.js';
@@ -37,7 +37,7 @@ export const QUEUE_COUNT_COLUMNS = ['in_flight', 'retrying', 'scheduled', 'dead'
 
 /** The view of all queues, without webhooks. */
 export function Queues() {
-  const live = useLive(async (signal) => bySeverity((await get('/queue', { webhooks: false }, signal)).queues), []);
+  const live = useLive(async (signal) => bySeverity((await getAll('/queue', 'queues', { webhooks: false }, signal)).queues), []);
   const commands = useCommands(live.reload);
   const create = createCommand('queue', useNameFields());
   const columnsOf = (rows) => [

@@ -1,6 +1,6 @@
 /** The consumer groups, queues and webhooks that read a topic. */
 
-import { get } from './api.js';
+import { get, getAll } from './api.js';
 import { pluralize } from './format.js';
 import { GroupList } from './groups.js';
 import { useLive } from './live.js';
@@ -18,8 +18,8 @@ const MAX_NAMES = 5;
 function useQueueReaders(cluster, topic) {
   return useLive(async (signal) => {
     const [{ queues }, { total }] = await Promise.all([
-      get('/queue', { cluster, topic, webhooks: false }, signal),
-      get('/webhook', { cluster, topic, limit: 0 }, signal),
+      getAll('/queue', 'queues', { cluster, topic, webhooks: false }, signal),
+      get('/webhook', { cluster, topic, view: 'summary' }, signal),
     ]);
     return { queues: bySeverity(queues).map((queue) => ({ ...queue, ...queue.by_topic[topic] })), webhookCount: total };
   }, []);

@@ -1,6 +1,6 @@
 /** The schema registries, and the schema validation of a topic. */
 
-import { get, pathOf, sendJson } from './api.js';
+import { get, getAll, pathOf, sendJson } from './api.js';
 import { useCommands } from './commands.js';
 import { Diff } from './diff.js';
 import { labelOf, number, timeToSecond } from './format.js';
@@ -71,7 +71,7 @@ function registerCommand(title, nameFields, defaults) {
 
 /** An unavailable cluster does not hide the subjects of the others. */
 async function loadSubjects(signal) {
-  const clusters = (await get('/cluster', {}, signal)).clusters.map((cluster) => cluster.name);
+  const clusters = (await getAll('/cluster', 'clusters', {}, signal)).clusters.map((cluster) => cluster.name);
   const latestOf = async (cluster) =>
     (await get(pathOf('registry', cluster, 'schemas'), { latestOnly: true }, signal)).map((version) => ({ ...version, cluster }));
   let problem = null;

@@ -25,7 +25,7 @@ async function pageFrom({ cluster, topic, filters: { partition, offset, filter }
   const remaining = Math.max(0, found.last_stable_offset - found.next_offset);
   return {
     ...found,
-    cursor: remaining > 0 ? String(found.next_offset) : undefined,
+    next_cursor: remaining > 0 ? String(found.next_offset) : null,
     scanned_events: found.next_offset - from,
     remaining_events: remaining,
   };
@@ -33,7 +33,7 @@ async function pageFrom({ cluster, topic, filters: { partition, offset, filter }
 
 async function page({ cluster, topic, filters, cursor, limit }, signal = undefined) {
   const response = await send('GET', '/search', {
-    query: { cluster, topic, ...filters, offset: '', cursor, max_events: Math.min(limit, 1000) },
+    query: { cluster, topic, ...filters, offset: '', cursor, limit: Math.min(limit, 1000) },
     signal,
   });
   return response.text();
@@ -61,7 +61,7 @@ export async function exportEvents(search, onProgress) {
       characters += line.length;
     }
     count += found.events.length;
-    cursor = found.cursor;
+    cursor = found.next_cursor;
     onProgress(count);
   } while (cursor && characters < MAX_CHARACTERS);
   return { blob: new Blob(lines, { type: 'application/x-ndjson' }), count, isTruncated: Boolean(cursor) };

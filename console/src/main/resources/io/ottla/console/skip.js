@@ -1,6 +1,6 @@
 /** Skips one event for a consumer group. A committed offset covers all earlier events, so only the group's next event can be skipped. */
 
-import { get, pathOf, sendJson } from './api.js';
+import { get, getAll, pathOf, sendJson } from './api.js';
 import { pluralize } from './format.js';
 import { NO_POLLING, useAction, useLive } from './live.js';
 import { h, useState } from './preact.js';
@@ -31,7 +31,7 @@ async function checkSkip({ cluster, topic, group, event: { partition, offset } }
 /** Prompts for a group, and enables the action if no other event would be skipped. */
 export function Skip({ cluster, topic, event }) {
   const [group, setGroup] = useState(useRoute().query.group ?? '');
-  const live = useLive((signal) => get('/group', { cluster, topic }, signal), [cluster, topic], NO_POLLING);
+  const live = useLive((signal) => getAll('/group', 'groups', { cluster, topic }, signal), [cluster, topic], NO_POLLING);
   return h(Loaded, { live }, ({ groups }) => [
     h(Field, {
       label: 'Group',

@@ -1,6 +1,6 @@
 /** Access token management. */
 
-import { get, pathOf, sendJson } from './api.js';
+import { getAll, pathOf, sendJson } from './api.js';
 import { DeleteDialog } from './delete.js';
 import { time } from './format.js';
 import { useAction, useLive } from './live.js';
@@ -17,7 +17,7 @@ const ROLES = [
 
 /** Lists all tokens with their permissions. Secrets are not available. */
 export function Tokens() {
-  const live = useLive((signal) => get('/token', {}, signal), []);
+  const live = useLive((signal) => getAll('/token', 'tokens', {}, signal), []);
   const [isCreating, setCreating] = useState(false);
   const [nameToRevoke, setNameToRevoke] = useState(null);
   const endCreation = () => {

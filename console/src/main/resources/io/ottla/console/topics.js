@@ -1,6 +1,6 @@
 /** The topic list, for one cluster or all clusters. */
 
-import { get, sendJson } from './api.js';
+import { getAll, sendJson } from './api.js';
 import { bytes, number, rate, retention } from './format.js';
 import { NO_POLLING, useAction, useLive } from './live.js';
 import { canOperate } from './permissions.js';
@@ -44,7 +44,7 @@ export function Topics() {
   const { query } = useRoute();
   const { cluster = '' } = query;
   const [isCreating, setCreating] = useState(false);
-  const live = useLive((signal) => get('/topic', { cluster, view: 'summary' }, signal), [cluster]);
+  const live = useLive((signal) => getAll('/topic', 'topics', { cluster, view: 'summary' }, signal), [cluster]);
   const queueHealth = useQueueHealth(cluster);
   return h(
     View,
@@ -74,7 +74,7 @@ export function Topics() {
 
 /** The dialog that creates a topic. If no cluster exists, the server creates one first. */
 export function CreateTopic({ cluster, onClose }) {
-  const clusters = useLive((signal) => get('/cluster', {}, signal), [], NO_POLLING).value?.clusters ?? [];
+  const clusters = useLive((signal) => getAll('/cluster', 'clusters', {}, signal), [], NO_POLLING).value?.clusters ?? [];
   const { fields, bind } = useFields({ name: '', cluster, partitions: '', retention_hours: '', compression: '', cleanup_policy: 'delete' });
   const [create, state] = useAction(async () => {
     const { partitions, retention_hours: hours, compression, ...texts } = fields;

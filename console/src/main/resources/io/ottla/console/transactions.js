@@ -1,6 +1,6 @@
 /** Open transactions that block the readers of a topic. */
 
-import { get, pathOf, send } from './api.js';
+import { getAll, pathOf, send } from './api.js';
 import { useCommands } from './commands.js';
 import { msSince, time } from './format.js';
 import { useLive } from './live.js';
@@ -13,7 +13,7 @@ const SHOWN_AFTER_MS = 3000;
 
 /** Shows a notice for each transaction that holds back the topic's last stable offset. */
 export function OpenTransactions({ cluster, topic }) {
-  const live = useLive((signal) => get(pathOf('transaction'), { cluster }, signal), [cluster]);
+  const live = useLive((signal) => getAll('/transaction', 'transactions', { cluster }, signal), [cluster]);
   const commands = useCommands(live.reload);
   const abort = (id) => ({
     title: `Abort the transaction of ${id}`,

@@ -52,14 +52,10 @@ export function Webhooks({ tab = '' }) {
 /** Lists all outgoing webhooks, or those that read a topic. The URL parameters `search` and `condition` select among them. */
 export function WebhookList({ cluster, topic }) {
   const { search = '', condition = '' } = useRoute().query;
-  const counts = useLive(
-    (signal) => get('/webhook', { cluster, topic, search, limit: 0, with_summary: true }, signal),
-    [search],
-    POLL_INTERVAL_MS,
-  );
-  const load = async (after, signal) => {
-    const { webhooks, next } = await get('/webhook', { cluster, topic, search, condition, after, limit: PAGE_SIZE }, signal);
-    return { rows: webhooks, next };
+  const counts = useLive((signal) => get('/webhook', { cluster, topic, search, view: 'summary' }, signal), [search], POLL_INTERVAL_MS);
+  const load = async (cursor, signal) => {
+    const { webhooks, next_cursor } = await get('/webhook', { cluster, topic, search, condition, cursor, limit: PAGE_SIZE }, signal);
+    return { rows: webhooks, next: next_cursor };
   };
   return [
     h(

@@ -147,7 +147,7 @@ class SurvivingClientsTest {
         List.of(
             server.api().get("/events?topic=cached&partition=0"),
             server.post("/queue/q/take", "{'wait_ms':50000}"),
-            server.api().get("/queue/q/job?id=" + id))) {
+            server.api().get("/queue/q/jobs?id=" + id))) {
       values.addAll(reply.expect(200).findValuesAsString("value"));
     }
     return values;

@@ -10,6 +10,7 @@ import io.ottla.client.admin.JobDescription;
 import io.ottla.client.admin.JobSelector;
 import io.ottla.client.admin.Jobs;
 import io.ottla.client.admin.OttlaAdmin;
+import io.ottla.client.admin.SettledJobs;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -30,7 +31,9 @@ import picocli.CommandLine.Parameters;
       JobCommands.JobDescribe.class,
       JobCommands.JobCancel.class,
       JobCommands.JobRunNow.class,
-      JobCommands.JobReschedule.class
+      JobCommands.JobReschedule.class,
+      JobCommands.JobRedrive.class,
+      JobCommands.JobDiscard.class
     })
 public final class JobCommands {
   private JobCommands() {}
@@ -54,7 +57,7 @@ public final class JobCommands {
   @Command(
       name = "list",
       description = {
-        "Lists a queue's jobs in one state, by partition and offset.",
+        "Lists a queue's jobs in one state, by topic, partition and offset.",
         "Stability: stable."
       })
   static final class JobList extends QueueCommands.QueueSubcommand {
@@ -91,6 +94,13 @@ public final class JobCommands {
 
     @Mixin private PositionOptions position;
 
+    boolean hasSelector() {
+      return id != null
+          || position.topic != null
+          || position.partition != null
+          || position.offset != null;
+    }
+
     JobSelector selector() {
       if (id != null && position.offset == null) {
         return JobSelector.id(id, position.topic, position.partition);
@@ -112,7 +122,14 @@ public final class JobCommands {
                 "offset %s of %s-%s is %s"
                     .formatted(job.offset(), job.topic(), job.partition(), change));
       }
-      for (ChangedJobs.UnreadableJobs jobs : result.unreadable()) {
+      reportUnreadable(result.unreadable());
+      if (json()) {
+        console().printLine(result.json());
+      }
+    }
+
+    void reportUnreadable(List<ChangedJobs.UnreadableJobs> unreadable) {
+      for (ChangedJobs.UnreadableJobs jobs : unreadable) {
         console()
             .printMessage(
                 "could not read %s jobs at offsets %s to %s of %s-%s, which may have this id too"
@@ -122,9 +139,6 @@ public final class JobCommands {
                         jobs.lastOffset(),
                         jobs.topic(),
                         jobs.partition()));
-      }
-      if (json()) {
-        console().printLine(result.json());
       }
     }
   }
@@ -197,6 +211,73 @@ public final class JobCommands {
       } else {
         throw CommandFailure.usage("specify either --delay or --due-at");
       }
+    }
+  }
+
+  /** Base class of the subcommands that act on selected dead letters, or on all. */
+  abstract static class DeadLetterSubcommand extends JobSubcommand {
+    @Option(names = "--all", description = "Select all dead letters of the queue.")
+    boolean all;
+
+    @Mixin Confirmation confirmation;
+
+    /** Returns the selector, or null for {@code --all}. */
+    @Nullable JobSelector selectorUnlessAll() {
+      if (all == hasSelector()) {
+        throw CommandFailure.usage(
+            "specify one of an id, --topic with --partition and --offset, or --all");
+      }
+      return all ? null : selector();
+    }
+
+    void reportSettled(String verb, SettledJobs result) {
+      reportUnreadable(result.unreadable());
+      if (!all && result.count() == 0) {
+        throw CommandFailure.notFound(
+            "no job was " + verb + ", because none of the selected ones is a dead letter");
+      }
+      report("jobs " + verb + ": " + result.count(), result.json());
+      for (ChangedJobs.Position job : result.unfinished()) {
+        console()
+            .printMessage(
+                "offset %s of %s-%s is not a dead letter, and remains in the queue"
+                    .formatted(job.offset(), job.topic(), job.partition()));
+      }
+    }
+  }
+
+  @Command(
+      name = "redrive",
+      description = {"Requeues dead letters for delivery.", "Stability: stable."})
+  static final class JobRedrive extends DeadLetterSubcommand {
+    @Override
+    protected void run(OttlaAdmin admin) {
+      JobSelector selector = selectorUnlessAll();
+      if (selector == null) {
+        confirm(confirmation, () -> "deliver all dead letters of queue " + name + " again?");
+      }
+      Jobs jobs = admin.jobs(cluster.name());
+      reportSettled(
+          "requeued", selector == null ? jobs.redriveAll(name) : jobs.redrive(name, selector));
+    }
+  }
+
+  @Command(
+      name = "discard",
+      description = {
+        "Discards dead letters, or an event that blocks an ordered queue.",
+        "Stability: stable."
+      })
+  static final class JobDiscard extends DeadLetterSubcommand {
+    @Override
+    protected void run(OttlaAdmin admin) {
+      JobSelector selector = selectorUnlessAll();
+      confirm(
+          confirmation,
+          () -> "discard " + (all ? "all dead letters" : "this job") + " of queue " + name + "?");
+      Jobs jobs = admin.jobs(cluster.name());
+      reportSettled(
+          "discarded", selector == null ? jobs.discardAll(name) : jobs.discard(name, selector));
     }
   }
 }

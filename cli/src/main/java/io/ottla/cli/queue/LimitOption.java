@@ -33,7 +33,7 @@ final class LimitOption {
     do {
       Listing<T> page = readPage.apply(Math.min(PAGE_SIZE, limit - items.size()), cursor);
       items.addAll(page.items());
-      cursor = page.next();
+      cursor = page.nextCursor();
     } while (cursor != null && items.size() < limit);
     if (cursor != null) {
       console.printMessage("ottla: stopped after " + limit + " entries; raise --limit to see more");

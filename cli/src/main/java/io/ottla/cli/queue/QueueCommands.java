@@ -9,11 +9,9 @@ import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
 import io.ottla.cli.terminal.QuantityConverter;
 import io.ottla.client.admin.ClearedKey;
-import io.ottla.client.admin.Listing;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.client.admin.QueueDescription;
 import io.ottla.client.admin.Settings;
-import io.ottla.client.consumer.JsonEvent;
 import java.util.Base64;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -33,9 +31,6 @@ import picocli.CommandLine.Parameters;
       QueueCommands.QueueDescribe.class,
       QueueCommands.QueueAlter.class,
       QueueCommands.QueueDelete.class,
-      QueueCommands.QueueDeadLetters.class,
-      QueueCommands.QueueRedrive.class,
-      QueueCommands.QueueDiscard.class,
       QueueCommands.QueueClearKey.class,
       QueueCommands.QueueBackfill.class
     })
@@ -163,53 +158,6 @@ public final class QueueCommands {
   }
 
   @Command(
-      name = "dead",
-      description = {"Prints the dead letters as JSON, one per line.", "Stability: stable."})
-  static final class QueueDeadLetters extends QueueSubcommand {
-    @Override
-    protected void run(OttlaAdmin admin) {
-
-      String cursor = null;
-      do {
-        Listing<JsonEvent> page = admin.jobs(cluster.name()).deadLetters(name, cursor);
-        for (JsonEvent event : page.items()) {
-          console().printLine(new String(event.json(), UTF_8).replaceAll("[\r\n]", " "));
-        }
-        cursor = page.next();
-      } while (cursor != null);
-    }
-  }
-
-  @Command(
-      name = "discard",
-      description = {
-        "Discards a dead letter, or an event that blocks an ordered queue.",
-        "Stability: stable."
-      })
-  static final class QueueDiscard extends QueueSubcommand {
-    @Parameters(index = "1", paramLabel = "TOPIC", description = "The event's topic.")
-    private String topic;
-
-    @Parameters(index = "2", paramLabel = "PARTITION", description = "The event's partition.")
-    private int partition;
-
-    @Parameters(index = "3", paramLabel = "OFFSET", description = "The event's offset.")
-    private long offset;
-
-    @Mixin private Confirmation confirmation;
-
-    @Override
-    protected void run(OttlaAdmin admin) {
-      String event = "offset %s of %s-%s".formatted(offset, topic, partition);
-      confirm(confirmation, () -> "discard " + event + " from queue " + name + "?");
-      if (!admin.jobs(cluster.name()).discard(name, topic, partition, offset)) {
-        throw CommandFailure.notFound(event + " is not a dead letter and does not block the queue");
-      }
-      report("discarded " + event);
-    }
-  }
-
-  @Command(
       name = "clear-key",
       description = {
         "Dead-letters a key's backlog in a queue that is ordered by key.",
@@ -248,16 +196,6 @@ public final class QueueCommands {
       } catch (IllegalArgumentException e) {
         throw CommandFailure.usage("invalid base64: " + key);
       }
-    }
-  }
-
-  @Command(
-      name = "redrive",
-      description = {"Requeues all dead letters for delivery.", "Stability: stable."})
-  static final class QueueRedrive extends QueueSubcommand {
-    @Override
-    protected void run(OttlaAdmin admin) {
-      report("dead letters requeued: " + admin.jobs(cluster.name()).redrive(name));
     }
   }
 

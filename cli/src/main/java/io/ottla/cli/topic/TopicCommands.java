@@ -179,19 +179,28 @@ public final class TopicCommands {
     @Option(
         names = "--before",
         paramLabel = "OFFSET",
-        description = "Delete only events before this offset. Requires --partition.")
+        description = "Delete the events before this offset. Requires --partition.")
     private @Nullable Long beforeOffset;
+
+    @Option(names = "--all", description = "Delete all events of the topic, or of --partition.")
+    private boolean all;
 
     @Mixin private Confirmation confirmation;
 
     @Override
     protected void run(OttlaAdmin admin) {
+      if (all == (beforeOffset != null)) {
+        throw CommandFailure.usage("specify either --partition and --before, or --all");
+      }
       if (beforeOffset != null && partition == null) {
         throw CommandFailure.usage(
             "--before requires --partition, because offsets are per partition");
       }
       confirm(confirmation, () -> "permanently delete " + describeDeletion() + "?");
-      RemainingEvents remaining = admin.deleteEvents(cluster.name(), name, partition, beforeOffset);
+      RemainingEvents remaining =
+          partition != null && beforeOffset != null
+              ? admin.deleteEvents(cluster.name(), name, partition, beforeOffset)
+              : admin.deleteAllEvents(cluster.name(), name, partition);
       Table table = new Table("PARTITION", "START", "END");
       for (RemainingEvents.Partition range : remaining.partitions()) {
         table.addRow(range.partition(), range.startOffset(), range.endOffset());

@@ -290,7 +290,7 @@ class AppearanceIT {
   void showsTheJobsThatAListingOrSearchHasSkipped() {
     String response =
         """
-        {"cursor":null,"events":[%s],
+        {"next_cursor":null,"events":[%s],
          "unreadable":[{"topic":"quakes","partition":0,"first_offset":0,"last_offset":29,"count":30}]}
         """;
     String job = "{\"topic\":\"quakes\",\"partition\":0,\"offset\":30,\"state\":\"ready\"}";
@@ -303,7 +303,7 @@ class AppearanceIT {
         "queue/c1/mappers",
         warning);
     checkStubbedView(
-        "**/job?*",
+        "**/jobs?*",
         jsonResponse(200, response.formatted(job)),
         "unreadable-job",
         "queue/c1/mappers?id=a",

@@ -271,9 +271,8 @@ class HostileEventsIT {
     readers.put("read grant", () -> stream(readToken, all, "text/event-stream"));
     readers.put("search", () -> first(api.get("/search?topic=" + topic + filter)));
     readers.put("take", () -> first(take("/queue/" + createQueue(topic) + "/take")));
-    readers.put("job", () -> first(api.get(ready + "/job?partition=0&offset=0&topic=" + topic)));
+    readers.put("job", () -> first(api.get(ready + "/jobs?partition=0&offset=0&topic=" + topic)));
     readers.put("jobs", () -> first(api.get(dead + "/jobs?state=dead")));
-    readers.put("dead letters", () -> first(api.get(dead + "/dead")));
     return readers;
   }
 

@@ -135,8 +135,7 @@ class MemoryExhaustionIT {
     server = new TestServer(directory).start(List.of(), smallHeap);
     try (Api api = new Api(server.url())) {
       TestServer.awaitReady(server, api);
-      assertThat(api.get("/topic").expect(200).path("topics").size())
-          .isGreaterThanOrEqualTo(topicCount);
+      assertThat(api.list("/topic", "topics").size()).isGreaterThanOrEqualTo(topicCount);
       assertThat(api.get("/cluster/c1").status()).isEqualTo(200);
       api.post("/events", Api.object().put("topic", "t0").put("value", 1)).expect(201);
     }

@@ -9,6 +9,8 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -106,6 +108,22 @@ public final class Api implements AutoCloseable {
 
   public Reply get(String path) throws IOException, InterruptedException {
     return exchange(request(path).GET());
+  }
+
+  /** Returns the items of all pages of a list, which each page has in {@code field}. */
+  public List<JsonNode> list(String path, String field) throws IOException, InterruptedException {
+    List<JsonNode> items = new ArrayList<>();
+    String firstPath = path + (path.contains("?") ? "&" : "?") + "limit=1000";
+    for (String next = firstPath; next != null; ) {
+      JsonNode page = get(next).expect(200);
+      page.required(field).forEach(items::add);
+      next =
+          page.required("next_cursor")
+              .stringValueOpt()
+              .map(cursor -> firstPath + "&cursor=" + cursor)
+              .orElse(null);
+    }
+    return items;
   }
 
   public Reply post(String path, JsonNode body) throws IOException, InterruptedException {

@@ -151,7 +151,7 @@ final class RestoreChapter {
     List<String> dead =
         new Wait()
             .until(
-                () -> api.get(QUEUE + "/dead").expect(200).findValuesAsString("uid"),
+                () -> api.get(QUEUE + "/jobs?state=dead").expect(200).findValuesAsString("uid"),
                 uids -> !uids.isEmpty());
     report.check(
         dead.equals(List.of(finishedJobs.getFirst())), "the queue has its dead letter", dead);

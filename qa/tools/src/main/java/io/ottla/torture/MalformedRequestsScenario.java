@@ -140,7 +140,7 @@ public final class MalformedRequestsScenario {
         api.post("/cluster/c1/brokers/" + broker.required("id") + "/start", Api.object());
       }
     }
-    for (JsonNode group : api.get("/group?all=true").expect(200).required("groups")) {
+    for (JsonNode group : api.list("/group?all=true", "groups")) {
       String path = "/group/" + Api.urlEncode(group.required("group").asString());
       for (JsonNode member : api.get(path).body().path("members")) {
         api.delete("/consumer/" + member.required("member_id").asString());

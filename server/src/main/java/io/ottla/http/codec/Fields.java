@@ -133,6 +133,18 @@ public final class Fields {
     return nullFields.contains(name);
   }
 
+  /**
+   * Rejects an explicit {@code null} in the fields that select what a request changes. Treating it
+   * as absent would select more than the client intended.
+   */
+  public void rejectNull(String... selectors) throws InvalidJsonException {
+    for (String name : selectors) {
+      if (isNull(name)) {
+        throw invalid(name, "must not be null");
+      }
+    }
+  }
+
   /** Returns whether the field is present and not null. */
   public boolean has(String name) {
     return values.containsKey(name);

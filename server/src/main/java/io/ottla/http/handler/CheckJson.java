@@ -15,7 +15,7 @@ record CheckJson(
     String cluster,
     boolean equal,
     boolean complete,
-    @JsonInclude(Include.NON_ABSENT) Optional<String> cursor,
+    Optional<String> nextCursor,
     @JsonInclude(Include.NON_EMPTY) List<GroupCheckJson> groups,
     List<PartitionCheckJson> partitions) {
 

@@ -9,6 +9,7 @@ import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.runtime.OfflineCluster;
 import io.ottla.http.codec.Fields;
+import io.ottla.http.codec.Paging;
 import io.ottla.http.codec.SummaryView;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KnownFields;
@@ -16,6 +17,8 @@ import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.result.Page;
+import io.ottla.platform.result.PageRequest;
 import io.ottla.service.Services;
 import io.ottla.service.admin.ClusterDescription;
 import io.ottla.service.admin.ClusterDescription.BrokerDescription;
@@ -34,6 +37,7 @@ import java.util.Set;
 
 /** Routes that manage clusters and their brokers. Thread-safe. */
 public final class ClusterRoutes {
+  private static final Paging PAGING = new Paging("clusters");
   private static final KnownFields CREATE_FIELDS =
       KnownFields.of(Set.of("name", "num_brokers", "log_directory", "partitions", "kafka_port"))
           .and(TopicFields.RETENTION);
@@ -76,7 +80,8 @@ public final class ClusterRoutes {
 
   record ClusterListJson(
       List<ClusterJson> clusters,
-      @JsonInclude(Include.NON_EMPTY) List<OfflineClusterJson> offline) {}
+      @JsonInclude(Include.NON_EMPTY) List<OfflineClusterJson> offline,
+      Optional<String> nextCursor) {}
 
   /** A cluster that exists on disk but is offline. */
   record OfflineClusterJson(
@@ -96,13 +101,18 @@ public final class ClusterRoutes {
 
   /** {@code GET /cluster}: lists all clusters, including offline ones. */
   private Reply list(Request request) throws InvalidJsonException {
-    request.fields(Set.of());
+    PageRequest requested = PAGING.parse(request.fields(Set.of("limit", "cursor")));
     var clusters = services.describeClusters(request.permissions());
+    Page<ClusterJson> page =
+        requested
+            .select(clusters.describeAll().stream(), ClusterDescription::name)
+            .map(this::toJson);
     return Reply.json(
         200,
         new ClusterListJson(
-            clusters.describeAll().stream().map(this::toJson).toList(),
-            clusters.offlineClusters().stream().map(OfflineClusterJson::of).toList()));
+            page.items(),
+            clusters.offlineClusters().stream().map(OfflineClusterJson::of).toList(),
+            PAGING.nextCursor(page)));
   }
 
   /** {@code GET /cluster/{name}}: describes a cluster. The summary view omits its topics. */

@@ -6,11 +6,13 @@ import static io.ottla.security.authorization.Action.DESCRIBE;
 
 import io.ottla.content.filter.Filter;
 import io.ottla.http.codec.Fields;
+import io.ottla.http.codec.Paging;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.result.Page;
 import io.ottla.security.authorization.Owner;
 import io.ottla.service.Services;
 import io.ottla.service.consumer.ConsumerDescription;
@@ -28,6 +30,7 @@ import java.util.Set;
 
 /** Routes that manage consumers. Thread-safe. */
 public final class ConsumerRoutes {
+  private static final Paging PAGING = new Paging("consumers");
   private static final Set<String> CREATE_FIELDS =
       Set.of(
           "topics",
@@ -40,8 +43,6 @@ public final class ConsumerRoutes {
           "filter");
   private static final long DEFAULT_SESSION_TIMEOUT_MS =
       PollEvents.DEFAULT_SESSION_TIMEOUT.toMillis();
-  private static final int DEFAULT_MAX_CONSUMERS = 100;
-  private static final int MAX_CONSUMERS = 10_000;
   private static final Set<String> OFFSET_FIELDS = Set.of("topic", "partition", "offset");
 
   private final Services services;
@@ -86,7 +87,7 @@ public final class ConsumerRoutes {
         201, orProblem(services.consumers(request.permissions()).create(newConsumer)));
   }
 
-  record ConsumerListJson(List<ConsumerSummaryJson> consumers) {}
+  record ConsumerListJson(List<ConsumerSummaryJson> consumers, Optional<String> nextCursor) {}
 
   /**
    * An entry in the consumer list.
@@ -124,20 +125,16 @@ public final class ConsumerRoutes {
     }
   }
 
-  /**
-   * {@code GET /consumer}: lists the most recently seen consumers, optionally filtered by group.
-   */
+  /** {@code GET /consumer}: lists the consumers, optionally of one group. */
   private Reply list(Request request) throws InvalidJsonException, ProblemException {
-    Fields fields = request.fields(Set.of("cluster", "group", "max_consumers"));
-    int maxConsumers =
-        fields.integer("max_consumers", 1, MAX_CONSUMERS).orElse(DEFAULT_MAX_CONSUMERS);
-    List<ConsumerSummary> consumers =
+    Fields fields = request.fields(Set.of("cluster", "group", "limit", "cursor"));
+    Page<ConsumerSummaryJson> page =
         orProblem(
-            services
-                .describeConsumers(request.permissions())
-                .listRecent(fields.text("cluster"), fields.text("group"), maxConsumers));
-    return Reply.json(
-        200, new ConsumerListJson(consumers.stream().map(ConsumerSummaryJson::of).toList()));
+                services
+                    .describeConsumers(request.permissions())
+                    .list(fields.text("cluster"), fields.text("group"), PAGING.parse(fields)))
+            .map(ConsumerSummaryJson::of);
+    return Reply.json(200, new ConsumerListJson(page.items(), PAGING.nextCursor(page)));
   }
 
   /** {@code GET /consumer/{id}}: describes a consumer. */

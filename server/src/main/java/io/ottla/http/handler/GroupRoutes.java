@@ -5,12 +5,15 @@ import static io.ottla.security.authorization.Action.DESCRIBE;
 import static io.ottla.security.authorization.Action.OPERATE;
 
 import io.ottla.http.codec.Fields;
+import io.ottla.http.codec.Paging;
 import io.ottla.http.codec.SummaryView;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.result.Page;
+import io.ottla.platform.result.PageRequest;
 import io.ottla.service.Services;
 import io.ottla.service.consumer.DescribeConsumerGroups.GroupFilter;
 import io.ottla.service.consumer.GroupDescription;
@@ -23,6 +26,7 @@ import java.util.Set;
 
 /** Routes that list, describe and delete consumer groups. Thread-safe. */
 public final class GroupRoutes {
+  private static final Paging PAGING = new Paging("groups");
 
   private final Services services;
 
@@ -37,7 +41,7 @@ public final class GroupRoutes {
         Route.of("DELETE", "/group/{name}", this::delete).onAnyNode().requires(OPERATE));
   }
 
-  record GroupListJson(List<GroupEntryJson> groups) {}
+  record GroupListJson(List<GroupEntryJson> groups, Optional<String> nextCursor) {}
 
   /**
    * An entry in the group list.
@@ -56,7 +60,7 @@ public final class GroupRoutes {
   }
 
   /** The response for the summary view, which adds topics and lag. */
-  record GroupSummaryListJson(List<GroupSummaryJson> groups) {}
+  record GroupSummaryListJson(List<GroupSummaryJson> groups, Optional<String> nextCursor) {}
 
   /**
    * An entry in the summary view.
@@ -95,7 +99,9 @@ public final class GroupRoutes {
    * list includes the groups of inactive consumers that have never committed.
    */
   private Reply list(Request request) throws InvalidJsonException, ProblemException {
-    Fields fields = request.fields(Set.of("cluster", "all", "topic", SummaryView.FIELD));
+    Fields fields =
+        request.fields(Set.of("cluster", "all", "topic", SummaryView.FIELD, "limit", "cursor"));
+    PageRequest requested = PAGING.parse(fields);
     Optional<String> cluster = fields.text("cluster");
     GroupFilter filter = fields.bool("all").orElse(false) ? GroupFilter.ALL : GroupFilter.IN_USE;
     if (SummaryView.isRequested(fields) || fields.has("topic")) {
@@ -104,12 +110,21 @@ public final class GroupRoutes {
               services
                   .summarizeGroups(request.permissions())
                   .list(cluster, filter, fields.text("topic")));
-      return Reply.json(
-          200, new GroupSummaryListJson(groups.stream().map(GroupSummaryJson::of).toList()));
+      Page<GroupSummaryJson> page =
+          requested
+              .select(groups.stream(), group -> sortKey(group.summary()))
+              .map(GroupSummaryJson::of);
+      return Reply.json(200, new GroupSummaryListJson(page.items(), PAGING.nextCursor(page)));
     }
     List<Summary> groups =
         orProblem(services.describeGroups(request.permissions()).list(cluster, filter));
-    return Reply.json(200, new GroupListJson(groups.stream().map(GroupEntryJson::of).toList()));
+    Page<GroupEntryJson> page =
+        requested.select(groups.stream(), GroupRoutes::sortKey).map(GroupEntryJson::of);
+    return Reply.json(200, new GroupListJson(page.items(), PAGING.nextCursor(page)));
+  }
+
+  private static String sortKey(Summary group) {
+    return PageRequest.keyOf(group.cluster(), group.group());
   }
 
   /** {@code GET /group/{name}}: describes a consumer group, with its members, offsets and lag. */

@@ -6,11 +6,13 @@ import static io.ottla.security.authorization.Action.OPERATE;
 import static io.ottla.security.authorization.Action.PRODUCE;
 
 import io.ottla.http.codec.Fields;
+import io.ottla.http.codec.Paging;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.result.Page;
 import io.ottla.security.authorization.Owner;
 import io.ottla.service.Services;
 import io.ottla.service.produce.DescribeProducers.RegisteredProducer;
@@ -18,13 +20,13 @@ import io.ottla.state.metadata.Producer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 
 /** Routes that register, list and delete producers. Thread-safe. */
 public final class ProducerRoutes {
-  private static final int DEFAULT_MAX_PRODUCERS = 100;
-  private static final int MAX_PRODUCERS = 10_000;
+  private static final Paging PAGING = new Paging("producers");
   private static final Pattern OWNER = Pattern.compile("anonymous|[a-z]+:[ -~]+");
 
   /** Longer than clients retry a batch by default. */
@@ -56,7 +58,7 @@ public final class ProducerRoutes {
     return Reply.json(201, new ProducerJson(producer.id(), producer.name()));
   }
 
-  record ProducerListJson(List<ProducerEntryJson> producers) {}
+  record ProducerListJson(List<ProducerEntryJson> producers, Optional<String> nextCursor) {}
 
   /** An entry in the producer list. */
   record ProducerEntryJson(
@@ -72,21 +74,16 @@ public final class ProducerRoutes {
     }
   }
 
-  /**
-   * {@code GET /producer}: lists the most recently registered producers, optionally filtered by
-   * name.
-   */
+  /** {@code GET /producer}: lists the registered producers, newest first. */
   private Reply list(Request request) throws InvalidJsonException, ProblemException {
-    Fields fields = request.fields(Set.of("cluster", "name", "max_producers"));
-    int maxProducers =
-        fields.integer("max_producers", 1, MAX_PRODUCERS).orElse(DEFAULT_MAX_PRODUCERS);
-    List<RegisteredProducer> producers =
+    Fields fields = request.fields(Set.of("cluster", "name", "limit", "cursor"));
+    Page<ProducerEntryJson> page =
         orProblem(
-            services
-                .describeProducers(request.permissions())
-                .listNewest(fields.text("cluster"), fields.text("name"), maxProducers));
-    return Reply.json(
-        200, new ProducerListJson(producers.stream().map(ProducerEntryJson::of).toList()));
+                services
+                    .describeProducers(request.permissions())
+                    .list(fields.text("cluster"), fields.text("name"), PAGING.parse(fields)))
+            .map(ProducerEntryJson::of);
+    return Reply.json(200, new ProducerListJson(page.items(), PAGING.nextCursor(page)));
   }
 
   record DeletedProducersJson(int deleted) {}

@@ -5,6 +5,7 @@ import static io.ottla.security.authorization.Action.READ;
 
 import io.ottla.http.codec.EventJson;
 import io.ottla.http.codec.Fields;
+import io.ottla.http.codec.Paging;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.JsonBuffer;
 import io.ottla.http.json.Utf8;
@@ -62,9 +63,8 @@ public final class SearchRoutes {
     if (result.filterErrors() > 0) {
       out.raw(",\"filter_errors\":").number(result.filterErrors());
     }
-    if (result.cursor().isPresent()) {
-      out.raw(",\"cursor\":").string(result.cursor().get());
-    }
+    out.raw(",\"next_cursor\":");
+    result.cursor().ifPresentOrElse(out::string, () -> out.raw("null"));
     if (!result.corruptRanges().isEmpty()) {
       writeCorruptRanges(out, result.corruptRanges());
     }
@@ -96,11 +96,9 @@ public final class SearchRoutes {
             "filter",
             "since",
             "until",
-            "max_events",
+            "limit",
             "raw",
             "cursor");
-    private static final int DEFAULT_MAX_EVENTS = 100;
-    private static final int MAX_EVENTS = 1_000;
     private static final int MAX_TEXT_BYTES = 1024;
 
     private SearchQuery() {}
@@ -122,7 +120,7 @@ public final class SearchRoutes {
           filter,
           orProblem(fields.filter()),
           filterHash(fields, since, until),
-          fields.integer("max_events", 1, MAX_EVENTS).orElse(DEFAULT_MAX_EVENTS),
+          Paging.parseLimit(fields),
           fields.text("cursor"),
           request.quota(),
           fields.bool("raw").orElse(false),

@@ -4,6 +4,7 @@ import static io.ottla.security.authorization.Action.ADMINISTER;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.ottla.http.codec.Fields;
+import io.ottla.http.codec.Paging;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
@@ -11,6 +12,8 @@ import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.result.Page;
+import io.ottla.platform.result.PageRequest;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authentication.RateLimits;
 import io.ottla.security.authorization.Grant;
@@ -36,6 +39,7 @@ import java.util.function.Function;
 
 /** Routes that manage access tokens. Thread-safe. */
 public final class TokenRoutes {
+  private static final Paging PAGING = new Paging("tokens");
   private static final Set<String> CREATE_FIELDS =
       Set.of(
           "name",
@@ -137,16 +141,17 @@ public final class TokenRoutes {
     return new Permissions(role, grants);
   }
 
-  record TokenListJson(List<TokenJson> tokens) {}
+  record TokenListJson(List<TokenJson> tokens, Optional<String> nextCursor) {}
 
   /** {@code GET /token}: lists the tokens without their secrets. */
   private Reply list(Request request) throws InvalidJsonException {
-    request.fields(Set.of());
+    PageRequest requested = PAGING.parse(request.fields(Set.of("limit", "cursor")));
     try {
-      return Reply.json(
-          200,
-          new TokenListJson(
-              tokens.list().stream().map(token -> TokenJson.of(token, Optional.empty())).toList()));
+      Page<TokenJson> page =
+          requested.select(
+              tokens.list().stream().map(token -> TokenJson.of(token, Optional.empty())),
+              token -> PageRequest.keyOf(token.name(), token.id()));
+      return Reply.json(200, new TokenListJson(page.items(), PAGING.nextCursor(page)));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -5,6 +5,7 @@ import static io.ottla.security.authorization.Action.DESCRIBE;
 import static io.ottla.security.authorization.Action.OPERATE;
 
 import io.ottla.http.codec.Fields;
+import io.ottla.http.codec.Paging;
 import io.ottla.http.codec.SummaryView;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KnownFields;
@@ -13,6 +14,8 @@ import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.Page;
+import io.ottla.platform.result.PageRequest;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Permissions;
@@ -36,6 +39,7 @@ import java.util.Set;
 
 /** Routes that manage topics. Thread-safe. */
 public final class TopicRoutes {
+  private static final Paging PAGING = new Paging("topics");
   private static final Set<String> VOLUME_FIELDS =
       Set.of("cluster", "partition", "since", "until", "buckets");
   private static final int DEFAULT_BUCKETS = 60;
@@ -96,27 +100,34 @@ public final class TopicRoutes {
     }
   }
 
-  record TopicListJson(List<TopicJson> topics) {}
+  record TopicListJson(List<TopicJson> topics, Optional<String> nextCursor) {}
 
   /** The response for the summary view. */
-  record TopicSummaryListJson(List<TopicSummaryJson> topics) {}
+  record TopicSummaryListJson(List<TopicSummaryJson> topics, Optional<String> nextCursor) {}
 
   /**
    * {@code GET /topic}: lists the topics of one or all clusters. The summary view has per-topic
    * totals instead of partitions.
    */
   private Reply list(Request request) throws InvalidJsonException, ProblemException {
-    Fields fields = request.fields(Set.of("cluster", SummaryView.FIELD));
+    Fields fields = request.fields(Set.of("cluster", SummaryView.FIELD, "limit", "cursor"));
+    PageRequest requested = PAGING.parse(fields);
     Optional<String> cluster = fields.text("cluster");
     if (SummaryView.isRequested(fields)) {
       List<TopicSummary> topics =
           orProblem(services.summarizeTopics(request.permissions()).list(cluster));
-      return Reply.json(
-          200, new TopicSummaryListJson(topics.stream().map(TopicSummaryJson::of).toList()));
+      Page<TopicSummaryJson> page =
+          requested
+              .select(
+                  topics.stream(),
+                  topic -> PageRequest.keyOf(topic.cluster(), topic.topic().name()))
+              .map(TopicSummaryJson::of);
+      return Reply.json(200, new TopicSummaryListJson(page.items(), PAGING.nextCursor(page)));
     }
-    List<TopicDescription> topics =
-        orProblem(services.describeTopics(request.permissions()).describeAll(cluster));
-    return Reply.json(200, new TopicListJson(topics.stream().map(TopicJson::of).toList()));
+    Page<TopicJson> page =
+        orProblem(services.describeTopics(request.permissions()).list(cluster, requested))
+            .map(TopicJson::of);
+    return Reply.json(200, new TopicListJson(page.items(), PAGING.nextCursor(page)));
   }
 
   /** {@code GET /topic/{name}}: describes a topic, with its partitions and replicas. */
@@ -196,14 +207,17 @@ public final class TopicRoutes {
   record TrimResultJson(String topic, List<TrimmedPartition> partitions) {}
 
   /**
-   * {@code DELETE /topic/{name}/events}: deletes all events of a topic, or those of one partition
-   * before an offset.
+   * {@code DELETE /topic/{name}/events}: deletes the events of one partition before an offset, or
+   * with {@code all} those of a partition or topic.
    */
   private Reply trim(Request request) throws InvalidJsonException, ProblemException {
-    Fields fields = request.fields(Set.of("cluster", "partition", "before"));
+    Fields fields = request.fields(Set.of("cluster", "partition", "before", "all"));
     String topic = request.pathParameter(0);
     OptionalInt partition = fields.partition();
     OptionalLong before = fields.longInteger("before", 0, Long.MAX_VALUE);
+    if (before.isPresent() == fields.bool("all").orElse(false)) {
+      throw fields.invalid("before", "or all=true is required, but not both");
+    }
     if (before.isPresent() && partition.isEmpty()) {
       throw fields.invalid("before", "requires \"partition\", because offsets are per partition");
     }

@@ -11,6 +11,7 @@ import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.append.Event;
 import io.ottla.http.codec.Fields;
+import io.ottla.http.codec.Paging;
 import io.ottla.http.codec.TransactionParser;
 import io.ottla.http.handler.event.IdempotencyKey;
 import io.ottla.http.handler.event.ProduceQuery;
@@ -24,6 +25,8 @@ import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.head.MediaType;
 import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.result.Page;
+import io.ottla.platform.result.PageRequest;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Permissions;
@@ -52,6 +55,7 @@ import java.util.function.UnaryOperator;
 
 /** Routes that commit, list and abort transactions, and delete transactional ids. Thread-safe. */
 public final class TransactionRoutes {
+  private static final Paging PAGING = new Paging("transactions");
   private static final KnownFields FIELDS =
       KnownFields.of(
           Set.of(
@@ -216,11 +220,13 @@ public final class TransactionRoutes {
       int timeoutMs,
       List<BlockedPartition> partitions) {}
 
-  record TransactionListJson(List<OpenTransactionJson> transactions) {}
+  record TransactionListJson(List<OpenTransactionJson> transactions, Optional<String> nextCursor) {}
 
   private Reply list(Request request) throws InvalidJsonException, ProblemException {
     DescribeTransactions service = services.describeTransactions(request.permissions());
-    Optional<String> clusterName = request.fields(Set.of("cluster")).text("cluster");
+    Fields fields = request.fields(Set.of("cluster", "limit", "cursor"));
+    PageRequest requested = PAGING.parse(fields);
+    Optional<String> clusterName = fields.text("cluster");
     List<OpenTransactionJson> transactions = new ArrayList<>();
     for (ServingCluster cluster :
         clusterName.isEmpty()
@@ -237,7 +243,11 @@ public final class TransactionRoutes {
                           transaction.id().timeoutMs(),
                           transaction.partitions())));
     }
-    return Reply.json(200, new TransactionListJson(transactions));
+    Page<OpenTransactionJson> page =
+        requested.select(
+            transactions.stream(),
+            open -> PageRequest.keyOf(open.cluster(), open.transactionalId()));
+    return Reply.json(200, new TransactionListJson(page.items(), PAGING.nextCursor(page)));
   }
 
   private Reply abort(Request request) throws InvalidJsonException, ProblemException {

@@ -504,6 +504,7 @@ final class Dispatcher {
         reader.read(body, Math.min(maxBytes, maxBodyBytesFor(exchange.principal)));
         exchange.memory.request().setBodyBytes(reader.bytes().length);
       }
+      RequestErrors.rejectBodyOfDelete(request, reader.lengthBytes());
       exchange.markReceived();
       Request parsed =
           new Request(

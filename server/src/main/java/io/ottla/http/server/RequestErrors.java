@@ -42,6 +42,15 @@ final class RequestErrors {
         : reply;
   }
 
+  /** Proxies may drop such a body (RFC 9110, 9.3.5), so it must never select what is deleted. */
+  static void rejectBodyOfDelete(RequestHead request, int bodyBytes) throws ProblemException {
+    if (bodyBytes > 0 && request.method().equals("DELETE")) {
+      throw new ProblemException(
+          Problem.of(
+              400, "bad_request", "A DELETE request must not have a body. Use query parameters."));
+    }
+  }
+
   static ProblemException notServing(RequestHeaders headers, boolean isStopping) {
     if (headers.list("Accept").contains("text/event-stream")) {
       // A browser reopens an event stream after a closed connection, but not after an error status.

@@ -27,8 +27,6 @@ final class SafeModeRoutes {
           "POST /ingest/{name}",
           "POST /queue/{name}/take",
           "GET /queue/{name}/jobs",
-          "GET /queue/{name}/job",
-          "GET /queue/{name}/dead",
           "POST /queue/{name}/cancel",
           "POST /queue/{name}/reschedule",
           "POST /queue/{name}/clear-key",

@@ -6,6 +6,8 @@ import static io.ottla.security.audit.LogValues.escape;
 import static io.ottla.security.audit.LogValues.hideTokens;
 import static io.ottla.security.audit.LogValues.sanitize;
 
+import io.ottla.platform.result.Page;
+import io.ottla.platform.result.PageRequest;
 import io.ottla.security.audit.AuditEntry.AuditOutcome;
 import io.ottla.security.audit.AuditedRequest.Origin;
 import io.ottla.security.authentication.Principal;
@@ -15,11 +17,9 @@ import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayDeque;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.Deque;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -165,13 +165,11 @@ public final class AuditLog {
                     && earlier.time().plus(REPEATED_READ_WINDOW).isAfter(read.time()));
   }
 
-  /** Returns up to {@code maxEntries} entries with the given outcomes, newest first. */
-  public synchronized List<AuditEntry> newest(Set<AuditOutcome> outcomes, int maxEntries) {
-    return outcomes.stream()
-        .flatMap(outcome -> entriesByOutcome.get(outcome).stream())
-        .sorted(Comparator.comparingLong(SequencedEntry::sequence).reversed())
-        .limit(maxEntries)
-        .map(SequencedEntry::entry)
-        .toList();
+  /** Returns a page of the entries with the given outcomes, newest first. */
+  public synchronized Page<AuditEntry> newest(Set<AuditOutcome> outcomes, PageRequest page) {
+    return page.select(
+            outcomes.stream().flatMap(outcome -> entriesByOutcome.get(outcome).stream()),
+            entry -> PageRequest.descending(entry.sequence()))
+        .map(SequencedEntry::entry);
   }
 }

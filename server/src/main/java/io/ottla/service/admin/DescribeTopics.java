@@ -2,11 +2,19 @@ package io.ottla.service.admin;
 
 import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.api.AuthorizedTopicResolver;
+import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.Deployment;
+import io.ottla.platform.result.Page;
+import io.ottla.platform.result.PageRequest;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.state.metadata.Topic;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
 
 /** Describes topics. Thread-safe. */
 public final class DescribeTopics {
@@ -20,23 +28,43 @@ public final class DescribeTopics {
   }
 
   /**
-   * Describes the authorized topics of the named cluster, or of all clusters if none is named. The
-   * result is ordered by cluster and topic name.
+   * Describes a page of the authorized topics of the named cluster, or of all clusters if none is
+   * named. They are ordered by cluster and topic name.
    */
-  public ServiceResult<List<TopicDescription>> describeAll(Optional<String> clusterName) {
+  public ServiceResult<Page<TopicDescription>> list(
+      Optional<String> clusterName, PageRequest page) {
     if (clusterName.isEmpty()) {
-      return ServiceResult.ok(
-          deployment.onlineClusters().stream()
-              .flatMap(cluster -> TopicDescriptions.describeAll(cluster, authorization).stream())
-              .toList());
+      return ServiceResult.ok(list(deployment.onlineClusters(), page));
     }
     Optional<ServiceError> authorizationError = authorization.checkCluster(clusterName.get());
     return authorizationError.isPresent()
         ? ServiceResult.rejected(authorizationError.get())
-        : deployment
-            .resolveCluster(clusterName)
-            .then(
-                cluster -> ServiceResult.ok(TopicDescriptions.describeAll(cluster, authorization)));
+        : deployment.resolveCluster(clusterName).map(cluster -> list(List.of(cluster), page));
+  }
+
+  private Page<TopicDescription> list(List<Cluster> clusters, PageRequest page) {
+    record Entry(Cluster cluster, Topic topic) {}
+    Stream<Entry> entries =
+        clusters.stream()
+            .flatMap(
+                cluster ->
+                    TopicDescriptions.authorizedTopics(cluster, authorization)
+                        .map(topic -> new Entry(cluster, topic)));
+    Map<Cluster, Function<Topic, TopicDescription>> describers = new HashMap<>();
+    return page.select(
+            entries, entry -> PageRequest.keyOf(entry.cluster.name(), entry.topic.name()))
+        .map(
+            entry ->
+                describers
+                    .computeIfAbsent(
+                        entry.cluster,
+                        cluster -> TopicDescriptions.describer(cluster, authorization))
+                    .apply(entry.topic));
+  }
+
+  /** Like {@link #list}, but describes all topics. */
+  public ServiceResult<List<TopicDescription>> describeAll(Optional<String> clusterName) {
+    return list(clusterName, PageRequest.first(Integer.MAX_VALUE)).map(Page::items);
   }
 
   /** Describes a topic. If no cluster is named, the topic must exist in exactly one cluster. */

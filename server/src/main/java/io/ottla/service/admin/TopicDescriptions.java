@@ -20,6 +20,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.function.Function;
+import java.util.stream.Stream;
 
 /** Builds {@link TopicDescription} instances from the state of the running replicas. Stateless. */
 final class TopicDescriptions {
@@ -27,13 +29,23 @@ final class TopicDescriptions {
 
   /** Describes the topics of a cluster that the principal is authorized for, sorted by name. */
   static List<TopicDescription> describeAll(Cluster cluster, AuthorizationContext authorization) {
+    return authorizedTopics(cluster, authorization)
+        .sorted(Comparator.comparing(Topic::name))
+        .map(describer(cluster, authorization))
+        .toList();
+  }
+
+  static Stream<Topic> authorizedTopics(Cluster cluster, AuthorizationContext authorization) {
+    return cluster.view().topics().stream()
+        .filter(topic -> authorization.allowsTopic(cluster.name(), topic.name()));
+  }
+
+  /** Queries the other nodes once, and returns a function that describes the cluster's topics. */
+  static Function<Topic, TopicDescription> describer(
+      Cluster cluster, AuthorizationContext authorization) {
     Map<Integer, List<ReplicaLogInfo>> logInfosByNode =
         cluster.locator().remoteLogInfos(Optional.empty());
-    return cluster.view().topics().stream()
-        .filter(topic -> authorization.allowsTopic(cluster.name(), topic.name()))
-        .sorted(Comparator.comparing(Topic::name))
-        .map(topic -> of(cluster, topic, authorization, remoteLogInfosOf(topic, logInfosByNode)))
-        .toList();
+    return topic -> of(cluster, topic, authorization, remoteLogInfosOf(topic, logInfosByNode));
   }
 
   static TopicDescription of(Cluster cluster, Topic topic, AuthorizationContext authorization) {

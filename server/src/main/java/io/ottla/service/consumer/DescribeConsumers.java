@@ -5,6 +5,8 @@ import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
+import io.ottla.platform.result.Page;
+import io.ottla.platform.result.PageRequest;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Owner;
@@ -19,7 +21,6 @@ import io.ottla.state.group.model.Member;
 import io.ottla.state.group.model.MemberClient;
 import io.ottla.state.metadata.Consumer;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,12 +31,6 @@ import java.util.TreeMap;
 
 /** Describes one consumer, or lists the members of all groups. Thread-safe. */
 public final class DescribeConsumers {
-  private static final Comparator<MemberActivity> BY_LAST_ACTIVITY_DESCENDING =
-      Comparator.comparingLong(MemberActivity::lastSeenMs)
-          .reversed()
-          .thenComparing(activity -> activity.key().group())
-          .thenComparing(activity -> activity.key().memberId());
-
   private final TopicResolver resolver;
   private final GroupCoordinators coordinators;
   private final ConsumerLookup consumerLookup;
@@ -46,29 +41,30 @@ public final class DescribeConsumers {
     this.consumerLookup = new ConsumerLookup(resolver);
   }
 
-  /**
-   * A group member with the time of its last request, used for sorting before summaries are built.
-   */
-  private record MemberActivity(String cluster, MemberKey key, Member member, long lastSeenMs) {}
+  /** A group member with the time of its last request. */
+  private record MemberActivity(String cluster, MemberKey key, Member member, long lastSeenMs) {
+    String sortKey() {
+      return PageRequest.keyOf(cluster, key.group(), key.memberId());
+    }
+  }
 
   /**
-   * Lists consumers by the time of their last request, most recent first.
+   * Returns a page of the consumers, ordered by cluster, group and member id.
    *
    * @param cluster the cluster name; empty for all clusters
    * @param group the group name; empty for all groups
-   * @param limit the maximum number of consumers to return
    */
-  public ServiceResult<List<ConsumerSummary>> listRecent(
-      Optional<String> cluster, Optional<String> group, int limit) {
+  public ServiceResult<Page<ConsumerSummary>> list(
+      Optional<String> cluster, Optional<String> group, PageRequest page) {
     return cluster.isPresent()
         ? resolver
             .cluster(cluster)
-            .then(servingCluster -> listRecent(List.of(servingCluster), group, limit))
-        : listRecent(resolver.clusters(), group, limit);
+            .then(servingCluster -> list(List.of(servingCluster), group, page))
+        : list(resolver.clusters(), group, page);
   }
 
-  private ServiceResult<List<ConsumerSummary>> listRecent(
-      List<ServingCluster> clusters, Optional<String> group, int limit) {
+  private ServiceResult<Page<ConsumerSummary>> list(
+      List<ServingCluster> clusters, Optional<String> group, PageRequest page) {
     List<MemberActivity> allMembers = new ArrayList<>();
     for (ServingCluster cluster : clusters) {
       for (DataGroup dataGroup : cluster.dataGroups()) {
@@ -82,11 +78,7 @@ public final class DescribeConsumers {
       }
     }
     return ServiceResult.ok(
-        allMembers.stream()
-            .sorted(BY_LAST_ACTIVITY_DESCENDING)
-            .limit(limit)
-            .map(this::toSummary)
-            .toList());
+        page.select(allMembers.stream(), MemberActivity::sortKey).map(this::toSummary));
   }
 
   /** Returns the members of the consumer groups in this data group that the caller may describe. */

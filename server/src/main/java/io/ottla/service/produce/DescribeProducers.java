@@ -2,10 +2,11 @@ package io.ottla.service.produce;
 
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
+import io.ottla.platform.result.Page;
+import io.ottla.platform.result.PageRequest;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.Producer;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
@@ -21,24 +22,21 @@ public final class DescribeProducers {
   public record RegisteredProducer(String cluster, Producer producer) {}
 
   /**
-   * Returns the most recently registered producers of one cluster or of all clusters, newest first.
+   * Returns a page of the producers of one cluster or of all clusters, newest first.
    *
    * @param name if present, only producers with this name are returned
-   * @param limit the maximum number of producers
    */
-  public ServiceResult<List<RegisteredProducer>> listNewest(
-      Optional<String> cluster, Optional<String> name, int limit) {
+  public ServiceResult<Page<RegisteredProducer>> list(
+      Optional<String> cluster, Optional<String> name, PageRequest page) {
     return cluster.isPresent()
         ? resolver
             .cluster(cluster)
-            .then(
-                servingCluster ->
-                    ServiceResult.ok(listNewest(List.of(servingCluster), name, limit)))
-        : ServiceResult.ok(listNewest(resolver.clusters(), name, limit));
+            .then(servingCluster -> ServiceResult.ok(list(List.of(servingCluster), name, page)))
+        : ServiceResult.ok(list(resolver.clusters(), name, page));
   }
 
-  private List<RegisteredProducer> listNewest(
-      List<ServingCluster> clusters, Optional<String> name, int limit) {
+  private Page<RegisteredProducer> list(
+      List<ServingCluster> clusters, Optional<String> name, PageRequest page) {
     List<RegisteredProducer> producers = new ArrayList<>();
     for (ServingCluster cluster : clusters) {
       for (Producer producer : cluster.view().producers()) {
@@ -48,9 +46,11 @@ public final class DescribeProducers {
         }
       }
     }
-    Comparator<RegisteredProducer> byCreationTime =
-        Comparator.comparingLong(entry -> entry.producer().createdAtMs());
-    producers.sort(byCreationTime.thenComparingLong(entry -> entry.producer().id()).reversed());
-    return List.copyOf(producers.subList(0, Math.min(limit, producers.size())));
+    return page.select(
+        producers.stream(),
+        entry ->
+            PageRequest.keyOf(
+                PageRequest.descending(entry.producer().createdAtMs()),
+                PageRequest.descending(entry.producer().id())));
   }
 }

@@ -18,7 +18,7 @@ import java.util.Map;
  * instance serves one request, and blocks. Not thread-safe.
  */
 public final class BackfillEvents {
-  private final LogSearch search = new LogSearch(0);
+  private final LogSearch search = new LogSearch(0, Resend.MAX_OFFSETS);
   private final Map<String, Filter> compiled = new HashMap<>();
   private long count;
 

@@ -7,6 +7,7 @@ import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.PartitionWaiters.Waiter;
 import io.ottla.cluster.api.TieredTopics;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.Page;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.audit.AuditedOperation;
@@ -37,6 +38,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 
 /**
  * Lists, finds, cancels and reschedules the jobs of a queue on which the caller has been
@@ -63,16 +65,12 @@ public final class Jobs {
     record ByOffset(long offset) implements Selector {}
   }
 
-  /** A position in a listing: an index into the queue's partitions, and the first offset. */
-  public record Cursor(int partitionIndex, long offset) {}
-
   /**
-   * A page of a listing, which may be short or empty.
+   * A page of a listing. Its key is that of a {@link QueuePosition}.
    *
-   * @param next where to continue; empty after the last page
    * @param unreadable the jobs that the page omits, because their events are damaged
    */
-  public record Listing(List<Job> jobs, Optional<Cursor> next, List<UnreadableJobs> unreadable) {}
+  public record Listing(Page<Job> page, List<UnreadableJobs> unreadable) {}
 
   /**
    * The jobs that a {@link Selector} has found.
@@ -113,9 +111,29 @@ public final class Jobs {
    */
   public record Settled(long count, List<Position> unfinished) {}
 
+  /** Selects the dead letters to redrive or discard. */
+  public sealed interface DeadLetters {
+    /** Selects all dead letters of the queue. */
+    record All() implements DeadLetters {}
+
+    /** Selects the dead letters at these offsets of each partition. */
+    record Listed(Map<QueueKey, List<Long>> offsets) implements DeadLetters {}
+
+    /** Selects the dead letters at these positions. */
+    static DeadLetters at(List<Position> jobs) {
+      return new Listed(
+          jobs.stream()
+              .collect(
+                  Collectors.groupingBy(
+                      job -> job.partition().key(),
+                      Collectors.mapping(Position::offset, Collectors.toList()))));
+    }
+  }
+
   /** Identifies a job without its event. */
   public record Position(QueuePartition partition, long offset) {
-    static Position of(Job job) {
+    /** Returns the position of a job. */
+    public static Position of(Job job) {
       return new Position(job.event().partition(), job.event().offset());
     }
   }
@@ -125,15 +143,15 @@ public final class Jobs {
   }
 
   /**
-   * Lists the jobs in a tracked state, by partition and offset. Corrupt events are only counted.
+   * Lists the jobs in a tracked state, by topic, partition and offset. Corrupt events are only
+   * counted.
    */
   public ServiceResult<Listing> list(
-      ServedQueue queue, JobState state, Cursor from, ReadLimits limits) {
+      ServedQueue queue, JobState state, QueuePosition from, ReadLimits limits) {
     var matcher = new JobMatcher(queue.cluster());
     Lister lister = new Lister(state, new RecordCollector(queue.cluster(), limits));
-    for (int i = from.partitionIndex(); i < queue.partitions().size(); i++) {
-      long first = i == from.partitionIndex() ? from.offset() : 0;
-      QueuePartition partition = queue.partitions().get(i);
+    for (QueuePartition partition : from.remainingPartitions(queue)) {
+      long first = from.firstOffsetIn(partition);
       switch (readAndCollect(
           partition, matcher, lister.collector, reader -> lister.addFrom(reader, first))) {
         case ServiceResult.Rejected<Long>(ServiceError error) -> {
@@ -142,7 +160,7 @@ public final class Jobs {
         case ServiceResult.Ok<Long>(Long next) when next != QueueState.NEVER -> {
           return lister.jobs.isEmpty() && !lister.isLimitReached
               ? ServiceResult.rejected(RecordCollector.memoryExhaustedError())
-              : ServiceResult.ok(lister.toListing(Optional.of(new Cursor(i, next))));
+              : ServiceResult.ok(lister.toListing(Optional.of(QueuePosition.of(partition, next))));
         }
         case ServiceResult.Ok<Long> _ -> {}
       }
@@ -335,23 +353,25 @@ public final class Jobs {
    * Redrives or discards dead letters, one partition after another.
    *
    * @param type {@code REDRIVE} or {@code DISCARD}
-   * @param selected the offsets by partition, or empty for all dead letters
    */
   public ServiceResult<Settled> settleDeadLetters(
-      ServedQueue queue, AckType type, Optional<Map<QueueKey, List<Long>>> selected) {
+      ServedQueue queue, AckType type, DeadLetters selected) {
     var audit =
         queue.beginAudit(
             type == AckType.REDRIVE
                 ? OperationType.DEAD_LETTER_REDRIVE
                 : OperationType.DEAD_LETTER_DISCARD);
+    boolean isAll = selected instanceof DeadLetters.All;
+    Map<QueueKey, List<Long>> listed =
+        selected instanceof DeadLetters.Listed(var offsets) ? offsets : Map.of();
     List<String> positions = new ArrayList<>();
     ServiceResult<Long> count = ServiceResult.ok(0L);
     for (QueuePartition partition : queue.partitions()) {
       List<Ack> acks = new ArrayList<>();
-      if (selected.isEmpty()) {
+      if (isAll) {
         acks.add(new Ack(type, 0, 0, Long.MAX_VALUE));
       }
-      for (long offset : selected.orElse(Map.of()).getOrDefault(partition.key(), List.of())) {
+      for (long offset : listed.getOrDefault(partition.key(), List.of())) {
         acks.add(new Ack(type, 0, offset, offset + 1));
         positions.add(positionOf(partition, offset));
       }
@@ -364,13 +384,13 @@ public final class Jobs {
       QueueLosses.logDiscarded(queue.cluster(), queue.queue(), "discard", discarded);
     }
     return audit
-        .with("jobs", selected.isEmpty() ? "all" : positions)
+        .with("jobs", isAll ? "all" : positions)
         .with("count", count.toOptional())
         .end(count)
         .then(
             settled ->
                 type == AckType.DISCARD && settled < positions.size()
-                    ? findUnfinished(queue, selected.orElseThrow())
+                    ? findUnfinished(queue, listed)
                         .map(unfinished -> new Settled(settled, unfinished))
                     : ServiceResult.ok(new Settled(settled, List.of())));
   }
@@ -562,8 +582,9 @@ public final class Jobs {
       this.collector = collector;
     }
 
-    Listing toListing(Optional<Cursor> next) {
-      return new Listing(jobs, next, List.copyOf(unreadable.values()));
+    Listing toListing(Optional<QueuePosition> next) {
+      return new Listing(
+          new Page<>(jobs, next.map(QueuePosition::key)), List.copyOf(unreadable.values()));
     }
 
     /** Returns the offset at which the page became full, or {@link QueueState#NEVER}. */

@@ -43,6 +43,7 @@ public final class LogSearch {
   private static final int READ_BYTES = 256 * 1024;
 
   private final long sinceMs;
+  private final int maxMatches;
   private final long startNanos = System.nanoTime();
   private final FilterThrottle throttle = new FilterThrottle();
   private long scannedBytes;
@@ -65,9 +66,11 @@ public final class LogSearch {
    * Creates a search.
    *
    * @param sinceMs if positive, each partition is read from its first event with such a timestamp
+   * @param maxMatches at most {@link Resend#MAX_OFFSETS}
    */
-  public LogSearch(long sinceMs) {
+  public LogSearch(long sinceMs, int maxMatches) {
     this.sinceMs = sinceMs;
+    this.maxMatches = maxMatches;
   }
 
   /** Searches the offsets {@code [fromOffset, endOffset)} of a partition. Blocks. */
@@ -171,7 +174,7 @@ public final class LogSearch {
 
   /** Returns whether the request has reached a limit. It always examines at least one event. */
   private boolean isExhausted(int newMatches) {
-    return earlierMatches + newMatches >= Resend.MAX_OFFSETS
+    return earlierMatches + newMatches >= maxMatches
         || scannedBytes >= MAX_SCAN_BYTES
         || (scannedBytes > 0 && System.nanoTime() - startNanos > MAX_SCAN_TIME.toNanos());
   }

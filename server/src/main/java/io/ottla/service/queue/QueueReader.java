@@ -1,7 +1,6 @@
 package io.ottla.service.queue;
 
 import io.ottla.cluster.api.LeaderCallException;
-import io.ottla.cluster.api.QueueQuery;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TieredTopics;
 import io.ottla.platform.metrics.TopicTraffic;
@@ -19,7 +18,6 @@ import io.ottla.state.queue.QueueCommand.AckAndTake;
 import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueResult.AckAndTakeResult;
 import io.ottla.state.queue.QueueState;
-import io.ottla.state.queue.QueueView;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.DecompressionBusyException;
 import io.ottla.storage.record.DueTime;
@@ -67,38 +65,6 @@ public final class QueueReader {
       var _ = partition.ackAndTake(take.withdrawal(reader.unreadAcks));
     }
     traffic.add(partition.topic().id(), reader.events.size(), reader.collector.collectedBytes());
-    return reader.toResult();
-  }
-
-  /**
-   * Reads a page of dead letters, in the order of the queue's partitions. Unreadable events are
-   * omitted.
-   *
-   * @param firstPartitionIndex the index in the queue's partition list at which to start
-   * @param offset the offset at which to start in that partition (inclusive)
-   */
-  public ServiceResult<List<QueueEvent>> readDeadLetters(
-      ServedQueue queue, int firstPartitionIndex, long offset, ReadLimits limits) {
-    RangeReader reader = new RangeReader(queue.cluster(), limits);
-    for (int i = firstPartitionIndex;
-        i < queue.partitions().size() && reader.stopReason == null;
-        i++) {
-      QueuePartition partition = queue.partitions().get(i);
-      long firstOffset = i == firstPartitionIndex ? offset : 0;
-      boolean hasMore = true;
-      while (hasMore && reader.stopReason == null) {
-        var page = partition.queryOrError(new QueueQuery.DeadLettersFrom(firstOffset));
-        if (page instanceof ServiceResult.Rejected<?>(ServiceError error)) {
-          return ServiceResult.rejected(error);
-        }
-        List<DeliveryRange> ranges = page.toOptional().orElseThrow();
-        for (DeliveryRange range : ranges) {
-          reader.read(partition, range);
-          firstOffset = range.end();
-        }
-        hasMore = ranges.size() == QueueView.MAX_DEAD_RANGES;
-      }
-    }
     return reader.toResult();
   }
 
@@ -201,7 +167,7 @@ public final class QueueReader {
     private long onFailure(
         QueuePartition partition, DeliveryRange range, long offset, IOException failure) {
       ServiceError error = TieredTopics.bucketErrorOf(failure).orElse(null);
-      if (error != null && range.lease() != 0 && !partition.rules().ordered()) {
+      if (error != null && !partition.rules().ordered()) {
         long end = partition.segmentEndOffset(offset, range.end());
         long delayMs = BUCKET_RETRY_MS + BUCKET_RETRY_MS_PER_EVENT * (end - offset);
         unreadAcks.add(new Ack(AckType.DEFER, range.lease(), offset, end, delayMs, Ack.UNREADABLE));
@@ -274,7 +240,7 @@ public final class QueueReader {
         QueuePartition partition, DeliveryRange range, StoredRecord record) {
       long leasedAtMs = range.dueMs() - partition.rules().leaseMs();
       long delayMs = DueTime.of(record.headers()) - leasedAtMs;
-      if (range.lease() == 0 || delayMs <= 0 || isExpedited(record.offset())) {
+      if (delayMs <= 0 || isExpedited(record.offset())) {
         return false;
       }
       unreadAcks.add(

@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.api.TestSchemas;
 import io.ottla.content.schema.WireFormat;
+import io.ottla.http.codec.Paging;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.produce.SchemaBudget;
+import io.ottla.service.queue.QueuePosition;
 import io.ottla.storage.record.BatchValidationResult;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatchBuilder;
@@ -113,11 +115,12 @@ class AlternatingSchemasTest {
         .ok(201);
     long before = TestSchemas.parseCount();
 
-    JsonNode page = DEPLOYMENT.api().get("/queue/q/jobs?state=unscanned&cursor=0-20000").ok(200);
+    String cursor = new Paging("jobs").cursorOf(new QueuePosition("jobs", 0, 20_000).key());
+    JsonNode page = DEPLOYMENT.api().get("/queue/q/jobs?state=unscanned&cursor=" + cursor).ok(200);
 
     assertThat(TestSchemas.parseCount() - before).isBetween(1L, MAX_PARSES);
     assertThat(page.get("events")).isEmpty();
-    assertThat(page.get("cursor").asString()).isGreaterThan("0-20000");
+    assertThat(page.get("next_cursor").stringValue()).isNotNull().isNotEqualTo(cursor);
   }
 
   @Test

@@ -269,7 +269,7 @@ class AnyNodeTest {
       assertThat(retry.findValuesAsString("value")).containsExactly("" + i);
       send("POST", "/queue/$/ack", "{'reject':" + retry.get("lease") + "}").ok(200);
     }
-    assertThat(get("/queue/$/dead").findValuesAsString("value")).hasSize(6);
+    assertThat(get("/queue/$/jobs?state=dead").findValuesAsString("value")).hasSize(6);
   }
 
   @Test
@@ -290,7 +290,7 @@ class AnyNodeTest {
 
     assertThat(get("/queue/$/jobs?state=scheduled").findValuesAsString("value"))
         .containsExactly("5");
-    assertThat(get("/queue/$/job?id=4").findValuesAsString("type")).containsExactly("cancelled");
+    assertThat(get("/queue/$/jobs?id=4").findValuesAsString("type")).containsExactly("cancelled");
     assertThat(get("/queue/$/history").get("accepted")).hasSize(60);
     assertThat(get("/queue/$").get("cancelled").asInt()).isOne();
   }

@@ -78,8 +78,8 @@ final class Api {
   static JsonNode searchAll(Function<String, JsonNode> get, String path) {
     JsonNode page = get.apply(path);
     ArrayNode events = (ArrayNode) page.get("events");
-    while (page.has("cursor")) {
-      page = get.apply(path + "&cursor=" + page.get("cursor").asString());
+    while (page.hasNonNull("next_cursor")) {
+      page = get.apply(path + "&cursor=" + page.get("next_cursor").asString());
       page.get("events").forEach(events::add);
     }
     return events;

@@ -313,7 +313,7 @@ class ClustersTest {
         .ok(201);
 
     JsonNode partialDeletion = api.delete("/topic/worn/events?partition=1&before=2").ok(200);
-    JsonNode fullDeletion = api.delete("/topic/worn/events").ok(200);
+    JsonNode fullDeletion = api.delete("/topic/worn/events?all=true").ok(200);
 
     assertThat(partialDeletion.toString())
         .isEqualTo(
@@ -322,10 +322,10 @@ class ClustersTest {
     assertThat(fullDeletion.get("partitions").get(0).get("start_offset").asInt()).isZero();
     assertThat(fullDeletion.get("partitions").get(1).get("start_offset").asInt()).isEqualTo(3);
     api.delete("/topic/worn/events?partition=1&before=4").problem(422, "offset_beyond_end");
-    api.delete("/topic/worn/events?partition=2").problem(422, "partition_out_of_range");
+    api.delete("/topic/worn/events?partition=2&all=true").problem(422, "partition_out_of_range");
     api.delete("/topic/worn/events?before=1").invalid("before");
-    api.delete("/topic/kept/events").problem(422, "topic_compacted");
-    api.delete("/topic/none/events").problem(404, "topic_not_found");
+    api.delete("/topic/kept/events?all=true").problem(422, "topic_compacted");
+    api.delete("/topic/none/events?all=true").problem(404, "topic_not_found");
   }
 
   @ParameterizedTest

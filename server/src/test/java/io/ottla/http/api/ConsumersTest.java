@@ -7,7 +7,6 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -118,34 +117,29 @@ class ConsumersTest {
   }
 
   @Test
-  void listsMostRecentlyActiveConsumerFirst() {
+  void listsConsumersWithTheirLastActivity() {
     long first =
         createConsumer("{\"topics\":[\"likes\"],\"group\":\"listed\"}").get("consumer_id").asLong();
     long second =
         createConsumer("{\"topics\":[\"likes\"],\"group\":\"listed\"}").get("consumer_id").asLong();
     long startMs = System.currentTimeMillis();
-    Awaitility.await()
-        .until(
-            () -> {
-              api.post("/consumer/" + first + "/heartbeat", "").ok(200);
-              JsonNode latest = listConsumers("?group=listed&max_consumers=1");
-              return latest.size() == 1 && latest.get(0).get("consumer_id").asLong() == first;
-            });
+    api.post("/consumer/" + first + "/heartbeat", "").ok(200);
+    api.post("/consumer/" + second + "/heartbeat", "").ok(200);
 
     JsonNode consumers = listConsumers("?cluster=c1&group=listed");
 
     assertThat(consumers)
         .extracting(consumer -> consumer.get("consumer_id").asLong())
-        .containsExactly(first, second);
+        .containsExactlyInAnyOrder(first, second);
     assertThat(Instant.parse(consumers.get(0).get("last_seen_at").asString()).toEpochMilli())
         .isGreaterThanOrEqualTo(startMs);
     assertThat(consumers)
         .extracting(consumer -> consumer.get("num_partitions").asInt())
         .contains(3);
     assertThat(listConsumers("?cluster=c2&group=listed")).isEmpty();
-    assertThat(listConsumers("?max_consumers=10000").size()).isGreaterThan(1);
-    api.get("/consumer?max_consumers=0").invalid("max_consumers");
-    api.get("/consumer?max_consumers=10001").invalid("max_consumers");
+    assertThat(listConsumers("?limit=1000").size()).isGreaterThan(1);
+    api.get("/consumer?limit=0").invalid("limit");
+    api.get("/consumer?limit=1001").invalid("limit");
     api.get("/consumer?cluster=c9").problem(404, "cluster_not_found");
   }
 

@@ -104,7 +104,7 @@ class FailedNodeCallsTest {
   @Test
   void failedQueueQueryIsNotReportedAsAMissingLeader() {
     assertRejectedWithCause(() -> queue().counts());
-    assertReportsCause("/queue/q/dead");
+    assertReportsCause("/queue/q/jobs?state=dead");
   }
 
   @Test
@@ -164,7 +164,7 @@ class FailedNodeCallsTest {
     }
 
     assertReportsCause("/limits");
-    assertThat(List.of("/events?topic=missing&partition=0", "/queue/missing/dead"))
+    assertThat(List.of("/events?topic=missing&partition=0", "/queue/missing/jobs?state=dead"))
         .allSatisfy(path -> assertThat(nodes.api(4).get(path).text()).contains(CAUSE));
     var command = new MetadataCommand.RegisterProducer("p", Owner.ANONYMOUS);
     assertThat(cluster().submit(command, HangTimeout.DURATION).toString()).contains(CAUSE);

@@ -129,7 +129,7 @@ class FailingFiltersTest {
 
     queue.awaitFields("status=dead_letters dead=1 filter_errors=1 filtered=0");
     changeFilter("value.mag > 0");
-    queue.send("POST", "/queue/$/redrive", "").ok(200);
+    queue.send("POST", "/queue/$/redrive", "{'all':true}").ok(200);
     queue.awaitFields("dead=0 scheduled=1");
   }
 

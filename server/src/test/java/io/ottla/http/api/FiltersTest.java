@@ -161,7 +161,7 @@ class FiltersTest {
     String path = events + "&partition=all";
     String cursor = api.get(path).ok(200).required("cursor").asString();
     publish(0, "a1");
-    api.delete("/topic/" + topic + "/events").ok(200);
+    api.delete("/topic/" + topic + "/events?all=true").ok(200);
 
     assertThat(api.get(path + "&cursor=" + cursor).ok(200).required("skipped")).hasSize(1);
     api.get(path + "&cursor=" + api.get(events).ok(200).required("cursor").asString())

@@ -163,7 +163,7 @@ class FormatsTest {
     assertThat(producers).hasSize(2);
     assertThat(producers.get(0).get("producer_id")).isEqualTo(second.get("producer_id"));
     assertThat(producers.get(1).get("producer_id")).isEqualTo(first.get("producer_id"));
-    assertThat(api.get("/producer?max_producers=1").ok(200).get("producers")).hasSize(1);
+    assertThat(api.get("/producer?limit=1").ok(200).get("producers")).hasSize(1);
   }
 
   @Test

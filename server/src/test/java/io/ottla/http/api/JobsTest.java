@@ -32,6 +32,84 @@ class JobsTest {
   }
 
   @ParameterizedTest
+  @ValueSource(strings = {"discard", "redrive"})
+  void deadLettersAreSettledOnlyAsSelected(String action) {
+    create("");
+    for (String id : List.of("a", "b", "c", "d")) {
+      publish(id, "");
+      post("ack", "'reject':" + take(id)).ok(200);
+    }
+
+    for (String fields :
+        List.of(
+            "",
+            "'all':false",
+            "'all':null",
+            "'events':null",
+            "'events':[]",
+            "'id':null",
+            "'id':''",
+            "'topic':'$'",
+            "'topic':'$','partition':0,'offset':null",
+            "'id':'a','topic':null",
+            "'id':'a','all':true",
+            "'topic':'$','all':true")) {
+      post(action, fields).problem(400, "invalid_request");
+    }
+    assertThat(list("dead")).containsExactly("a", "b", "c", "d");
+    post(action, "'id':'b'").ok(200);
+    post(action, "'topic':'$','partition':0,'offset':2").ok(200);
+    assertThat(list("dead")).containsExactly("a", "d");
+    assertThat(post(action, "'all':true").ok(200).get("count").asInt()).isEqualTo(2);
+  }
+
+  @Test
+  void eventsAreDeletedOnlyAsSelected() {
+    create("");
+    publish("a", "");
+
+    for (String query :
+        List.of(
+            "",
+            "?partition=0",
+            "?partition=0&before=",
+            "?all=false",
+            "?partition=0&before=1&all=true")) {
+      api.delete("/topic/" + name + "/events" + query).invalid("before");
+    }
+    send("DELETE", "/topic/$/events?all=true", "{'partition':1}").problem(400, "bad_request");
+    send("DELETE", "/queue/$", "{}").problem(400, "bad_request");
+
+    assertThat(list("ready")).containsExactly("a");
+  }
+
+  @Test
+  void listingContinuesAtTheSameJobAfterTheQueueGainsATopic() {
+    create("");
+    List.of("a", "b").forEach(id -> publish(id, ""));
+    String cursor = get("/jobs?state=ready&limit=1").ok(200).get("next_cursor").asString();
+
+    send("POST", "/topic", "{'name':'a-$'}").ok(201);
+    send("PATCH", "/queue/$", "{'topics':['a-$','$']}").ok(200);
+
+    assertThat(get("/jobs?state=ready&cursor=" + cursor).ok(200).findValuesAsString("value"))
+        .containsExactly("b");
+  }
+
+  @Test
+  void jobsWithOneIdAreListedInPages() {
+    create("");
+    publishUndeduplicated("a", 0);
+    publishUndeduplicated("a", 0);
+
+    String cursor = get("/jobs?id=a&limit=1").ok(200).get("next_cursor").asString();
+    JsonNode last = get("/jobs?id=a&cursor=" + cursor).ok(200);
+
+    assertThat(last.findValuesAsString("offset")).containsExactly("1");
+    assertThat(last.get("next_cursor").isNull()).isTrue();
+  }
+
+  @ParameterizedTest
   @ValueSource(strings = {"", ",'order':'partition'", ",'order':'key'", ",'filter':'value != 0'"})
   void remindersCanBeCancelledRescheduledAndRunById(String settings) {
     create(settings);
@@ -104,7 +182,7 @@ class JobsTest {
     publish("a", "");
     take("a");
 
-    get("/job?topic=$&partition=0&offset=0").problem(404, "job_not_found");
+    get("/jobs?topic=$&partition=0&offset=0").problem(404, "job_not_found");
   }
 
   @Test
@@ -115,9 +193,9 @@ class JobsTest {
     String position = "topic=$&partition=0&offset=0";
     assertThat(job(position).get("state").asString()).isEqualTo("finished");
 
-    send("DELETE", "/topic/$/events", "{}").ok(200);
+    send("DELETE", "/topic/$/events?all=true", "").ok(200);
 
-    get("/job?" + position).problem(404, "job_not_found");
+    get("/jobs?" + position).problem(404, "job_not_found");
   }
 
   @Test
@@ -131,8 +209,8 @@ class JobsTest {
     post("reschedule", "'topic':'$','partition':0,'offset':0,'delay_ms':0").ok(200);
 
     await().until(() -> list("dead").equals(List.of("a")));
-    send("DELETE", "/queue/$/dead", "{}").ok(200);
-    get("/job?id=a").problem(404, "job_not_found");
+    send("POST", "/queue/$/discard", "{'all':true}").ok(200);
+    get("/jobs?id=a").problem(404, "job_not_found");
     send("POST", "/webhook/$/resend", "{'partition':0,'offset':0}").ok(200);
     assertThat(job("id=a").get("offset").asInt()).isZero();
   }
@@ -160,7 +238,7 @@ class JobsTest {
     assertThat(job("id=in_flight").get("lease_expires_at").isString()).isTrue();
     post("cancel", "'id':'in_flight'").problem(409, "job_not_waiting");
     post("reschedule", "'id':'dead','delay_ms':0").problem(409, "job_not_waiting");
-    post("redrive", "").ok(200);
+    post("redrive", "'all':true").ok(200);
     post("cancel", "'topic':'$','partition':0,'offset':1").ok(200);
     assertThat(job("topic=$&partition=0&offset=1").get("history").findValuesAsString("type"))
         .containsExactly("failed", "dead_lettered", "redriven", "cancelled");
@@ -221,6 +299,9 @@ class JobsTest {
     publish("a", "");
 
     get("/jobs?state=finished").invalid("state");
+    get("/jobs").invalid("state");
+    get("/jobs?state=ready&id=a").invalid("state");
+    post("cancel", "'id':'a','topic':null").invalid("topic");
     get("/jobs?state=ready&cursor=x").invalid("cursor");
     post("cancel", "").invalid("id");
     post("cancel", "'id':'a','offset':0").invalid("id");
@@ -301,15 +382,16 @@ class JobsTest {
     List<String> values = new ArrayList<>();
     String cursor = "";
     while (cursor != null) {
-      JsonNode page = get("/jobs?max_events=1&state=" + state + cursor).ok(200);
+      JsonNode page = get("/jobs?limit=1&state=" + state + cursor).ok(200);
       values.addAll(page.findValuesAsString("value"));
-      cursor = page.get("cursor").isNull() ? null : "&cursor=" + page.get("cursor").asString();
+      cursor =
+          page.get("next_cursor").isNull() ? null : "&cursor=" + page.get("next_cursor").asString();
     }
     return values;
   }
 
   private JsonNode job(String selector) {
-    return get("/job?" + selector).ok(200).at("/events/0");
+    return get("/jobs?" + selector).ok(200).at("/events/0");
   }
 
   private String status() {

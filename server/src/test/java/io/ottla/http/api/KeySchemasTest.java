@@ -184,7 +184,7 @@ class KeySchemasTest {
 
     assertThat(post("/queue/$/take", "{'wait_ms':50000}").ok(200).at("/events/0/offset").asInt())
         .isEqualTo(1);
-    assertThat(api.get(expand("/queue/$/dead")).text()).contains("cannot be decoded");
+    assertThat(api.get(expand("/queue/$/jobs?state=dead")).text()).contains("cannot be decoded");
   }
 
   @Test

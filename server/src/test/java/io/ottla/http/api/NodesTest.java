@@ -157,7 +157,7 @@ class NodesTest {
           int controller = nodes.controllerId();
           nodes.api(controller % 3 + 1).post("/topic", "{\"name\":\"a b\"}").invalid("name");
           for (int node : NODE_IDS) {
-            JsonNode audit = nodes.api(node).get("/audit?outcome=failed&max_entries=1").ok(200);
+            JsonNode audit = nodes.api(node).get("/audit?outcome=failed&limit=1").ok(200);
             assertThat(audit.get("node").asInt()).isEqualTo(controller);
             assertThat(audit.get("entries").get(0).get("resource").asString()).isEqualTo("a b");
           }

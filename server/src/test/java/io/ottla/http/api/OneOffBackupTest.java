@@ -82,7 +82,7 @@ class OneOffBackupTest {
     createTopic("emptied");
     publish("emptied", 1);
     post("/offset", "{'group':'g','topic':'emptied','to':'latest'}").ok(200);
-    api.delete("/topic/emptied/events").ok(200);
+    api.delete("/topic/emptied/events?all=true").ok(200);
     var negative = new GroupOffsets.KafkaCommit(new NamedTopicPartition("emptied", 0), -2, -1, "");
     var commit =
         new GroupOffsets.KafkaCommitRequest(

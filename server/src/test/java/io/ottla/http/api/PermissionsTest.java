@@ -78,7 +78,7 @@ class PermissionsTest {
       GET /topic/orders/volume | odrw
       GET /topic/orders/rejections | odrw
       PATCH /topic/none {"partitions":3} | o
-      DELETE /topic/none/events | o
+      DELETE /topic/none/events?all=true | o
       DELETE /topic/none | o
       POST /producer {"name":"p"} | ows
       GET /producer | odrws
@@ -127,13 +127,12 @@ class PermissionsTest {
       POST /queue/else/take | o
       POST /queue/billing/ack | or
       GET /queue/billing/jobs?state=ready | or
-      GET /queue/billing/job?id=a | or
+      GET /queue/billing/jobs?id=a | or
       GET /queue/billing/history | or
       POST /queue/billing/cancel?id=a | or
       POST /queue/billing/reschedule?id=a&delay_ms=0 | or
-      GET /queue/billing/dead | or
-      DELETE /queue/billing/dead | or
-      POST /queue/billing/redrive | or
+      POST /queue/billing/discard?all=true | or
+      POST /queue/billing/redrive?all=true | or
       POST /queue/billing/clear-key | or
       POST /queue/billing/backfill | or
       POST /webhook {} | o
@@ -398,8 +397,8 @@ class PermissionsTest {
     assertThat(status("w", "POST /events {\"topic\":\"orders\",\"value\":\"private\"}"))
         .isEqualTo(201);
 
-    String allEntries = send("a", "GET /audit?max_entries=1000").body();
-    String changeEntries = send("a", "GET /audit?outcome=changed&max_entries=1000").body();
+    String allEntries = send("a", "GET /audit?limit=1000").body();
+    String changeEntries = send("a", "GET /audit?outcome=changed&limit=1000").body();
 
     assertThat(allEntries)
         .contains("\"operation\":\"token.create\",\"cluster\":\"\",\"resource\":\"audited\"")
@@ -411,8 +410,7 @@ class PermissionsTest {
     assertThat(allEntries).doesNotContain(secret, "ottla_");
     assertThat(changeEntries).contains("token.revoke").doesNotContain("denied", "GET");
     assertThat(send("a", "GET /audit?outcome=all").body()).contains("\"field\":\"outcome\"");
-    assertThat(send("a", "GET /audit?max_entries=1001").body())
-        .contains("\"field\":\"max_entries\"");
+    assertThat(send("a", "GET /audit?limit=1001").body()).contains("\"field\":\"limit\"");
   }
 
   @Test

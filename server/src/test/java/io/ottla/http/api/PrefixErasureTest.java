@@ -269,9 +269,10 @@ class PrefixErasureTest {
   }
 
   private void assertQueuesAccountForAllEvents() {
-    assertThat(send("GET", "/queue/failing/dead", null).ok(200).findValuesAsString("value"))
+    assertThat(
+            send("GET", "/queue/failing/jobs?state=dead", null).ok(200).findValuesAsString("value"))
         .containsExactlyInAnyOrderElementsOf(remaining(Batch.FIRST, Batch.SECOND));
-    send("POST", "/queue/failing/redrive", "{}").ok(200);
+    send("POST", "/queue/failing/redrive", "{'all':true}").ok(200);
     int eventsPerKind = PARTITIONS * BATCH_SIZE;
     int expired = 3 * eventsPerKind - remaining(Batch.FIRST, Batch.SCHEDULED, Batch.SECOND).size();
     for (String queue : List.of("idle", "failing")) {

@@ -119,17 +119,19 @@ class QueuesTest {
                     .formatted(job.get("lease"), job.at("/events/1/lease"))))
         .isEmpty();
 
-    JsonNode page = api.get(path + "/dead?max_events=1").ok(200);
+    JsonNode page = api.get(path + "/jobs?state=dead&limit=1").ok(200);
     assertThat(values(page)).containsExactly(0);
-    assertThat(page.at("/events/0/reason").asString()).isEqualTo("<no>");
-    assertThat(values(api.get(path + "/dead?cursor=" + page.get("cursor").asString()).ok(200)))
+    assertThat(page.at("/events/0/last_error").asString()).isEqualTo("<no>");
+    assertThat(
+            values(
+                api.get(path + "/jobs?state=dead&cursor=" + page.get("next_cursor").asString())
+                    .ok(200)))
         .containsExactly(2);
     assertThat(api.get("/metrics").text()).contains("queue=\"" + name + "\",state=\"dead\"} 2");
-    assertThat(send("DELETE", path + "/dead", "{'events':[]}").ok(200).get("count").asInt())
-        .isZero();
-    send("DELETE", path + "/dead", "{'events':null}").invalid("events");
+    send("POST", path + "/discard", "{'events':[]}").invalid("events");
+    send("POST", path + "/discard", "{'events':null}").invalid("events");
     send("POST", path + "/redrive", "{'events':[{'topic':'$','partition':0,'offset':2}]}").ok(200);
-    assertThat(api.delete(path + "/dead").ok(200).get("count").asInt()).isOne();
+    assertThat(api.post(path + "/discard?all=true", "").ok(200).get("count").asInt()).isOne();
     assertThat(values(take("'max_events':9"))).containsExactly(2);
     assertThat(counts()).isEqualTo("in_flight=1 accepted=1");
   }
@@ -152,11 +154,11 @@ class QueuesTest {
     ack("'reason':'typo','delay_ms':3600000,'release':" + take("").get("lease"));
 
     assertThat(api.get(path).ok(200).at("/recent_failures/0/reason").asString()).isEqualTo("typo");
-    assertThat(api.delete(path + "/dead").ok(200).get("count").asInt()).isZero();
+    assertThat(api.post(path + "/discard?all=true", "").ok(200).get("count").asInt()).isZero();
     for (int offset = 0; offset < 2; offset++) {
       assertThat(api.get(path).ok(200).at("/blocked_by/0/offset").asInt()).isEqualTo(offset);
       String selection = "{'events':[{'topic':'$','partition':0,'offset':" + offset + "}]}";
-      assertThat(send("DELETE", path + "/dead", selection).ok(200).get("count").asInt()).isOne();
+      assertThat(send("POST", path + "/discard", selection).ok(200).get("count").asInt()).isOne();
     }
 
     assertThat(api.get(path).ok(200).get("blocked_by")).isEmpty();
@@ -286,7 +288,7 @@ class QueuesTest {
     assertThat(counts()).isEqualTo("in_flight=1 dead=1");
 
     Files.write(segment, intactBytes, StandardOpenOption.WRITE);
-    send("POST", path + "/redrive", "{}").ok(200);
+    send("POST", path + "/redrive", "{'all':true}").ok(200);
     assertThat(values(take(""))).containsExactly(1);
   }
 

@@ -148,7 +148,8 @@ class RestoreTest {
       publish(api, 4);
       assertThat(events(api, "t")).isEqualTo(originalEvents);
       assertThat(committed(api, "t")).containsExactly("3");
-      assertThat(api.get("/queue/q/dead").ok(200).findValuesAsString("value")).containsExactly("2");
+      assertThat(api.get("/queue/q/jobs?state=dead").ok(200).findValuesAsString("value"))
+          .containsExactly("2");
       assertThat(api.get("/webhook/w").ok(200).get("paused").asBoolean()).isFalse();
       assertThat(events(api, "sales").findValuesAsString("cents")).containsExactly("5");
       assertThat(registerProducer(api)).isGreaterThan(lostProducerId);

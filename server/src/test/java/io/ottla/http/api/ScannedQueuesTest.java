@@ -92,7 +92,7 @@ class ScannedQueuesTest {
     assertThat(keys.at("/0/key").asString()).isEqualTo("hot");
     assertThat(keys.at("/1/key_base64").asString()).isEqualTo("/w==");
     assertThat(cleared).hasToString("{\"dead\":3,\"complete\":true}");
-    send("POST", path + "/redrive", "{}").ok(200);
+    send("POST", path + "/redrive", "{'all':true}").ok(200);
     List.of(1, 2, 3).forEach(this::acceptNext);
   }
 

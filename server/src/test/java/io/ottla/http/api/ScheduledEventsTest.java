@@ -146,7 +146,7 @@ class ScheduledEventsTest {
     alter("'retention_bytes':4096").problem(422, "delay_exceeds_retention");
     alter("'retention_hours':3,'retention_bytes':8192").ok(200);
 
-    api.delete("/topic/" + name + "/events").ok(200);
+    api.delete("/topic/" + name + "/events?all=true").ok(200);
     alter("'retention_hours':2,'retention_bytes':4096").ok(200);
   }
 
@@ -171,7 +171,7 @@ class ScheduledEventsTest {
     try {
       publish("[{'value':1},{'value':2,'delay_ms':3600000}]").ok(201);
 
-      api.delete("/topic/" + name + "/events").ok(200);
+      api.delete("/topic/" + name + "/events?all=true").ok(200);
 
       String warning = "\\[WARN].* queue=" + name + " .* expiredTotal=2 .*";
       await()

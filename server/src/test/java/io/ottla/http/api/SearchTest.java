@@ -52,7 +52,10 @@ class SearchTest {
       for (JsonNode event : response.get("events")) {
         seconds.add(event.get("timestamp").asInt() / 1000);
       }
-      cursor = response.has("cursor") ? "&cursor=" + response.get("cursor").asString() : "";
+      cursor =
+          response.hasNonNull("next_cursor")
+              ? "&cursor=" + response.get("next_cursor").asString()
+              : "";
     } while (!cursor.isEmpty());
     return seconds;
   }
@@ -106,15 +109,15 @@ class SearchTest {
     api.post("/topic", "{\"name\":\"paged\",\"partitions\":1}").ok(201);
     api.post("/events?topic=paged&items=value", "[1,2,3]").ok(201);
 
-    JsonNode page = api.get("/search?topic=paged&max_events=2").ok(200);
+    JsonNode page = api.get("/search?topic=paged&limit=2").ok(200);
 
     assertThat(page.findValuesAsString("value")).containsExactly("3", "2");
-    assertThat(page.has("cursor")).isTrue();
+    assertThat(page.hasNonNull("next_cursor")).isTrue();
   }
 
   @Test
   void reportsScannedAndRemainingEvents() {
-    JsonNode first = api.get("/search?topic=liked&max_events=2").ok(200);
+    JsonNode first = api.get("/search?topic=liked&limit=2").ok(200);
     JsonNode empty = api.get("/search?topic=empty").ok(200);
 
     assertThat(first.get("scanned_events").asInt() + first.get("remaining_events").asInt())
@@ -159,7 +162,7 @@ class SearchTest {
   void cursorIsValidOnlyForOriginalSearch() {
     api.post("/topic", "{\"name\":\"again\"}").ok(201);
     api.post("/events", "{\"topic\":\"again\",\"events\":[{\"value\":1},{\"value\":2}]}").ok(201);
-    String cursor = api.get("/search?topic=again&max_events=1").ok(200).get("cursor").asString();
+    String cursor = api.get("/search?topic=again&limit=1").ok(200).get("next_cursor").asString();
     byte[] tampered = Base64.getUrlDecoder().decode(cursor);
     tampered[22]++;
 

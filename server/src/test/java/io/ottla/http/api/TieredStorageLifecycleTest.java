@@ -453,7 +453,7 @@ class TieredStorageLifecycleTest {
                 .as("%s", page)
                 .isNotEmpty()
                 .allMatch(JsonNode::isEmpty);
-            query = page.path("cursor").stringValueOpt().map(cursor -> "?cursor=" + cursor);
+            query = page.path("next_cursor").stringValueOpt().map(cursor -> "?cursor=" + cursor);
           }
         });
   }

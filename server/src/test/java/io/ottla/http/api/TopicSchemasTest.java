@@ -248,9 +248,8 @@ class TopicSchemasTest {
             "/events?topic=$&wait_ms=50000" + FILTER,
             "/search?topic=$" + FILTER,
             "/search?topic=$&text=:21",
-            "/queue/$/dead?max_events=9",
             "/queue/$/jobs?state=dead",
-            "/queue/$/job?topic=$&partition=0&offset=1")) {
+            "/queue/$/jobs?topic=$&partition=0&offset=1")) {
       assertThat(events(path))
           .as(path)
           .singleElement()
@@ -272,10 +271,10 @@ class TopicSchemasTest {
     List<JsonNode> offsets = new ArrayList<>();
     JsonNode page = null;
     do {
-      String cursor = page == null ? "" : "&cursor=" + page.get("cursor").asString();
-      page = get("/search?topic=$&filter=value.cents==3&max_events=1" + cursor).ok(200);
+      String cursor = page == null ? "" : "&cursor=" + page.get("next_cursor").asString();
+      page = get("/search?topic=$&filter=value.cents==3&limit=1" + cursor).ok(200);
       offsets.addAll(page.findValues("offset"));
-    } while (page.has("cursor"));
+    } while (page.hasNonNull("next_cursor"));
 
     assertThat(offsets).map(JsonNode::asInt).containsExactly(4993, 3);
   }
@@ -414,10 +413,11 @@ class TopicSchemasTest {
 
     assertThat(post("/queue/$/take", "{'wait_ms':50000}").ok(200).at("/events/0/offset").asInt())
         .isEqualTo(1);
-    assertThat(get("/queue/$/dead").text()).contains("cannot be decoded", "is not registered");
+    assertThat(get("/queue/$/jobs?state=dead").text())
+        .contains("cannot be decoded", "is not registered");
 
     register("AVRO", AVRO.formatted(""));
-    post("/queue/$/redrive", "{}").ok(200);
+    post("/queue/$/redrive", "{'all':true}").ok(200);
     assertDecoded(post("/queue/$/take", "{'wait_ms':50000}").ok(200).at("/events/0"), id);
   }
 

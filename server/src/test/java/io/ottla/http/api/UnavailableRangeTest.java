@@ -153,7 +153,7 @@ class UnavailableRangeTest {
       makeUnavailable(10);
     }
 
-    JsonNode found = api.get("/queue/q/job?id=local").ok(200);
+    JsonNode found = api.get("/queue/q/jobs?id=local").ok(200);
     JsonNode moved = api.post("/queue/q/reschedule", "{\"id\":\"local\",\"delay_ms\":0}").ok(200);
     JsonNode cancelled = api.post("/queue/q/cancel", "{\"id\":\"local\"}").ok(200);
     Api.Response absent = api.post("/queue/q/cancel", "{\"id\":\"other\"}");
@@ -178,11 +178,11 @@ class UnavailableRangeTest {
     String position = "{\"topic\":\"t\",\"partition\":0,\"offset\":0}";
     String request = "{\"events\":[" + position + "]}";
 
-    assertThat(api.send("DELETE", "/queue/q/dead", request).ok(200).toString())
+    assertThat(api.send("POST", "/queue/q/discard", request).ok(200).toString())
         .isEqualTo("{\"count\":0,\"unfinished\":[%s]}", position);
 
     api.post("/queue/q/cancel", position).ok(200);
-    assertThat(api.send("DELETE", "/queue/q/dead", request).ok(200).toString())
+    assertThat(api.send("POST", "/queue/q/discard", request).ok(200).toString())
         .isEqualTo("{\"count\":0}");
   }
 

@@ -126,8 +126,9 @@ class UndoDeletionTest {
     assertThat(values(take(99))).containsExactlyInAnyOrder("overdue", "in flight", "new");
     assertThat(values(get("/queue/$/jobs?state=scheduled"))).containsExactly("scheduled");
     assertThat(values(get("/queue/$/jobs?state=retrying"))).containsExactly("retrying");
-    assertThat(values(get("/queue/$/dead"))).containsExactly("dead");
-    assertThat(get("/queue/$/dead").findValuesAsString("reason")).containsExactly("why");
+    assertThat(values(get("/queue/$/jobs?state=dead"))).containsExactly("dead");
+    assertThat(get("/queue/$/jobs?state=dead").findValuesAsString("last_error"))
+        .containsExactly("why");
     assertThat(get("/queue/$").get("accepted").asInt()).isOne();
     assertThat(get("/queue/$").get("expired").asInt()).isZero();
     assertThat(restored.at("/restored_queues/0").asString()).isEqualTo(name);

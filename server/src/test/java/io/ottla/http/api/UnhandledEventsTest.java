@@ -71,7 +71,7 @@ class UnhandledEventsTest {
     createQueueWithOneDeadAndTwoUnfinished();
     queue.send("PATCH", "/queue/$", "{'paused':true}").ok(200);
 
-    queue.send("DELETE", "/topic/$/events", "").ok(200);
+    queue.send("DELETE", "/topic/$/events?all=true", "").ok(200);
 
     queue.awaitFields("status=losing_events expired=3");
     queue.awaitWarning("expiredTotal=3");
@@ -93,7 +93,7 @@ class UnhandledEventsTest {
   void discardedDeadLetterIsCounted() {
     createQueueWithOneDeadAndTwoUnfinished();
 
-    queue.send("DELETE", "/queue/$/dead", "").ok(200);
+    queue.send("POST", "/queue/$/discard", "{'all':true}").ok(200);
 
     queue.awaitFields("dead=0 discarded=1");
     queue.awaitWarning("discarded=1");
@@ -117,7 +117,7 @@ class UnhandledEventsTest {
     Instant after = Instant.ofEpochMilli(deployment.clusterTimeMs());
     queue.settleNext("reject");
 
-    String expiry = queue.get("/queue/$/dead").at("/events/0/expires_at").asString();
+    String expiry = queue.get("/queue/$/jobs?state=dead").at("/events/0/expires_at").asString();
 
     assertThat(Instant.parse(expiry).minus(Duration.ofHours(24))).isBetween(before, after);
   }

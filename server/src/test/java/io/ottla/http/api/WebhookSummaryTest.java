@@ -34,7 +34,7 @@ class WebhookSummaryTest {
 
   @Test
   void summaryCoversWebhooksThatAreNotOnThePage() {
-    JsonNode summary = get("/webhook?limit=0&with_summary=true").get("summary");
+    JsonNode summary = get("/webhook?view=summary").get("summary");
 
     assertThat(summary.get("conditions")).hasToString("{\"dead_letters\":1,\"ok\":1,\"paused\":2}");
     assertThat(summary.get("backlog").asInt()).isEqualTo(5);

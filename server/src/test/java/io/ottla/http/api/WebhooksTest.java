@@ -110,8 +110,8 @@ class WebhooksTest {
         .isEqualTo(first.getRequestHeaders().get("webhook-id"));
     respond(second, 500);
     awaitField("dead", "1");
-    assertThat(api.get("/queue/" + name + "/dead").text()).contains("status 500");
-    send("POST", "/queue/$/redrive", "{}").ok(200);
+    assertThat(api.get("/queue/" + name + "/jobs?state=dead").text()).contains("status 500");
+    send("POST", "/queue/$/redrive", "{'all':true}").ok(200);
     respond(nextRequest(), 200);
     awaitField("accepted", "1");
   }
@@ -447,7 +447,7 @@ class WebhooksTest {
     assertThat(field("success_rate")).isEqualTo("0.5");
     JsonNode firstPage = attempts("limit=1&id=order-1");
     assertThat(firstPage.findValuesAsString("status")).containsExactly("204");
-    JsonNode secondPage = attempts("limit=1&after=" + firstPage.get("next").asString());
+    JsonNode secondPage = attempts("limit=1&cursor=" + firstPage.get("next_cursor").asString());
     assertThat(secondPage).isEqualTo(attempts("outcome=failed&partition=0&offset=0"));
     assertThat(secondPage.findValuesAsString("response")).containsExactly("unknown customer");
     assertThat("msg_" + secondPage.findValue("uid").asString())
@@ -513,7 +513,7 @@ class WebhooksTest {
     assertThat(resend("'since':'earliest'")).containsExactly(2500, 0);
 
     assertThat(field("ready")).isEqualTo("2500");
-    send("POST", "/webhook/$/resend", "{'since':0,'after':'1-1'}").invalid("after");
+    send("POST", "/webhook/$/resend", "{'since':0,'cursor':'1-1'}").invalid("cursor");
   }
 
   @Test
@@ -529,11 +529,11 @@ class WebhooksTest {
     String path = "/webhook?limit=1&state=sending&search=" + name;
 
     JsonNode first = api.get(path).ok(200);
-    JsonNode second = api.get(path + "&after=" + first.get("next").asString()).ok(200);
+    JsonNode second = api.get(path + "&cursor=" + first.get("next_cursor").asString()).ok(200);
 
     assertThat(first.findValuesAsString("name")).containsExactly(name + "a");
     assertThat(second.findValuesAsString("name")).containsExactly(name + "c");
-    assertThat(second.get("next").isNull()).isTrue();
+    assertThat(second.get("next_cursor").isNull()).isTrue();
     assertThat(second.get("total").asInt()).isEqualTo(2);
     assertThat(second.at("/states/paused").asInt()).isOne();
   }
@@ -582,14 +582,18 @@ class WebhooksTest {
   /** Follows all pages, and returns the numbers of resent and of pending events. */
   private int[] resend(String selection) {
     int[] totals = new int[2];
-    String after = "null";
+    String cursor = "null";
     do {
       JsonNode page =
-          send("POST", "/webhook/$/resend", "{%s,'after':%s}".formatted(selection, after)).ok(200);
+          send(
+                  "POST",
+                  "/webhook/$/resend",
+                  "{%s,'limit':1000,'cursor':%s}".formatted(selection, cursor))
+              .ok(200);
       totals[0] += page.get("count").asInt();
       totals[1] += page.get("pending").asInt();
-      after = page.get("next").toString();
-    } while (!after.equals("null"));
+      cursor = page.get("next_cursor").toString();
+    } while (!cursor.equals("null"));
     return totals;
   }
 

@@ -161,7 +161,8 @@ class ResponseJsonTest {
                     List.of(withoutBackup(online)),
                     List.of(
                         ClusterRoutes.OfflineClusterJson.of(unlisted),
-                        ClusterRoutes.OfflineClusterJson.of(damaged)))))
+                        ClusterRoutes.OfflineClusterJson.of(damaged)),
+                    Optional.empty())))
         .isEqualTo(
             """
             {"clusters":[{"durability":"little","cluster_id":"00000000-0000-0001-0000-000000000002","name":"c1","num_brokers":2,\
@@ -171,9 +172,10 @@ class ResponseJsonTest {
             "host":"127.0.0.1","port":8080,"state":"failed","directory":"c1/broker-2",\
             "reason":"disk\\n\\t</b>é"}],"kafka":"127.0.0.1:9092","created_at":"2025-10-09T08:53:20Z"}],\
             "offline":[{"log_directory":"old","state":"unlisted","reason":"it is not listed"},\
-            {"log_directory":"c2","name":"c2","state":"damaged","reason":"its file is torn"}]}
+            {"log_directory":"c2","name":"c2","state":"damaged","reason":"its file is torn"}],\
+            "next_cursor":null}
             """);
-    assertThat(json(new ClusterRoutes.ClusterListJson(List.of(), List.of())))
+    assertThat(json(new ClusterRoutes.ClusterListJson(List.of(), List.of(), Optional.empty())))
         .isEqualTo(
             """
             {"clusters":[]}
@@ -245,7 +247,7 @@ class ResponseJsonTest {
     assertThat(json(CheckJson.of(check)))
         .isEqualTo(
             """
-            {"cluster":"c1","equal":false,"complete":false,"cursor":"liked/1/1000",\
+            {"cluster":"c1","equal":false,"complete":false,"next_cursor":"liked/1/1000",\
             "partitions":[{"topic":"liked","partition":0,"brokers":[1,2],"missing":[3],"start_offset":0,\
             "end_offset":9,"compared_offsets":8,"compared_bytes":700,"equal":false,"differing":[2],\
             "damaged":[{"broker":2,"file":"topics/liked-0/0.log","position_bytes":100,"length_bytes":50,\
@@ -265,7 +267,10 @@ class ResponseJsonTest {
     List<TopicDescription> topics =
         List.of(topic(-1, OptionalInt.empty()), topic(1.0 / 3_600_000, OptionalInt.of(1)));
 
-    assertThat(json(new TopicRoutes.TopicListJson(topics.stream().map(TopicJson::of).toList())))
+    assertThat(
+            json(
+                new TopicRoutes.TopicListJson(
+                    topics.stream().map(TopicJson::of).toList(), Optional.empty())))
         .isEqualTo(
             """
             {"topics":[{"topic_id":"00000000-0000-0001-0000-000000000002","name":"liked","cluster":"c1",\
@@ -287,7 +292,8 @@ class ResponseJsonTest {
             "replication_factor":null,"configs":{"cleanup.policy":"compact,delete","compression.type":"zstd",\
             "max.message.bytes":"1000","segment.bytes":"1048576"},\
             "created_at":"2025-10-09T08:53:20Z","queues":[],"partitions":[{"partition":0,\
-            "leader":1,"replicas":[1,2],"start_offset":3,"end_offset":1099511627776,"last_stable_offset":1099511627776}]}]}
+            "leader":1,"replicas":[1,2],"start_offset":3,"end_offset":1099511627776,"last_stable_offset":1099511627776}]}],\
+            "next_cursor":null}
             """);
     assertThat(json(TopicJson.detailed(topic(168, OptionalInt.of(1)), List.of())))
         .isEqualTo(
@@ -314,11 +320,13 @@ class ResponseJsonTest {
     assertThat(
             json(
                 new GroupRoutes.GroupListJson(
-                    Collections.nCopies(2, GroupRoutes.GroupEntryJson.of(summary)))))
+                    Collections.nCopies(2, GroupRoutes.GroupEntryJson.of(summary)),
+                    Optional.empty())))
         .isEqualTo(
             """
             {"groups":[{"group":"g","cluster":"c1","state":"balancing","generation":3,"members":2},\
-            {"group":"g","cluster":"c1","state":"balancing","generation":3,"members":2}]}
+            {"group":"g","cluster":"c1","state":"balancing","generation":3,"members":2}],\
+            "next_cursor":null}
             """);
   }
 
@@ -361,7 +369,8 @@ class ResponseJsonTest {
     assertThat(
             json(
                 new TopicRoutes.TopicSummaryListJson(
-                    List.of(TopicSummaryJson.of(measured), TopicSummaryJson.of(unknown)))))
+                    List.of(TopicSummaryJson.of(measured), TopicSummaryJson.of(unknown)),
+                    Optional.empty())))
         .isEqualTo(
             """
             {"topics":[{"name":"liked","cluster":"c1","topic_id":"00000000-0000-0001-0000-000000000002",\
@@ -371,16 +380,18 @@ class ResponseJsonTest {
             {"name":"liked","cluster":"c1","topic_id":"00000000-0000-0001-0000-000000000002",\
             "internal":false,"num_partitions":2,"events":null,"size_bytes":null,"lag":null,\
             "cleanup_policy":"compact,delete","retention_hours":-1,"published_per_second":null,\
-            "read_per_second":null}]}
+            "read_per_second":null}],\
+            "next_cursor":null}
             """);
     assertThat(
             json(
                 new GroupRoutes.GroupSummaryListJson(
-                    List.of(GroupRoutes.GroupSummaryJson.of(group)))))
+                    List.of(GroupRoutes.GroupSummaryJson.of(group)), Optional.empty())))
         .isEqualTo(
             """
             {"groups":[{"group":"g","cluster":"c1","state":"empty","generation":3,"members":0,\
-            "topics":["liked","seen"],"lag":5,"lag_ms":70,"recent_lags":[3,4],"idle_ms":900}]}
+            "topics":["liked","seen"],"lag":5,"lag_ms":70,"recent_lags":[3,4],"idle_ms":900}],\
+            "next_cursor":null}
             """);
   }
 
@@ -502,14 +513,16 @@ class ResponseJsonTest {
                 new ConsumerRoutes.ConsumerListJson(
                     Stream.of(HTTP_CONSUMER, KAFKA_CONSUMER)
                         .map(ConsumerRoutes.ConsumerSummaryJson::of)
-                        .toList())))
+                        .toList(),
+                    Optional.empty())))
         .isEqualTo(
             """
             {"consumers":[{"member_id":"7","consumer_id":7,"group":"g","cluster":"c1","protocol":"ottla",\
             "client_id":null,"address":null,"active":true,"last_seen_at":"2025-10-09T08:53:20Z",\
             "topics":["liked"],"num_partitions":2,"owner":"anonymous"},{"member_id":"m-8","consumer_id":null,"group":"g",\
             "cluster":"c1","protocol":"classic","client_id":"shop","address":"10.0.0.7","active":false,\
-            "last_seen_at":"2025-10-09T08:53:20Z","topics":[],"num_partitions":0,"owner":null}]}
+            "last_seen_at":"2025-10-09T08:53:20Z","topics":[],"num_partitions":0,"owner":null}],\
+            "next_cursor":null}
             """);
     assertThat(json(MEMBERSHIP))
         .isEqualTo(
@@ -562,11 +575,13 @@ class ResponseJsonTest {
                 new ProducerRoutes.ProducerListJson(
                     List.of(
                         ProducerRoutes.ProducerEntryJson.of(
-                            new RegisteredProducer("c1", producer))))))
+                            new RegisteredProducer("c1", producer))),
+                    Optional.empty())))
         .isEqualTo(
             """
             {"producers":[{"producer_id":12,"name":"web-1","cluster":"c1",\
-            "created_at":"2025-10-09T08:53:20Z","owner":"anonymous"}]}
+            "created_at":"2025-10-09T08:53:20Z","owner":"anonymous"}],\
+            "next_cursor":null}
             """);
     assertThat(json(new ProducerRoutes.ProducerJson(12, "web-1")))
         .isEqualTo(

@@ -117,11 +117,10 @@ final class RouteSamples {
       POST /queue/mine-queue/take {"max_events":1,"accept":["x"]}
       POST /queue/mine-queue/ack {"accept":["x"],"release":["x"]}
       GET /queue/mine-queue/jobs?state=ready
-      GET /queue/mine-queue/job?topic=mine&partition=0&offset=0
+      GET /queue/mine-queue/jobs?topic=mine&partition=0&offset=0
       POST /queue/mine-queue/cancel {"id":"none"}
       POST /queue/mine-queue/reschedule {"id":"none","delay_ms":0}
-      GET /queue/mine-queue/dead
-      DELETE /queue/mine-queue/dead {"events":[{"topic":"mine","partition":0,"offset":0}]}
+      POST /queue/mine-queue/discard {"events":[{"topic":"mine","partition":0,"offset":0}]}
       POST /queue/mine-queue/redrive {"events":[{"topic":"mine","partition":0,"offset":0}]}
       POST /queue/mine-queue/backfill
       POST /queue/mine-queue/clear-key {"key":"k"}
@@ -155,7 +154,7 @@ final class RouteSamples {
       PATCH /topic/none {"configs":{"retention.ms":"1000"}}
       DELETE /group/none
       DELETE /topic/none
-      DELETE /topic/none/events
+      DELETE /topic/none/events?all=true
       DELETE /producer?owner=token:none
       DELETE /transaction/none
       DELETE /transactional-id?name=none

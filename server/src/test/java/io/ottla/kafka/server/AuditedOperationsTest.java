@@ -100,7 +100,7 @@ class AuditedOperationsTest {
         changed job.cancel c1/q jobs=[jobs-0@0]
       POST /queue/q/redrive {'events':[{'topic':'jobs','partition':0,'offset':0}]}
         changed dead_letter.redrive c1/q jobs=[jobs-0@0] count=0
-      DELETE /queue/q/dead
+      POST /queue/q/discard?all=true
         changed dead_letter.discard c1/q jobs=all count=0
       POST /webhook {'name':'w','topics':['jobs'],'url':'http://127.0.0.1:1/s3cr3t','headers':{'X-Key':'s3cr3t'}}
         changed webhook.create c1/w topics=[jobs] from=latest url=(hidden) secret=(hidden) headers.X-Key=(hidden) * owner=token:root
@@ -226,8 +226,8 @@ class AuditedOperationsTest {
       POST /events, GET /events, GET /search, POST /producer, GET /producer, POST /transaction, GET /transaction,
       POST /consumer, GET /consumer, GET /consumer/{id}, DELETE /consumer/{id},
       POST /consumer/{id}/heartbeat, POST /consumer/{id}/seek, GET /offset, GET /group, GET /group/{name},
-      GET /queue, GET /queue/{name}, POST /queue/{name}/take, POST /queue/{name}/ack, GET /queue/{name}/dead,
-      GET /queue/{name}/jobs, GET /queue/{name}/job, GET /queue/{name}/history, GET /webhook/{name}/attempts,
+      GET /queue, GET /queue/{name}, POST /queue/{name}/take, POST /queue/{name}/ack,
+      GET /queue/{name}/jobs, GET /queue/{name}/history, GET /webhook/{name}/attempts,
       GET /incoming-webhook, GET /incoming-webhook/{name}, POST /ingest/{name},
       OPTIONS /ingest/{name},
       GET $, GET $/contexts, GET $/associations/resources/{namespace}/{name}, GET $/schemas, GET $/schemas/types,
@@ -293,7 +293,7 @@ class AuditedOperationsTest {
     }
 
     assertThat(mismatches).isEmpty();
-    assertThat(server.ok("root", "GET /audit?max_entries=1000").toString())
+    assertThat(server.ok("root", "GET /audit?limit=1000").toString())
         .doesNotContain("s3cr3t", "whsec_");
   }
 
@@ -418,7 +418,7 @@ class AuditedOperationsTest {
   /** Returns all entries, oldest first. */
   private static List<String> entries() throws Exception {
     return server
-        .ok("root", "GET /audit?max_entries=1000")
+        .ok("root", "GET /audit?limit=1000")
         .required("entries")
         .valueStream()
         .map(AuditedOperationsTest::describe)

@@ -80,7 +80,7 @@ class ForeignObjectsTest {
       GET /topic/victim-topic/rejections
       GET /search?topic=victim-topic
       PATCH /topic/victim-topic {'partitions':3}
-      DELETE /topic/victim-topic/events
+      DELETE /topic/victim-topic/events?all=true
       DELETE /topic/victim-topic
       POST /events {'topic':'victim-topic','value':1}
       POST /events {'topic':'mine','value':1,'producer_id':$producer,'sequence':9000}
@@ -124,13 +124,12 @@ class ForeignObjectsTest {
       POST /queue/victim-queue/take {'id':'first'}
       POST /queue/victim-queue/ack {'accept':'$lease'}
       GET /queue/victim-queue/jobs?state=ready
-      GET /queue/victim-queue/job?id=a
+      GET /queue/victim-queue/jobs?id=a
       GET /queue/victim-queue/history
       POST /queue/victim-queue/cancel {'id':'a'}
       POST /queue/victim-queue/reschedule {'id':'a','delay_ms':0}
-      GET /queue/victim-queue/dead
-      DELETE /queue/victim-queue/dead
-      POST /queue/victim-queue/redrive
+      POST /queue/victim-queue/discard?all=true
+      POST /queue/victim-queue/redrive?all=true
       POST /queue/victim-queue/backfill
       POST /queue/victim-queue/clear-key
       POST /webhook {'name':'mine-hook','topics':['mine'],'url':'http://127.0.0.1:1'}

@@ -55,7 +55,7 @@ class HiddenNamesTest {
         "PATCH /queue/#?cluster=c1 {'paused':true}",
         "DELETE /queue/#?cluster=c1",
         "POST /queue/#/take?cluster=c1",
-        "GET /queue/#/dead?cluster=c1",
+        "GET /queue/#/jobs?state=dead&cluster=c1",
         "POST /queue {'name':'#','topics':['orders']}",
         "GET /webhook/#?cluster=c1",
         "GET /webhook/#/attempts?cluster=c1",

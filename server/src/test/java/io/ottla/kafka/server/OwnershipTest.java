@@ -212,8 +212,8 @@ class OwnershipTest {
             "POST /queue/team-jobs/reschedule?id=a&delay_ms=0",
             "POST /queue/team-jobs/cancel?id=a",
             "PATCH /queue/team-jobs {'topics':['extra']}",
-            "POST /queue/team-jobs/redrive",
-            "DELETE /queue/team-jobs/dead",
+            "POST /queue/team-jobs/redrive?all=true",
+            "POST /queue/team-jobs/discard?all=true",
             "DELETE /queue/team-jobs")) {
       assertForbidden("bob", request);
       assertForbidden("reader", request);

@@ -3,6 +3,7 @@ package io.ottla.security.audit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.ottla.platform.result.PageRequest;
 import io.ottla.security.audit.AuditEntry.AuditOutcome;
 import java.time.Instant;
 import java.util.EnumSet;
@@ -56,7 +57,7 @@ class AuditLogTest {
 
     request.deny("forbidden");
 
-    assertThat(log.newest(ALL_KINDS, 1_000))
+    assertThat(log.newest(ALL_KINDS, PageRequest.first(1_000)).items())
         .hasSize(AuditedRequest.MAX_DENIALS + 1)
         .first()
         .returns("further_denials_omitted", AuditEntry::error);
@@ -70,7 +71,7 @@ class AuditLogTest {
 
     request.fail("internal_error", true);
 
-    assertThat(log.newest(ALL_KINDS, 10))
+    assertThat(log.newest(ALL_KINDS, PageRequest.first(10)).items())
         .extracting(
             AuditEntry::outcome, AuditEntry::resource, AuditEntry::fields, AuditEntry::error)
         .containsExactly(
@@ -84,7 +85,9 @@ class AuditLogTest {
   }
 
   private List<String> paths(Set<AuditOutcome> kinds, int limit) {
-    return log.newest(kinds, limit).stream().map(AuditEntry::path).toList();
+    return log.newest(kinds, PageRequest.first(limit)).items().stream()
+        .map(AuditEntry::path)
+        .toList();
   }
 
   @Test

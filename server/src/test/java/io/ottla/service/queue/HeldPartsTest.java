@@ -14,7 +14,6 @@ import io.ottla.state.queue.JobState;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
-import java.util.Optional;
 import java.util.concurrent.FutureTask;
 import java.util.function.Supplier;
 import org.awaitility.Awaitility;
@@ -34,10 +33,10 @@ class HeldPartsTest {
       deployment.createTopic("t", 1);
       ServedQueue queue = TakeEventsTest.createQueue(services, false);
       var limits = new ReadLimits(10, 1 << 20, Duration.ZERO);
-      var start = new Jobs.Cursor(0, 0);
+      var start = QueuePosition.START;
 
       assertWaitsForPermit(() -> services.jobs().list(queue, JobState.READY, start, limits));
-      assertWaitsForPermit(() -> ResendEvents.range(queue, 0, Long.MAX_VALUE, Optional.empty()));
+      assertWaitsForPermit(() -> ResendEvents.range(queue, 0, Long.MAX_VALUE, start, 1000));
     }
   }
 

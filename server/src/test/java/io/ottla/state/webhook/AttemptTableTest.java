@@ -31,10 +31,26 @@ class AttemptTableTest {
     int capacity = AttemptLog.MAX_BYTES / attempt(0, 0).toBytes().length;
     var all =
         new AttemptQuery(
-            Optional.empty(), OptionalLong.empty(), Optional.empty(), Long.MAX_VALUE, 1000);
+            Optional.empty(), OptionalLong.empty(), Optional.empty(), Optional.empty(), 1000);
     assertThat(table.query(List.of(key(0, 1)), all).newest().reversed())
         .extracting(match -> match.attempt().offset())
         .isEqualTo(LongStream.range(1000L - capacity, 1000).boxed().toList());
+  }
+
+  @Test
+  void pagesOmitNoAttemptThatEndedAtTheSameTimeAsAnother() {
+    List<QueueKey> keys = List.of(key(0, 1), key(1, 1));
+    keys.forEach(key -> table.add(key, 1, attempt(7, 0)));
+
+    var first = table.query(keys, AttemptQuery.LATEST).newest().getFirst();
+    var after = AttemptQuery.AttemptPosition.parse(first.position().key());
+    var rest =
+        table.query(
+            keys,
+            new AttemptQuery(Optional.empty(), OptionalLong.empty(), Optional.empty(), after, 9));
+
+    assertThat(first.partition()).isZero();
+    assertThat(rest.newest()).extracting(AttemptQuery.AttemptMatch::partition).containsExactly(1);
   }
 
   @Test

@@ -7,7 +7,11 @@ import io.ottla.client.wire.Request;
 import io.ottla.client.wire.Response;
 import io.ottla.client.wire.Transport;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,6 +28,23 @@ record ClusterClient(Transport transport, @Nullable String cluster) {
 
   Fields send(Request request) {
     return Fields.of(exchange(request));
+  }
+
+  /**
+   * Returns the items of all pages of a list.
+   *
+   * @param newRequest creates the request for a page, without its cursor
+   * @param field the field of a page that has its items
+   */
+  <T> List<T> listAll(Supplier<Request> newRequest, String field, Function<Fields, T> parser) {
+    List<T> items = new ArrayList<>();
+    String cursor = null;
+    do {
+      Fields page = send(newRequest.get().query("cursor", cursor));
+      items.addAll(page.objects(field, parser));
+      cursor = page.optionalText("next_cursor");
+    } while (cursor != null);
+    return List.copyOf(items);
   }
 
   /**

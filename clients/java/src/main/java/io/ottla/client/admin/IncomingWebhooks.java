@@ -45,9 +45,10 @@ public final class IncomingWebhooks {
    * @param topic the topic that they write to; null for all
    */
   public List<IncomingWebhookDescription> list(@Nullable String topic) {
-    return client
-        .send(Request.get("incoming-webhook").query("topic", topic))
-        .objects("incoming_webhooks", IncomingWebhookDescription::of);
+    return client.listAll(
+        () -> Request.get("incoming-webhook").query("topic", topic),
+        "incoming_webhooks",
+        IncomingWebhookDescription::of);
   }
 
   /**

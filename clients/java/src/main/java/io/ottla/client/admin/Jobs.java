@@ -7,10 +7,10 @@ import io.ottla.client.wire.Request;
 import io.ottla.client.wire.Response;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,7 +27,7 @@ public final class Jobs {
   }
 
   /**
-   * {@return a page of the jobs in a state, sorted by partition and offset}
+   * {@return a page of the jobs in a state, sorted by topic, partition and offset}
    *
    * @param queue the queue name
    * @param state {@code ready}, {@code scheduled}, {@code in_flight}, {@code retrying}, {@code
@@ -40,7 +40,7 @@ public final class Jobs {
     return readJobs(
         Request.get("queue", queue, "jobs")
             .query("state", state)
-            .query("max_events", limit)
+            .query("limit", limit)
             .query("cursor", cursor));
   }
 
@@ -51,7 +51,15 @@ public final class Jobs {
    * @param selector the jobs
    */
   public List<JobDescription> describe(String queue, JobSelector selector) {
-    return readJobs(selector.fields().addToQuery(Request.get("queue", queue, "job"))).items();
+    List<JobDescription> jobs = new ArrayList<>();
+    String cursor = null;
+    do {
+      Request request = Request.get("queue", queue, "jobs").query("cursor", cursor);
+      Listing<JobDescription> page = readJobs(selector.fields().addToQuery(request));
+      jobs.addAll(page.items());
+      cursor = page.nextCursor();
+    } while (cursor != null);
+    return List.copyOf(jobs);
   }
 
   /**
@@ -111,20 +119,6 @@ public final class Jobs {
   }
 
   /**
-   * {@return a page of up to 100 dead letters} Their JSON includes the fields {@code delivery} and
-   * {@code reason}.
-   *
-   * @param queue the queue name
-   * @param cursor the cursor from the previous page; null for the first page
-   */
-  public Listing<JsonEvent> deadLetters(String queue, @Nullable String cursor) {
-    Response response =
-        client.exchange(Request.get("queue", queue, "dead").query("cursor", cursor));
-    return new Listing<>(
-        JsonEvent.parseAll(response.body()), Fields.of(response).optionalText("cursor"));
-  }
-
-  /**
    * Delivers the events that match a queue's filter, and that its earlier filters have skipped.
    * Safe to repeat. Waits while the queue has no space, and fails after two minutes without
    * progress.
@@ -143,28 +137,49 @@ public final class Jobs {
   }
 
   /**
-   * Requeues all dead letters for delivery.
+   * Requeues the selected dead letters for delivery.
    *
    * @param queue the queue name
-   * @return the number of events requeued
+   * @param selector the jobs
+   * @return the number of requeued jobs, which omits those that are in another state
    */
-  public long redrive(String queue) {
-    return client.send(Request.post("queue", queue, "redrive")).number("count");
+  public SettledJobs redrive(String queue, JobSelector selector) {
+    return settle(queue, "redrive", selector.fields());
   }
 
   /**
-   * Discards a dead letter, or an event that blocks an ordered queue. It remains in its topic.
+   * Requeues all dead letters for delivery.
    *
    * @param queue the queue name
-   * @param topic the event's topic
-   * @param partition the event's partition
-   * @param offset the event's offset
-   * @return false if the event is neither a dead letter nor blocking, and so was not discarded
+   * @return the number of requeued jobs
    */
-  public boolean discard(String queue, String topic, int partition, long offset) {
-    Map<String, Object> event = Map.of("topic", topic, "partition", partition, "offset", offset);
-    Request request = Request.delete("queue", queue, "dead").field("events", List.of(event));
-    return client.send(request).number("count") > 0;
+  public SettledJobs redriveAll(String queue) {
+    return settle(queue, "redrive", Settings.NONE.with("all", true));
+  }
+
+  /**
+   * Discards dead letters, or an event that blocks an ordered queue. They remain in their topics.
+   *
+   * @param queue the queue name
+   * @param selector the jobs
+   * @return the number of discarded jobs, which omits those that are in another state
+   */
+  public SettledJobs discard(String queue, JobSelector selector) {
+    return settle(queue, "discard", selector.fields());
+  }
+
+  /**
+   * Discards all dead letters. They remain in their topics.
+   *
+   * @param queue the queue name
+   * @return the number of discarded jobs
+   */
+  public SettledJobs discardAll(String queue) {
+    return settle(queue, "discard", Settings.NONE.with("all", true));
+  }
+
+  private SettledJobs settle(String queue, String action, Settings selection) {
+    return SettledJobs.of(client.send(selection.addTo(Request.post("queue", queue, action))));
   }
 
   private ChangedJobs change(Request request, JobSelector selector) {
@@ -178,6 +193,6 @@ public final class Jobs {
     Fields page = Fields.of(response);
     return new Listing<>(
         page.objects("events", job -> JobDescription.of(events.next(), job)),
-        page.optionalText("cursor"));
+        page.optionalText("next_cursor"));
   }
 }

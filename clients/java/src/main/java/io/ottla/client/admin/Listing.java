@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <T> the type of the items
  * @param items the items of this page
- * @param next the cursor of the next page; null on the last page
+ * @param nextCursor the cursor of the next page; null on the last page
  */
 @Experimental
-public record Listing<T>(List<T> items, @Nullable String next) {}
+public record Listing<T>(List<T> items, @Nullable String nextCursor) {}

@@ -14,15 +14,17 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The admin client, which manages a deployment's clusters, topics, queues, consumer groups and
  * tokens, and checks its health. Thread-safe.
  *
- * <p>Each call sends one request and, unless documented otherwise, blocks for up to 60 s. Failed
- * requests are not retried; they throw {@link OttlaException}. Methods that take a topic, queue or
- * group accept a null cluster name if the cluster is unambiguous.
+ * <p>Each call sends one request, or one for each page of a list, and, unless documented otherwise,
+ * blocks for up to 60 s. Failed requests are not retried; they throw {@link OttlaException}.
+ * Methods that take a topic, queue or group accept a null cluster name if the cluster is
+ * unambiguous.
  */
 @Experimental
 public final class OttlaAdmin implements AutoCloseable {
@@ -73,7 +75,7 @@ public final class OttlaAdmin implements AutoCloseable {
 
   /** {@return the clusters, sorted by name and without their topics} */
   public List<ClusterDescription> listClusters() {
-    return send(Request.get("cluster")).objects("clusters", ClusterDescription::of);
+    return listAll(null, "cluster", ClusterDescription::of);
   }
 
   /**
@@ -144,8 +146,7 @@ public final class OttlaAdmin implements AutoCloseable {
    * @param cluster the cluster name; null for all clusters
    */
   public List<QueueDescription> listQueues(@Nullable String cluster) {
-    return send(Request.get("queue").query("cluster", cluster))
-        .objects("queues", QueueDescription::of);
+    return listAll(cluster, "queue", QueueDescription::of);
   }
 
   /**
@@ -237,8 +238,7 @@ public final class OttlaAdmin implements AutoCloseable {
    * @param cluster the cluster name; null for the topics of all clusters
    */
   public List<TopicDescription> listTopics(@Nullable String cluster) {
-    return send(Request.get("topic").query("cluster", cluster))
-        .objects("topics", TopicDescription::of);
+    return listAll(cluster, "topic", TopicDescription::of);
   }
 
   /**
@@ -286,26 +286,38 @@ public final class OttlaAdmin implements AutoCloseable {
   }
 
   /**
-   * Permanently deletes the oldest events of a topic. Their offsets are not reused.
+   * Permanently deletes the oldest events of a partition. Their offsets are not reused.
+   *
+   * @param cluster the cluster name; may be null if unambiguous
+   * @param topic the topic name
+   * @param partition the partition number
+   * @param beforeOffset the first offset to keep
+   * @return the remaining offset range
+   */
+  public RemainingEvents deleteEvents(
+      @Nullable String cluster, String topic, int partition, long beforeOffset) {
+    return RemainingEvents.of(
+        send(deletionRequest(cluster, topic, partition).query("before", beforeOffset)));
+  }
+
+  /**
+   * Permanently deletes all current events of a topic or partition. Their offsets are not reused.
    *
    * @param cluster the cluster name; may be null if unambiguous
    * @param topic the topic name
    * @param partition the partition number; null for all partitions
-   * @param beforeOffset the first offset to keep in the partition; null to delete all existing
-   *     events
    * @return the remaining offset ranges
    */
-  public RemainingEvents deleteEvents(
-      @Nullable String cluster,
-      String topic,
-      @Nullable Integer partition,
-      @Nullable Long beforeOffset) {
-    return RemainingEvents.of(
-        send(
-            Request.delete("topic", topic, "events")
-                .query("cluster", cluster)
-                .query("partition", partition)
-                .query("before", beforeOffset)));
+  public RemainingEvents deleteAllEvents(
+      @Nullable String cluster, String topic, @Nullable Integer partition) {
+    return RemainingEvents.of(send(deletionRequest(cluster, topic, partition).query("all", true)));
+  }
+
+  private static Request deletionRequest(
+      @Nullable String cluster, String topic, @Nullable Integer partition) {
+    return Request.delete("topic", topic, "events")
+        .query("cluster", cluster)
+        .query("partition", partition);
   }
 
   /**
@@ -314,7 +326,7 @@ public final class OttlaAdmin implements AutoCloseable {
    * @param cluster the cluster name; null for the groups of all clusters
    */
   public List<GroupListing> listGroups(@Nullable String cluster) {
-    return send(Request.get("group").query("cluster", cluster)).objects("groups", GroupListing::of);
+    return listAll(cluster, "group", GroupListing::of);
   }
 
   /**
@@ -338,13 +350,12 @@ public final class OttlaAdmin implements AutoCloseable {
   }
 
   /**
-   * {@return the open transactions of Kafka producers, oldest first}
+   * {@return the open transactions of Kafka producers, sorted by cluster and id}
    *
    * @param cluster the cluster name; null for the transactions of all clusters
    */
   public List<TransactionListing> listTransactions(@Nullable String cluster) {
-    return send(Request.get("transaction").query("cluster", cluster))
-        .objects("transactions", TransactionListing::of);
+    return listAll(cluster, "transaction", TransactionListing::of);
   }
 
   /**
@@ -516,7 +527,7 @@ public final class OttlaAdmin implements AutoCloseable {
 
   /** {@return all tokens, without their secrets} Requires the admin role. */
   public List<TokenDescription> listTokens() {
-    return send(Request.get("token")).objects("tokens", TokenDescription::of);
+    return listAll(null, "token", TokenDescription::of);
   }
 
   /**
@@ -551,6 +562,12 @@ public final class OttlaAdmin implements AutoCloseable {
   /** {@return the operations on manifests, which are usable until this client is closed} */
   public Manifests manifests() {
     return new Manifests(transport);
+  }
+
+  private <T> List<T> listAll(
+      @Nullable String cluster, String resource, Function<Fields, T> parser) {
+    return new ClusterClient(transport, cluster)
+        .listAll(() -> Request.get(resource), resource + "s", parser);
   }
 
   private Fields send(Request request) {

@@ -46,7 +46,7 @@ public final class Webhooks {
   public Listing<WebhookDescription> list(Settings conditions, int limit, @Nullable String cursor) {
     Fields page = page(Request.get("webhook"), conditions, limit, cursor);
     return new Listing<>(
-        page.objects("webhooks", WebhookDescription::of), page.optionalText("next"));
+        page.objects("webhooks", WebhookDescription::of), page.optionalText("next_cursor"));
   }
 
   /**
@@ -90,7 +90,8 @@ public final class Webhooks {
   public Listing<DeliveryAttempt> attempts(
       String name, Settings conditions, int limit, @Nullable String cursor) {
     Fields page = page(Request.get("webhook", name, "attempts"), conditions, limit, cursor);
-    return new Listing<>(page.objects("attempts", DeliveryAttempt::of), page.optionalText("next"));
+    return new Listing<>(
+        page.objects("attempts", DeliveryAttempt::of), page.optionalText("next_cursor"));
   }
 
   /**
@@ -134,6 +135,7 @@ public final class Webhooks {
     return resendAll(
         name,
         Settings.NONE
+            .with("limit", 1000)
             .with("topic", topic)
             .with("since", since.toEpochMilli())
             .with("until", until == null ? null : until.toEpochMilli()));
@@ -145,16 +147,17 @@ public final class Webhooks {
     String cursor = null;
     do {
       Request request =
-          selection.addTo(Request.post("webhook", name, "resend")).field("after", cursor);
+          selection.addTo(Request.post("webhook", name, "resend")).field("cursor", cursor);
       Fields result = cursor == null ? client.send(request) : client.sendUntilQueued(request);
       count += result.number("count");
       pending += result.number("pending");
-      cursor = result.optionalText("next");
+      cursor = result.optionalText("next_cursor");
     } while (cursor != null);
     return new ResentEvents(count, pending);
   }
 
   private Fields page(Request request, Settings conditions, int limit, @Nullable String cursor) {
-    return client.send(conditions.addToQuery(request).query("limit", limit).query("after", cursor));
+    return client.send(
+        conditions.addToQuery(request).query("limit", limit).query("cursor", cursor));
   }
 }

@@ -162,7 +162,7 @@ class KafkaTransactionsIT {
       producer.send(new ProducerRecord<>(name, 2, null, new byte[] {'2'})).get();
 
       var kafkaDeletion = admin.deleteRecords(Map.of(partition, RecordsToDelete.beforeOffset(-1)));
-      JsonNode problem = api.delete("/topic/" + name + "/events").expect(409);
+      JsonNode problem = api.delete("/topic/" + name + "/events?all=true").expect(409);
 
       assertThat(problem.required("code").asString()).isEqualTo("transaction_open");
       assertThat(problem.required("last_stable_offset").asInt()).isZero();

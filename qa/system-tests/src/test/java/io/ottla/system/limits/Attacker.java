@@ -154,7 +154,8 @@ final class Attacker implements AutoCloseable {
               .rejectedWith("GROUP_MAX_SIZE_REACHED")
               .freedBy(this::deleteGroups);
       case QUEUE_STATE ->
-          new Attack(_ -> rejectJobs(), 1).freedBy(() -> delete("/queue/" + JOBS + "/dead"));
+          new Attack(_ -> rejectJobs(), 1)
+              .freedBy(() -> post("/queue/" + JOBS + "/discard", Api.object().put("all", true)));
       case SCHEDULED_EVENTS ->
           new Attack(this::schedule, 2 * DATA_GROUPS)
               .rejectedWith("too_many_delayed")
@@ -423,7 +424,7 @@ final class Attacker implements AutoCloseable {
 
   private void deleteConsumers() throws Exception {
     String group = Api.urlEncode(label("consumers", 0));
-    for (JsonNode consumer : admin.get("/consumer?group=" + group).expect(200).get("consumers")) {
+    for (JsonNode consumer : admin.list("/consumer?group=" + group, "consumers")) {
       delete("/consumer/" + consumer.get("consumer_id").asLong());
     }
   }

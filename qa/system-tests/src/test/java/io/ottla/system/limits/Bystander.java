@@ -72,7 +72,7 @@ final class Bystander implements AutoCloseable {
     assertThat(consume(name, expected.size())).containsExactlyInAnyOrderElementsOf(expected);
     assertThat(take(name, name, expected.size(), "reject"))
         .containsExactlyInAnyOrderElementsOf(expected);
-    api.post("/queue/" + name + "/redrive", Api.object()).expect(200);
+    api.post("/queue/" + name + "/redrive", Api.object().put("all", true)).expect(200);
     assertThat(take(name, name, expected.size(), "accept"))
         .containsExactlyInAnyOrderElementsOf(expected);
     cancelReminder(name);

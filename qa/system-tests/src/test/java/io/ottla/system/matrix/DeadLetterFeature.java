@@ -50,7 +50,7 @@ final class DeadLetterFeature extends Feature {
     queue.assertDelivers();
     queue.assertCounts(Map.of("dead", 1));
     assertThat(valuesOf(deadLetters())).containsExactly("dead");
-    assertThat(deadLetters().findValuesAsString("reason")).containsExactly(REASON);
+    assertThat(deadLetters().findValuesAsString("last_error")).containsExactly(REASON);
 
     admin.ok(redriveRequest());
 
@@ -78,8 +78,8 @@ final class DeadLetterFeature extends Feature {
 
   private void othersCannotUseDeadLetters() throws Exception {
     for (Caller other : List.of(server.neighbor(), server.outsider())) {
-      other.assertForbidden("GET %s/dead".formatted(queue.path()));
-      other.assertForbidden("DELETE %s/dead".formatted(queue.path()));
+      other.assertForbidden("GET %s/jobs?state=dead".formatted(queue.path()));
+      other.assertForbidden("POST %s/discard?all=true".formatted(queue.path()));
       other.assertForbidden(redriveRequest());
     }
   }
@@ -89,10 +89,10 @@ final class DeadLetterFeature extends Feature {
   }
 
   private JsonNode deadLetters() throws Exception {
-    return admin.ok("GET %s/dead".formatted(queue.path()));
+    return admin.ok("GET %s/jobs?state=dead".formatted(queue.path()));
   }
 
   private String redriveRequest() {
-    return "POST %s/redrive {}".formatted(queue.path());
+    return "POST %s/redrive {'all':true}".formatted(queue.path());
   }
 }

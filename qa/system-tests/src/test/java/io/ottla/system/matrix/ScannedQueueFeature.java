@@ -67,7 +67,7 @@ final class ScannedQueueFeature extends Feature {
 
   private void clearsAndRedrivesKey() throws Exception {
     assertThat(admin.ok(clearRequest()).required("dead").asInt()).isEqualTo(2);
-    admin.ok("POST %s/redrive {}".formatted(queue.path()));
+    admin.ok("POST %s/redrive {'all':true}".formatted(queue.path()));
   }
 
   private void othersCannotChangeQueue() throws Exception {

@@ -102,7 +102,7 @@ final class ScheduledEventFeature extends Feature {
 
   private void othersCannotDiscardEvent() throws Exception {
     String discard =
-        "DELETE %s/dead {'events':[{'topic':'%s','partition':0,'offset':0}]}"
+        "POST %s/discard {'events':[{'topic':'%s','partition':0,'offset':0}]}"
             .formatted(queue.path(), topic.name());
     server.neighbor().assertForbidden(discard);
     server.outsider().assertForbidden(discard);

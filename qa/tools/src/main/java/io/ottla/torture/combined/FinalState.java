@@ -69,11 +69,12 @@ record FinalState(List<Observation> log, Map<Subscriber, QueueState> queues) {
       throws IOException, InterruptedException {
     JsonNode status = client.get(path).expect(200);
     List<Observation> deadLetters = new ArrayList<>();
-    JsonNode page = client.get(path + "/dead").expect(200);
-    while (!page.required("events").isEmpty()) {
+    JsonNode page = client.get(path + "/jobs?state=dead").expect(200);
+    deadLetters.addAll(Observation.allOf(page));
+    while (page.hasNonNull("next_cursor")) {
+      String cursor = Api.urlEncode(page.required("next_cursor").asString());
+      page = client.get(path + "/jobs?state=dead&cursor=" + cursor).expect(200);
       deadLetters.addAll(Observation.allOf(page));
-      String cursor = Api.urlEncode(page.required("cursor").asString());
-      page = client.get(path + "/dead?cursor=" + cursor).expect(200);
     }
     return new QueueState(
         sum(status, "accepted"),

@@ -123,7 +123,7 @@ final class Ledger {
       if (!comparison.required("equal").asBoolean()) {
         findings.add(Anomaly.DIVERGENCE, comparison.toString());
       }
-      query = "?cursor=" + Api.urlEncode(comparison.path("cursor").asString(""));
+      query = "?cursor=" + Api.urlEncode(comparison.path("next_cursor").asString(""));
     } while (!comparison.required("complete").asBoolean());
   }
 

@@ -3,11 +3,13 @@ package io.ottla.http.handler.audit;
 import static io.ottla.security.authorization.Action.ADMINISTER;
 
 import io.ottla.http.codec.Fields;
+import io.ottla.http.codec.Paging;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.routing.Route.Permission;
 import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.result.Page;
 import io.ottla.security.audit.AuditEntry;
 import io.ottla.security.audit.AuditEntry.AuditOutcome;
 import io.ottla.security.audit.AuditLog;
@@ -25,8 +27,6 @@ import java.util.stream.Stream;
 
 /** Routes that return the current principal and the audit log. Thread-safe. */
 public final class CallerRoutes {
-  private static final int DEFAULT_MAX_ENTRIES = 100;
-
   private final AuditLog auditLog;
   private final int node;
 
@@ -77,19 +77,19 @@ public final class CallerRoutes {
    * @param node the id of the node that recorded the entries
    * @param since the time at which that node started recording
    */
-  record AuditJson(int node, Instant since, List<AuditEntry> entries) {}
+  record AuditJson(
+      int node, Instant since, List<AuditEntry> entries, Optional<String> nextCursor) {}
 
   /**
    * {@code GET /audit}: returns the most recent entries from this node's in-memory audit buffer.
    */
   private Reply audit(Request request) throws InvalidJsonException {
-    Fields fields = request.fields(Set.of("max_entries", "outcome"));
-    int maxEntries =
-        fields
-            .integer("max_entries", 1, AuditLog.MAX_ENTRIES_PER_OUTCOME)
-            .orElse(DEFAULT_MAX_ENTRIES);
-    List<AuditEntry> newest = auditLog.newest(parseOutcomes(fields), maxEntries);
-    return Reply.json(200, new AuditJson(node, auditLog.since(), newest));
+    Fields fields = request.fields(Set.of("outcome", "limit", "cursor"));
+    // The entries of another node or process are another list.
+    var paging = new Paging("audit-" + node + "-" + auditLog.since().toEpochMilli());
+    Page<AuditEntry> page = auditLog.newest(parseOutcomes(fields), paging.parse(fields));
+    return Reply.json(
+        200, new AuditJson(node, auditLog.since(), page.items(), paging.nextCursor(page)));
   }
 
   private static Set<AuditOutcome> parseOutcomes(Fields fields) throws InvalidJsonException {

@@ -86,6 +86,7 @@ public final class QueueKeyRoutes {
 
   private Reply clear(Request request) throws InvalidJsonException, ProblemException {
     Fields fields = request.fields(Set.of("cluster", "topic", "key", "key_base64"));
+    fields.rejectNull("topic");
     ServedQueue queue = QueueRoutes.findQueue(services, request, fields, MANAGE_QUEUE);
     Optional<String> topic = fields.text("topic");
     if (topic.isPresent()) {

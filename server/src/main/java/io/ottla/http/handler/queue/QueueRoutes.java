@@ -9,11 +9,14 @@ import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.ottla.http.codec.Fields;
+import io.ottla.http.codec.Paging;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.result.Page;
+import io.ottla.platform.result.PageRequest;
 import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Owner;
 import io.ottla.security.authorization.Permissions;
@@ -43,6 +46,7 @@ import java.util.function.UnaryOperator;
 
 /** Routes that create, describe, alter and delete queues. Thread-safe. */
 public final class QueueRoutes {
+  private static final Paging PAGING = new Paging("queues");
   private final Services services;
 
   public QueueRoutes(Services services) {
@@ -59,7 +63,7 @@ public final class QueueRoutes {
         Route.of("POST", "/queue/{name}/backfill", this::backfill).requires(MANAGE_QUEUE));
   }
 
-  record QueueListJson(List<QueueJson> queues) {}
+  record QueueListJson(List<QueueJson> queues, Optional<String> nextCursor) {}
 
   @JsonPropertyOrder({"name", "cluster", "topics", "sums"})
   public record QueueJson(
@@ -280,7 +284,7 @@ public final class QueueRoutes {
   }
 
   private Reply list(Request request) throws InvalidJsonException, ProblemException {
-    Fields fields = request.fields(Set.of("cluster", "topic", "webhooks"));
+    Fields fields = request.fields(Set.of("cluster", "topic", "webhooks", "limit", "cursor"));
     Optional<String> topic = fields.text("topic");
     boolean includesWebhooks = fields.bool("webhooks").orElse(true);
     List<ServedQueue> selected =
@@ -289,8 +293,9 @@ public final class QueueRoutes {
             .filter(queue -> includesWebhooks || queue.queue().webhook().isEmpty())
             .filter(queue -> topic.isEmpty() || queue.partition(topic.get(), 0).isPresent())
             .toList();
+    Page<ServedQueue> page = PAGING.parse(fields).select(selected.stream(), QueueRoutes::sortKey);
     List<QueueJson> queues = new ArrayList<>();
-    for (ServedQueue queue : ServedQueue.batched(selected)) {
+    for (ServedQueue queue : ServedQueue.batched(page.items())) {
       try {
         queues.add(QueueJson.of(services, request.permissions(), queue, false));
       } catch (ProblemException e) {
@@ -300,7 +305,12 @@ public final class QueueRoutes {
         }
       }
     }
-    return Reply.json(200, new QueueListJson(queues));
+    return Reply.json(200, new QueueListJson(queues, PAGING.nextCursor(page)));
+  }
+
+  /** Returns the key by which queues and webhooks are listed. */
+  public static String sortKey(ServedQueue queue) {
+    return PageRequest.keyOf(queue.cluster().name(), queue.queue().name());
   }
 
   private Reply describe(Request request) throws InvalidJsonException, ProblemException {

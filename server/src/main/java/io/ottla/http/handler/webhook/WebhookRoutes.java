@@ -7,6 +7,8 @@ import static io.ottla.security.authorization.Action.MANAGE_WEBHOOK;
 import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.ottla.http.codec.Fields;
+import io.ottla.http.codec.Paging;
+import io.ottla.http.codec.SummaryView;
 import io.ottla.http.handler.queue.QueueRoutes;
 import io.ottla.http.handler.queue.QueueRoutes.QueueJson;
 import io.ottla.http.json.InvalidJsonException;
@@ -16,9 +18,12 @@ import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.Page;
+import io.ottla.platform.result.PageRequest;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Action;
 import io.ottla.service.Services;
+import io.ottla.service.queue.QueuePosition;
 import io.ottla.service.queue.Queues;
 import io.ottla.service.queue.ServedQueue;
 import io.ottla.service.webhook.AttemptLogs;
@@ -32,11 +37,10 @@ import io.ottla.state.metadata.Queue.QueueSettings;
 import io.ottla.state.metadata.Webhook;
 import io.ottla.state.webhook.AttemptQuery;
 import io.ottla.state.webhook.AttemptQuery.AttemptPage;
+import io.ottla.state.webhook.AttemptQuery.AttemptPosition;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -62,10 +66,11 @@ public final class WebhookRoutes {
 
   private static final Set<String> CLUSTER_FIELD = Set.of("cluster");
   private static final Set<String> LIST_FIELDS =
-      Set.of("cluster", "search", "topic", "state", "condition", "with_summary", "limit", "after");
-  private static final int DEFAULT_WEBHOOKS_PER_PAGE = 100;
-  private static final int MAX_WEBHOOKS_PER_PAGE = 1000;
-  private static final int DEFAULT_ATTEMPTS_PER_PAGE = 50;
+      Set.of(
+          "cluster", "search", "topic", "state", "condition", SummaryView.FIELD, "limit", "cursor");
+  private static final Paging WEBHOOKS = new Paging("webhooks");
+  private static final Paging ATTEMPTS = new Paging("attempts");
+  private static final Paging RESEND = new Paging("resend");
 
   private final Services services;
 
@@ -191,15 +196,18 @@ public final class WebhookRoutes {
       int total,
       Map<String, Integer> states,
       Optional<WebhookSummary.SummaryJson> summary,
-      Optional<String> next) {}
+      Optional<String> nextCursor) {}
 
   private Reply list(Request request) throws InvalidJsonException, ProblemException {
     Fields fields = request.fields(LIST_FIELDS);
     Optional<String> wantedState = fields.text("state");
     Optional<String> condition = WebhookSummary.parseCondition(fields);
-    boolean needsSummary = fields.bool("with_summary").orElse(false) || condition.isPresent();
-    int limit = fields.integer("limit", 0, MAX_WEBHOOKS_PER_PAGE).orElse(DEFAULT_WEBHOOKS_PER_PAGE);
-    String after = fields.text("after").orElse("");
+    boolean isSummary = SummaryView.isRequested(fields);
+    if (isSummary && (fields.has("limit") || fields.has("cursor"))) {
+      throw fields.invalid(SummaryView.FIELD, "returns only counts, so it has no pages");
+    }
+    boolean needsSummary = isSummary || condition.isPresent();
+    PageRequest requested = WEBHOOKS.parse(fields);
     Map<String, Integer> counts = new LinkedHashMap<>();
     Stream.of(WebhookState.values()).forEach(state -> counts.put(state.text(), 0));
     if (wantedState.isPresent() && !counts.containsKey(wantedState.get())) {
@@ -221,24 +229,24 @@ public final class WebhookRoutes {
                     condition.isEmpty()
                         || summary.orElseThrow().hasCondition(queue, condition.get()))
             .toList();
-    List<ServedQueue> remaining =
-        selected.stream().filter(queue -> cursorOf(queue).compareTo(after) > 0).toList();
-    List<ServedQueue> listed = ServedQueue.batched(remaining.stream().limit(limit).toList());
+    Page<ServedQueue> page =
+        requested.select(isSummary ? Stream.empty() : selected.stream(), QueueRoutes::sortKey);
+    List<ServedQueue> listed = ServedQueue.batched(page.items());
     Map<UUID, AttemptPage> logs = orProblem(AttemptLogs.summarize(listed));
     Map<UUID, Webhook> endpoints = managedQueues(request).revealEndpoints(listed);
-    List<WebhookJson> page = new ArrayList<>();
+    List<WebhookJson> webhooks = new ArrayList<>();
     for (ServedQueue queue : listed) {
       toJsonUnlessDeleted(request, queue, stateOf.apply(queue), logs, endpoints)
-          .ifPresent(page::add);
+          .ifPresent(webhooks::add);
     }
-    Optional<String> next =
-        limit > 0 && remaining.size() > limit
-            ? Optional.of(cursorOf(remaining.get(limit - 1)))
-            : Optional.empty();
     return Reply.json(
         200,
         new WebhookListJson(
-            page, selected.size(), counts, summary.map(WebhookSummary::toJson), next));
+            webhooks,
+            selected.size(),
+            counts,
+            summary.map(WebhookSummary::toJson),
+            WEBHOOKS.nextCursor(page)));
   }
 
   private Optional<WebhookJson> toJsonUnlessDeleted(
@@ -258,7 +266,7 @@ public final class WebhookRoutes {
     }
   }
 
-  /** Returns the visible webhooks that match {@code search} and {@code topic}, in page order. */
+  /** Returns the visible webhooks that match {@code search} and {@code topic}. */
   private List<ServedQueue> search(Request request, Fields fields)
       throws InvalidJsonException, ProblemException {
     String text = fields.text("search").orElse("").toLowerCase(Locale.ROOT);
@@ -274,12 +282,7 @@ public final class WebhookRoutes {
                 containsText.test(queue.queue().name())
                     || (containsText.test(queue.queue().webhook().orElseThrow().url())
                         && managed.mayManage(queue)))
-        .sorted(Comparator.comparing(WebhookRoutes::cursorOf))
         .toList();
-  }
-
-  private static String cursorOf(ServedQueue queue) {
-    return queue.cluster().name() + "/" + queue.queue().name();
   }
 
   private Reply describe(Request request) throws InvalidJsonException, ProblemException {
@@ -316,12 +319,12 @@ public final class WebhookRoutes {
     return Reply.noContent();
   }
 
-  record AttemptListJson(List<AttemptJson> attempts, Optional<String> next) {}
+  record AttemptListJson(List<AttemptJson> attempts, Optional<String> nextCursor) {}
 
   private Reply attempts(Request request) throws InvalidJsonException, ProblemException {
     Fields fields =
         request.fields(
-            Set.of("cluster", "outcome", "id", "topic", "partition", "offset", "limit", "after"));
+            Set.of("cluster", "outcome", "id", "topic", "partition", "offset", "limit", "cursor"));
     AttemptQuery query = parseAttemptQuery(fields);
     // A search by id would reveal the ids of events.
     ServedQueue queue = find(request, fields, fields.has("id") ? MANAGE_WEBHOOK : DESCRIBE);
@@ -329,7 +332,7 @@ public final class WebhookRoutes {
     AttemptPage page = orProblem(AttemptLogs.search(selectPartitions(queue, fields), query));
     Optional<String> next =
         page.total() > page.newest().size()
-            ? Optional.of(Long.toHexString(page.newest().getLast().attempt().endedAtNanos()))
+            ? Optional.of(ATTEMPTS.cursorOf(page.newest().getLast().position().key()))
             : Optional.empty();
     List<AttemptJson> attempts =
         page.newest().stream().map(match -> AttemptJson.of(queue, match, isManager)).toList();
@@ -341,16 +344,12 @@ public final class WebhookRoutes {
     if (outcome.isPresent() && !Set.of("succeeded", "failed").contains(outcome.get())) {
       throw fields.invalid("outcome", "must be succeeded or failed");
     }
-    Optional<String> after = fields.text("after");
-    if (after.isPresent() && !after.get().matches("[0-9a-f]{1,16}")) {
-      throw fields.invalid("after", "must be the value of \"next\" in the previous response");
-    }
     return new AttemptQuery(
         outcome.map("succeeded"::equals),
         fields.longInteger("offset", 0, Long.MAX_VALUE),
         fields.eventId(),
-        after.map(HexFormat::fromHexDigitsToLong).orElse(Long.MAX_VALUE),
-        fields.integer("limit", 1, AttemptQuery.MAX_LIMIT).orElse(DEFAULT_ATTEMPTS_PER_PAGE));
+        ATTEMPTS.parseCursor(fields, AttemptPosition::parse),
+        Paging.parseLimit(fields));
   }
 
   /** Restricts a webhook to the optional {@code topic} and {@code partition}. */
@@ -372,19 +371,26 @@ public final class WebhookRoutes {
     return selected;
   }
 
+  record ResentJson(long count, long pending, Optional<String> nextCursor) {}
+
   private Reply resend(Request request) throws InvalidJsonException, ProblemException {
     Fields fields =
         request.fields(
-            Set.of("cluster", "topic", "partition", "offset", "since", "until", "after"));
+            Set.of("cluster", "topic", "partition", "offset", "since", "until", "limit", "cursor"));
     ServedQueue queue = selectPartitions(find(request, fields, MANAGE_WEBHOOK), fields);
+    ResendEvents.Resent resent =
+        orProblem(fields.has("offset") ? resendOne(queue, fields) : resendRange(queue, fields));
     return Reply.json(
         200,
-        orProblem(fields.has("offset") ? resendOne(queue, fields) : resendRange(queue, fields)));
+        new ResentJson(
+            resent.count(),
+            resent.pending(),
+            resent.next().map(QueuePosition::key).map(RESEND::cursorOf)));
   }
 
   private static ServiceResult<ResendEvents.Resent> resendOne(ServedQueue queue, Fields fields)
       throws InvalidJsonException {
-    if (fields.has("since") || fields.has("until") || fields.has("after")) {
+    if (fields.has("since") || fields.has("until") || fields.has("limit") || fields.has("cursor")) {
       throw fields.invalid("offset", "cannot be combined with a time range");
     }
     if (queue.partitions().size() != 1) {
@@ -404,7 +410,9 @@ public final class WebhookRoutes {
     if (untilMs <= sinceMs) {
       throw fields.invalid("since", "must be before \"until\"");
     }
-    return ResendEvents.range(queue, sinceMs, untilMs, fields.text("after"));
+    QueuePosition from =
+        RESEND.parseCursor(fields, QueuePosition::parse).orElse(QueuePosition.START);
+    return ResendEvents.range(queue, sinceMs, untilMs, from, Paging.parseLimit(fields));
   }
 
   private static long timestampMs(StartFrom time) {

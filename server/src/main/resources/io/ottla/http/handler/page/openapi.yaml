@@ -123,9 +123,12 @@ paths:
       tags: [Clusters]
       x-stability: stable
       summary: List the clusters
+      parameters:
+        - $ref: '#/components/parameters/Limit'
+        - $ref: '#/components/parameters/Cursor'
       responses:
         '200':
-          description: All clusters, without their topics
+          description: The clusters by name, without their topics
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Clusters'}
@@ -226,7 +229,7 @@ paths:
       tags: [Operating]
       x-stability: experimental
       summary: Compare the replicas of all partitions and data groups
-      description: The check changes no data. If the response has `complete` set to `false` and a `cursor`, send that `cursor` to continue.
+      description: The check changes no data. If it runs out of time, the response has a `next_cursor`.
       parameters:
         - name: topic
           in: query
@@ -236,10 +239,7 @@ paths:
           in: query
           description: Time limit in milliseconds, after which no further segment is started. At least one segment is always compared.
           schema: {type: integer, minimum: 1, maximum: 50000, default: 10000}
-        - name: cursor
-          in: query
-          description: The `cursor` of the previous response
-          schema: {type: string}
+        - $ref: '#/components/parameters/Cursor'
       responses:
         '200':
           description: The result for all partitions that were compared
@@ -888,14 +888,16 @@ paths:
           description: Only the topics of this cluster
           schema: {type: string}
         - $ref: '#/components/parameters/View'
+        - $ref: '#/components/parameters/Limit'
+        - $ref: '#/components/parameters/Cursor'
       responses:
         '200':
-          description: The topics, including internal topics
+          description: The topics by cluster and name, including internal topics
           content:
             application/json:
               schema:
                 type: object
-                required: [topics]
+                required: [topics, next_cursor]
                 properties:
                   topics:
                     type: array
@@ -903,6 +905,7 @@ paths:
                       anyOf:
                         - $ref: '#/components/schemas/Topic'
                         - $ref: '#/components/schemas/TopicSummary'
+                  next_cursor: {$ref: '#/components/schemas/NextCursor'}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -1022,14 +1025,16 @@ paths:
       operationId: deleteEvents
       tags: [Topics]
       x-stability: stable
+      x-selectors: [before, all]
       summary: Delete the oldest events of a topic
       description: |
-        Without `before`, deletes all current events of the partition, or of the entire topic. Offsets are not reused. The operation is not
-        atomic: after an error, some partitions may already have been truncated.
+        Requires either `partition` and `before`, or `all=true`. Offsets are not reused. The operation is not atomic: after an error, some
+        partitions may already have been truncated.
       parameters:
         - $ref: '#/components/parameters/Cluster'
-        - {name: partition, in: query, description: 'Default: all partitions', schema: {type: integer, format: int32, minimum: 0}, example: 0}
+        - {name: partition, in: query, description: 'Required with `before`', schema: {type: integer, format: int32, minimum: 0}, example: 0}
         - {name: before, in: query, description: Deletes the events of the partition below this offset, schema: {type: integer, format: int64, minimum: 0}, example: 17}
+        - {name: all, in: query, description: '`true` deletes all current events of the `partition`, or else of the topic', schema: {type: boolean}}
       responses:
         '200':
           description: The resulting offset range of each partition
@@ -1235,6 +1240,7 @@ paths:
       operationId: deleteProducers
       tags: [Publishing]
       x-stability: stable
+      x-selectors: [owner]
       summary: Delete the idle producers of an owner
       description: |
         Frees the registrations and the state of HTTP producers, and the state of idempotent Kafka producers. A deleted HTTP producer gets
@@ -1273,7 +1279,7 @@ paths:
       operationId: listProducers
       tags: [Publishing]
       x-stability: stable
-      summary: List the most recently registered producers
+      summary: List the registered producers
       description: Includes the producers of other owners only if the caller may describe all topics and groups.
       parameters:
         - name: cluster
@@ -1284,9 +1290,8 @@ paths:
           in: query
           description: Only the producers with this name
           schema: {type: string}
-        - name: max_producers
-          in: query
-          schema: {type: integer, minimum: 1, maximum: 10000, default: 100}
+        - $ref: '#/components/parameters/Limit'
+        - $ref: '#/components/parameters/Cursor'
       responses:
         '200':
           description: The producers, newest first
@@ -1294,7 +1299,7 @@ paths:
             application/json:
               schema:
                 type: object
-                required: [producers]
+                required: [producers, next_cursor]
                 properties:
                   producers:
                     type: array
@@ -1307,6 +1312,7 @@ paths:
                         cluster: {type: string}
                         created_at: {type: string, format: date-time}
                         owner: {$ref: '#/components/schemas/Owner'}
+                  next_cursor: {$ref: '#/components/schemas/NextCursor'}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -1802,8 +1808,8 @@ paths:
       description: |
         Finds the events of a topic that match all filters, newest first. Without filters, returns the newest events.
 
-        Each request scans for about one second and returns the matches found so far, possibly none. To continue, repeat the request with
-        the returned `cursor`. The last response has no `cursor`. The server keeps no search state.
+        Each request scans for about one second and returns the matches found so far, possibly none. A response is limited to about 1 MiB,
+        unless a single event is larger. The server keeps no search state.
       parameters:
         - name: topic
           in: query
@@ -1838,14 +1844,8 @@ paths:
           description: Latest event timestamp, inclusive
           schema: {$ref: '#/components/schemas/Time'}
         - $ref: '#/components/parameters/Raw'
-        - name: max_events
-          in: query
-          description: Maximum number of events per response. A response is also limited to about 1 MiB, unless a single event is larger.
-          schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
-        - name: cursor
-          in: query
-          description: The `cursor` of the previous response. All other parameters except `max_events` must be unchanged.
-          schema: {type: string}
+        - $ref: '#/components/parameters/Limit'
+        - $ref: '#/components/parameters/Cursor'
       x-example-queries:
         - {topic: liked, key: u42}
         - {topic: liked, filter: 'value.post == 99', since: '2026-01-31'}
@@ -1862,6 +1862,7 @@ paths:
                      uid: 5f1c9be27a04d863-2-0-8c41f07e}
                 scanned_events: 3
                 remaining_events: 0
+                next_cursor: null
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -1928,7 +1929,7 @@ paths:
       operationId: listConsumers
       tags: [Consumers]
       x-stability: stable
-      summary: List the most recently active consumers
+      summary: List the consumers
       description: Includes consumers that use the Kafka protocol.
       parameters:
         - name: cluster
@@ -1939,21 +1940,21 @@ paths:
           in: query
           description: Only the members of this group
           schema: {type: string}
-        - name: max_consumers
-          in: query
-          schema: {type: integer, minimum: 1, maximum: 10000, default: 100}
+        - $ref: '#/components/parameters/Limit'
+        - $ref: '#/components/parameters/Cursor'
       responses:
         '200':
-          description: The consumers, most recently active first
+          description: The consumers, by cluster, group and member id
           content:
             application/json:
               schema:
                 type: object
-                required: [consumers]
+                required: [consumers, next_cursor]
                 properties:
                   consumers:
                     type: array
                     items: {$ref: '#/components/schemas/ListedConsumer'}
+                  next_cursor: {$ref: '#/components/schemas/NextCursor'}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -2169,6 +2170,7 @@ paths:
       operationId: deleteOffsets
       tags: [Offsets]
       x-stability: stable
+      x-selectors: [group]
       summary: Delete a group's committed offsets in a topic
       description: The group may have active members, as long as none of them subscribes to the topic.
       parameters:
@@ -2260,6 +2262,8 @@ paths:
           description: Whether to include the private groups of inactive consumers that have never committed
           schema: {type: boolean, default: false}
         - $ref: '#/components/parameters/View'
+        - $ref: '#/components/parameters/Limit'
+        - $ref: '#/components/parameters/Cursor'
       responses:
         '200':
           description: The groups
@@ -2267,7 +2271,7 @@ paths:
             application/json:
               schema:
                 type: object
-                required: [groups]
+                required: [groups, next_cursor]
                 properties:
                   groups:
                     type: array
@@ -2309,7 +2313,8 @@ paths:
                           description: 'With `view=summary`: milliseconds since the group last had an active member or committed an offset'
                           type: integer
                           format: int64
-              example: {groups: [{group: g1, cluster: c1, state: stable, generation: 1, members: 1}]}
+                  next_cursor: {$ref: '#/components/schemas/NextCursor'}
+              example: {groups: [{group: g1, cluster: c1, state: stable, generation: 1, members: 1}], next_cursor: null}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -2458,9 +2463,11 @@ paths:
       summary: List the open transactions of Kafka clients
       parameters:
         - $ref: '#/components/parameters/Cluster'
+        - $ref: '#/components/parameters/Limit'
+        - $ref: '#/components/parameters/Cursor'
       responses:
         '200':
-          description: The open transactions of each cluster, oldest first. Those of data groups without a leader are omitted.
+          description: The open transactions, by cluster and transactional id. Those of data groups without a leader are omitted.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/OpenTransactions'}
@@ -2688,6 +2695,7 @@ paths:
       operationId: deleteTransactionalIds
       tags: [Transactions]
       x-stability: stable
+      x-selectors: [name, prefix]
       summary: Delete transactional ids that have no open transaction
       description: >-
         Requires either `name` or `prefix`. A producer that still uses a deleted id fails, and has to be restarted. After a `503`, some of the
@@ -2772,6 +2780,8 @@ paths:
           in: query
           description: Whether to include webhooks
           schema: {type: boolean, default: true}
+        - $ref: '#/components/parameters/Limit'
+        - $ref: '#/components/parameters/Cursor'
       responses:
         '200':
           description: The queues
@@ -2858,6 +2868,7 @@ paths:
       operationId: rescheduleJob
       tags: [Queues]
       x-stability: stable
+      x-selectors: [id, offset]
       summary: Change the due time of a waiting job, or run it now
       description: The job keeps its delivery count and its order. The request is safe to repeat.
       requestBody:
@@ -2891,72 +2902,42 @@ paths:
       operationId: listJobs
       tags: [Queues]
       x-stability: stable
-      summary: List the jobs in a state
-      description: Jobs are sorted by partition and offset. A page may be short or empty, so continue until `cursor` is null.
+      summary: List the jobs in a state, or read jobs with their history
+      description: |
+        Requires one of `state`, `id` and `offset`. An id selects all unfinished, dead and recently cancelled jobs that have it. A position
+        also selects a finished job. Both add each job's `history`, and fail with `job_not_found` if they select nothing.
+
+        Jobs are sorted by topic, partition and offset. Those in the state `dead` are the dead letters.
       parameters:
         - name: state
           in: query
-          required: true
           description: The state of the jobs
           schema: {type: string, enum: [ready, scheduled, in_flight, retrying, blocked, unscanned, dead]}
           example: scheduled
-        - $ref: '#/components/parameters/Raw'
-        - name: max_events
-          in: query
-          description: Maximum number of jobs per response
-          schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
-        - name: cursor
-          in: query
-          description: The `cursor` of the previous response
-          schema: {type: string}
-      responses:
-        '200':
-          description: The next page of jobs
-          content:
-            application/json:
-              schema: {$ref: '#/components/schemas/Jobs'}
-        '400': {$ref: '#/components/responses/InvalidRequest'}
-        '401': {$ref: '#/components/responses/Unauthorized'}
-        '403': {$ref: '#/components/responses/Forbidden'}
-        '404': {$ref: '#/components/responses/QueueNotFound'}
-        '500': {$ref: '#/components/responses/ServerError'}
-        '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/GenericError'}
-
-  /queue/{name}/job:
-    parameters:
-      - $ref: '#/components/parameters/QueueName'
-      - $ref: '#/components/parameters/Cluster'
-    get:
-      operationId: describeJob
-      tags: [Queues]
-      x-stability: stable
-      summary: Read a job and its history
-      description: An id selects all unfinished, dead and recently cancelled jobs that have it. A position also selects a finished job.
-      parameters:
-        - $ref: '#/components/parameters/Raw'
         - name: id
           in: query
           description: The id with which the job was published
           schema: {type: string}
         - name: topic
           in: query
-          description: Required with `offset`
+          description: Only the jobs of this topic. Required with `offset`.
           schema: {type: string}
-          example: liked
         - name: partition
           in: query
-          description: Required with `offset`
+          description: Only the jobs of this partition. Required with `offset`.
           schema: {type: integer, minimum: 0, maximum: 1000000}
-          example: 0
         - name: offset
           in: query
-          description: Alternative to `id`
+          description: The offset of the job's event
           schema: {type: integer, format: int64, minimum: 0}
-          example: 0
+        - $ref: '#/components/parameters/Raw'
+        - $ref: '#/components/parameters/Limit'
+        - $ref: '#/components/parameters/Cursor'
+      x-example-queries:
+        - {topic: liked, partition: 0, offset: 0}
       responses:
         '200':
-          description: At least one job
+          description: The next page of jobs
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Jobs'}
@@ -2977,6 +2958,7 @@ paths:
       operationId: cancelJob
       tags: [Queues]
       x-stability: stable
+      x-selectors: [id, offset]
       summary: Cancel a waiting job, or discard a dead letter
       description: The event stays in its topic, and other queues still deliver it. The request is safe to repeat.
       requestBody:
@@ -3094,45 +3076,19 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
 
-  /queue/{name}/dead:
+  /queue/{name}/discard:
     parameters:
       - $ref: '#/components/parameters/QueueName'
       - $ref: '#/components/parameters/Cluster'
-    get:
-      operationId: listDeadLetters
-      tags: [Queues]
-      x-stability: stable
-      summary: Read the dead letters of a queue or webhook
-      parameters:
-        - $ref: '#/components/parameters/Raw'
-        - name: max_events
-          in: query
-          description: Maximum number of events per response
-          schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
-        - name: cursor
-          in: query
-          description: The `cursor` of the previous response
-          schema: {type: string}
-      responses:
-        '200':
-          description: The next page of dead letters; empty after the last page
-          content:
-            application/json:
-              schema: {$ref: '#/components/schemas/DeadLetters'}
-        '400': {$ref: '#/components/responses/InvalidRequest'}
-        '401': {$ref: '#/components/responses/Unauthorized'}
-        '403': {$ref: '#/components/responses/Forbidden'}
-        '404': {$ref: '#/components/responses/QueueNotFound'}
-        '500': {$ref: '#/components/responses/ServerError'}
-        '503': {$ref: '#/components/responses/Unavailable'}
-        default: {$ref: '#/components/responses/GenericError'}
-    delete:
+    post:
       operationId: discardDeadLetters
       tags: [Queues]
       x-stability: stable
+      x-selectors: [id, offset, events, all]
       summary: Discard dead letters without deleting them from their topic
-      description: Also discards an event from the queue's `blocked_by`, if it is listed in `events`.
+      description: Also discards an event from the queue's `blocked_by`, unless the selector is `all`.
       requestBody:
+        required: true
         content:
           application/json:
             schema: {$ref: '#/components/schemas/DeadLetterSelection'}
@@ -3142,11 +3098,12 @@ paths:
           description: What was discarded, and what was not
           content:
             application/json:
-              schema: {$ref: '#/components/schemas/DiscardedJobs'}
+              schema: {$ref: '#/components/schemas/SettledJobs'}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
-        '404': {$ref: '#/components/responses/QueueNotFound'}
+        '404': {$ref: '#/components/responses/JobNotFound'}
+        '409': {$ref: '#/components/responses/JobConflict'}
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
@@ -3164,6 +3121,7 @@ paths:
       operationId: clearQueueKey
       tags: [Queues]
       x-stability: experimental
+      x-selectors: [key, key_base64]
       summary: Dead-letter the backlog of a key
       description: |
         For a queue or webhook that is ordered by key. Affects all unfinished events of the key that were published so far, except one
@@ -3223,8 +3181,10 @@ paths:
       operationId: redriveDeadLetters
       tags: [Queues]
       x-stability: stable
+      x-selectors: [id, offset, events, all]
       summary: Redeliver dead letters
       requestBody:
+        required: true
         content:
           application/json:
             schema: {$ref: '#/components/schemas/DeadLetterSelection'}
@@ -3234,11 +3194,12 @@ paths:
           description: The number of events that will be redelivered
           content:
             application/json:
-              schema: {$ref: '#/components/schemas/CountResponse'}
+              schema: {$ref: '#/components/schemas/SettledJobs'}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
-        '404': {$ref: '#/components/responses/QueueNotFound'}
+        '404': {$ref: '#/components/responses/JobNotFound'}
+        '409': {$ref: '#/components/responses/JobConflict'}
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
@@ -3305,23 +3266,13 @@ paths:
         - name: condition
           in: query
           x-stability: experimental
-          description: Only webhooks in this condition, which is their `state`, or their `status` while they are sending or lose work. Implies `with_summary`.
+          description: Only webhooks in this condition, which is their `state`, or their `status` while they are sending or lose work. Also returns `summary`.
           schema:
             type: string
             enum: [down, throttled, no_topic, losing_events, filter_failing, paused, suspended, stalled, unreadable, failing, blocked, dead_letters, retrying, ok]
-        - name: with_summary
-          in: query
-          x-stability: internal
-          description: Whether to return `summary`, for which the server examines the partitions of every matching webhook
-          schema: {type: boolean, default: false}
-        - name: limit
-          in: query
-          description: The page size; 0 returns only the counts
-          schema: {type: integer, minimum: 0, maximum: 1000, default: 100}
-        - name: after
-          in: query
-          description: The `next` of the previous page
-          schema: {type: string}
+        - $ref: '#/components/parameters/View'
+        - $ref: '#/components/parameters/Limit'
+        - $ref: '#/components/parameters/Cursor'
       responses:
         '200':
           description: The webhooks
@@ -3430,14 +3381,8 @@ paths:
           in: query
           description: Only events with this offset
           schema: {type: integer, format: int64, minimum: 0}
-        - name: limit
-          in: query
-          description: The page size
-          schema: {type: integer, minimum: 1, maximum: 1000, default: 50}
-        - name: after
-          in: query
-          description: The `next` of the previous page
-          schema: {type: string}
+        - $ref: '#/components/parameters/Limit'
+        - $ref: '#/components/parameters/Cursor'
       responses:
         '200':
           description: The attempts, newest first
@@ -3460,10 +3405,11 @@ paths:
       operationId: resendWebhookEvents
       tags: [Webhooks]
       x-stability: stable
+      x-selectors: [offset, since]
       summary: Send one event or a time range again
       description: |
         Returns the selected events that match the webhook's filter to its queue, with a new delivery count and the same `webhook-id`.
-        A request handles up to 1,000 events. While `next` is not null, repeat it with that value as `after`.
+        A request handles one page of a time range. While `next_cursor` is not null, repeat it with that value as `cursor`.
       requestBody:
         required: true
         content:
@@ -3562,6 +3508,8 @@ paths:
           in: query
           description: Only those that publish to this topic
           schema: {type: string}
+        - $ref: '#/components/parameters/Limit'
+        - $ref: '#/components/parameters/Cursor'
       responses:
         '200':
           description: The incoming webhooks
@@ -4488,16 +4436,20 @@ paths:
       tags: [Tokens]
       x-stability: stable
       summary: List tokens, without their secrets
+      parameters:
+        - $ref: '#/components/parameters/Limit'
+        - $ref: '#/components/parameters/Cursor'
       responses:
         '200':
-          description: All tokens
+          description: The tokens, by name
           content:
             application/json:
               schema:
                 type: object
-                required: [tokens]
+                required: [tokens, next_cursor]
                 properties:
                   tokens: {type: array, items: {$ref: '#/components/schemas/Token'}}
+                  next_cursor: {$ref: '#/components/schemas/NextCursor'}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -5084,13 +5036,12 @@ paths:
         Returns audit log entries, without secrets. Each node keeps the latest 1000 entries per outcome in memory, and loses them on
         restart. In a multi-node deployment, the controller returns its own entries.
       parameters:
-        - name: max_entries
-          in: query
-          schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
         - name: outcome
           in: query
           description: Only the entries with this outcome
           schema: {$ref: '#/components/schemas/AuditOutcome'}
+        - $ref: '#/components/parameters/Limit'
+        - $ref: '#/components/parameters/Cursor'
       responses:
         '200':
           description: The entries, newest first
@@ -5098,7 +5049,7 @@ paths:
             application/json:
               schema:
                 type: object
-                required: [node, since, entries]
+                required: [node, since, entries, next_cursor]
                 properties:
                   node: {description: The id of the node that recorded these entries, type: integer}
                   since: {description: When this node started recording, type: string, format: date-time}
@@ -5126,6 +5077,7 @@ paths:
                         protocol: {type: string, enum: [http, kafka]}
                         method: {description: The HTTP method or the name of the Kafka API, type: string}
                         path: {description: The HTTP path; empty for Kafka, type: string}
+                  next_cursor: {$ref: '#/components/schemas/NextCursor'}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -5221,6 +5173,16 @@ components:
       description: |
         Replaces the `Authorization` header, which `EventSource` cannot set. Must be a JWT that has only `read` grants and expires within
         an hour.
+      schema: {type: string}
+    Limit:
+      name: limit
+      in: query
+      description: The maximum number of items on the page
+      schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
+    Cursor:
+      name: cursor
+      in: query
+      description: The `next_cursor` of the previous page. The parameters that select the items must be unchanged.
       schema: {type: string}
     QueueName:
       name: name
@@ -5900,11 +5862,11 @@ components:
 
     Clusters:
       type: object
-      required: [clusters]
+      required: [clusters, next_cursor]
       properties:
         clusters: {type: array, items: {$ref: '#/components/schemas/Cluster'}}
         offline:
-          description: Clusters that exist on disk but are offline; omitted if there are none
+          description: Clusters that exist on disk but are offline; omitted if there are none. Every page has all of them.
           type: array
           items:
             type: object
@@ -5919,6 +5881,7 @@ components:
                 type: string
                 enum: [damaged, deleting, unlisted]
               reason: {type: string}
+        next_cursor: {$ref: '#/components/schemas/NextCursor'}
 
     Cluster:
       type: object
@@ -6108,12 +6071,11 @@ components:
 
     ClusterCheck:
       type: object
-      required: [cluster, equal, complete, partitions]
+      required: [cluster, equal, complete, partitions, next_cursor]
       properties:
         cluster: {type: string}
         equal: {description: Whether the compared data is intact and identical on all replicas, type: boolean}
         complete: {description: Whether every replica of every partition was checked, type: boolean}
-        cursor: {description: 'The position to resume from, if the check timed out', type: string}
         groups:
           description: >-
             The comparison of each data group's producers, event ids, consumer groups, queues and transactions. Present if the request has
@@ -6167,6 +6129,7 @@ components:
                     length_bytes: {type: integer, format: int64}
                     start_offset: {type: integer, format: int64}
                     next_offset: {description: 'The end of the corrupt range, exclusive', type: integer, format: int64}
+        next_cursor: {$ref: '#/components/schemas/NextCursor'}
 
     NewTopic:
       type: object
@@ -6631,9 +6594,8 @@ components:
         state: {description: For a job, type: string, enum: [ready, scheduled, in_flight, retrying, blocked, unscanned, dead, cancelled, finished]}
         due_at: {description: 'For a waiting job that is not ready and has an attempt left: its current due time', type: [string, 'null']}
         lease_expires_at: {description: For a job in flight, type: [string, 'null']}
-        last_error: {description: 'For a job: the reason for its last failure, if known', type: [string, 'null']}
+        last_error: {description: 'For a job: the reason for its last failure, or why it was dead-lettered; null if unknown', type: [string, 'null']}
         history: {$ref: '#/components/schemas/JobHistory'}
-        reason: {description: 'For a dead letter: why it was dead-lettered', type: string}
         expires_at: {description: 'For a dead letter: the earliest time at which time-based retention can delete it', type: [string, 'null']}
         key: {description: 'A string, or any JSON with `key_schema_id`; `null` if the event has no key'}
         key_schema_id: {description: The schema with which `key` was decoded, type: integer}
@@ -6712,13 +6674,12 @@ components:
 
     SearchResponse:
       type: object
-      required: [topic, events, scanned_events, remaining_events]
+      required: [topic, events, scanned_events, remaining_events, next_cursor]
       properties:
         topic: {type: string}
         events: {description: 'The matches, newest first; may be empty', type: array, items: {$ref: '#/components/schemas/Event'}}
         scanned_events: {description: Approximate number of events scanned by this request, type: integer, format: int64}
         remaining_events: {description: Approximate number of events left to scan, type: integer, format: int64}
-        cursor: {description: The cursor for the next request; omitted when the search is complete, type: string}
         filter_errors: {$ref: '#/components/schemas/FilterErrors'}
         damaged:
           description: Offset ranges that were skipped because they are corrupt on all replicas; omitted if there are none
@@ -6733,6 +6694,7 @@ components:
         leader:
           description: Present and `false` if no leader was reachable, so recent events may be missing
           type: boolean
+        next_cursor: {$ref: '#/components/schemas/NextCursor'}
 
     Line:
       description: 'One line of an `application/x-ndjson` response: an `Event`, or a control line with one of these fields'
@@ -7154,9 +7116,10 @@ components:
               detail: {description: The reason, type: string}
     IncomingWebhooks:
       type: object
-      required: [incoming_webhooks]
+      required: [incoming_webhooks, next_cursor]
       properties:
         incoming_webhooks: {type: array, items: {$ref: '#/components/schemas/IncomingWebhook'}}
+        next_cursor: {$ref: '#/components/schemas/NextCursor'}
     Ingested:
       type: object
       required: [stored, repeated]
@@ -7234,7 +7197,7 @@ components:
 
     OpenTransactions:
       type: object
-      required: [transactions]
+      required: [transactions, next_cursor]
       properties:
         transactions:
           type: array
@@ -7252,6 +7215,7 @@ components:
                 items:
                   type: object
                   properties: {topic: {type: string}, partition: {type: integer}, first_offset: {type: integer, format: int64}}
+        next_cursor: {$ref: '#/components/schemas/NextCursor'}
 
     NewQueue:
       type: object
@@ -7372,9 +7336,10 @@ components:
 
     Queues:
       type: object
-      required: [queues]
+      required: [queues, next_cursor]
       properties:
         queues: {type: array, items: {$ref: '#/components/schemas/Queue'}}
+        next_cursor: {$ref: '#/components/schemas/NextCursor'}
 
     QueueCounts:
       type: object
@@ -7612,22 +7577,23 @@ components:
         due_at: {description: The new due time of rescheduled jobs, type: string}
         unreadable: {$ref: '#/components/schemas/UnreadableJobs'}
 
-    DiscardedJobs:
+    SettledJobs:
       type: object
       required: [count]
       properties:
-        count: {description: The number of discarded events, type: integer, format: int64}
+        count: {description: The number of redriven or discarded events, type: integer, format: int64}
         unfinished:
-          description: The listed jobs that remain in the queue because they are not dead letters. Cancel them instead. Absent if there are none.
+          description: The selected jobs that a discard has left in the queue, because they are not dead letters. Cancel them instead. Absent if there are none.
           $ref: '#/components/schemas/JobPositions'
 
+        unreadable: {$ref: '#/components/schemas/UnreadableJobs'}
     Jobs:
       type: object
-      required: [events]
+      required: [events, next_cursor]
       properties:
-        cursor: {description: 'In a listing: where to continue, or null after the last page', type: [string, 'null']}
         events: {type: array, items: {$ref: '#/components/schemas/Event'}}
         unreadable: {$ref: '#/components/schemas/UnreadableJobs'}
+        next_cursor: {$ref: '#/components/schemas/NextCursor'}
 
     JobHistory:
       description: 'For a single job: its recent failures and changes, oldest first'
@@ -7661,20 +7627,23 @@ components:
       type: string
       enum: [no_topic, losing_events, filter_failing, paused, suspended, no_workers, stalled, unreadable, failing, blocked, dead_letters, retrying, ok]
 
-    DeadLetters:
-      type: object
-      required: [cursor, events]
-      properties:
-        cursor: {type: [string, 'null']}
-        events: {type: array, items: {$ref: '#/components/schemas/Event'}}
-
+    NextCursor:
+      description: The opaque `cursor` of the next page; null on the last page. A page may be short or empty although more follow.
+      type: [string, 'null']
     DeadLetterSelection:
       type: object
       additionalProperties: false
+      description: Exactly one of `id`, `offset`, `events` and `all` is required. No field may be null or empty.
       properties:
+        id: {description: The id with which the jobs were published, type: string, minLength: 1}
+        topic: {description: 'Required with `offset`, and optional with `id`', type: string}
+        partition: {description: 'Required with `offset`, and optional with `id`', type: integer, minimum: 0, maximum: 1000000}
+        offset: {description: The offset of one job, type: integer, format: int64, minimum: 0}
+        all: {description: '`true` selects all dead letters', type: boolean}
         events:
-          description: 'Default: all dead letters. An empty list selects none.'
+          description: The positions of several jobs
           type: [array, 'null']
+          minItems: 1
           items:
             type: object
             additionalProperties: false
@@ -7683,12 +7652,6 @@ components:
               topic: {type: string}
               partition: {type: integer, minimum: 0, maximum: 1000000}
               offset: {type: integer, format: int64, minimum: 0}
-
-    CountResponse:
-      type: object
-      required: [count]
-      properties:
-        count: {type: integer, format: int64}
 
     NewWebhook:
       type: object
@@ -7815,9 +7778,9 @@ components:
 
     Webhooks:
       type: object
-      required: [webhooks, total, states, next]
+      required: [webhooks, total, states, next_cursor]
       properties:
-        webhooks: {description: Sorted by cluster and name, type: array, items: {$ref: '#/components/schemas/Webhook'}}
+        webhooks: {description: 'Sorted by cluster and name; empty with `view=summary`', type: array, items: {$ref: '#/components/schemas/Webhook'}}
         total: {description: The number of matches on all pages, type: integer}
         states: {description: The number of webhooks in each state that match `search` and `topic`, type: object, additionalProperties: {type: integer}}
         summary:
@@ -7832,7 +7795,7 @@ components:
               description: The largest backlog of one webhook in each topic, by `CLUSTER/TOPIC`
               type: object
               additionalProperties: {type: integer, format: int64}
-        next: {description: Null on the last page, type: [string, 'null']}
+        next_cursor: {$ref: '#/components/schemas/NextCursor'}
 
     Resend:
       type: object
@@ -7844,22 +7807,23 @@ components:
         offset: {type: integer, format: int64, minimum: 0}
         since: {description: The lowest event timestamp, $ref: '#/components/schemas/StartFrom'}
         until: {description: The exclusive end of the timestamps, $ref: '#/components/schemas/StartFrom'}
-        after: {description: The `next` of the previous response, type: [string, 'null']}
+        limit: {description: 'The maximum number of events in this request. Default: 100.', type: integer, minimum: 1, maximum: 1000}
+        cursor: {description: The `next_cursor` of the previous response, type: [string, 'null']}
 
     Resent:
       type: object
-      required: [count, pending, next]
+      required: [count, pending, next_cursor]
       properties:
         count: {description: Events that were returned to the queue, type: integer}
         pending: {description: Events that were left alone because they are still in the queue, type: integer}
-        next: {description: Null once the range is complete, type: [string, 'null']}
+        next_cursor: {$ref: '#/components/schemas/NextCursor'}
 
     DeliveryAttempts:
       type: object
-      required: [attempts, next]
+      required: [attempts, next_cursor]
       properties:
         attempts: {type: array, items: {$ref: '#/components/schemas/DeliveryAttempt'}}
-        next: {description: Null on the last page, type: [string, 'null']}
+        next_cursor: {$ref: '#/components/schemas/NextCursor'}
 
     DeliveryAttempt:
       type: object

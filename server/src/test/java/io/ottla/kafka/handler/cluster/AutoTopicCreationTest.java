@@ -10,6 +10,7 @@ import ch.qos.logback.core.read.ListAppender;
 import io.ottla.kafka.handler.fetch.SingleBrokerFixture;
 import io.ottla.kafka.server.KafkaClients;
 import io.ottla.kafka.server.TestKafkaServers;
+import io.ottla.platform.result.PageRequest;
 import io.ottla.security.audit.AuditEntry;
 import io.ottla.security.audit.AuditEntry.AuditOutcome;
 import io.ottla.security.audit.AuditLog;
@@ -64,7 +65,7 @@ class AutoTopicCreationTest {
   }
 
   private List<String> createdTopics() {
-    return auditLog.newest(Set.of(AuditOutcome.CHANGED), 10).stream()
+    return auditLog.newest(Set.of(AuditOutcome.CHANGED), PageRequest.first(10)).items().stream()
         .map(AuditEntry::resource)
         .toList();
   }

@@ -9,6 +9,7 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.append.Event;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.PageRequest;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
@@ -123,9 +124,10 @@ class ClassicMembersTest {
     assertThat(description.members().getFirst().assignment()).hasSize(PARTITIONS);
     assertThat(
             value(
-                services
-                    .describeConsumers(Permissions.ALL)
-                    .listRecent(Optional.empty(), Optional.of("g"), 10)))
+                    services
+                        .describeConsumers(Permissions.ALL)
+                        .list(Optional.empty(), Optional.of("g"), PageRequest.first(10)))
+                .items())
         .singleElement()
         .satisfies(
             consumer -> {

@@ -5,12 +5,15 @@ import static io.ottla.security.authorization.Action.DESCRIBE;
 import static io.ottla.security.authorization.Action.OPERATE;
 
 import io.ottla.http.codec.Fields;
+import io.ottla.http.codec.Paging;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.head.MediaType;
 import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.result.Page;
+import io.ottla.platform.result.PageRequest;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
 import io.ottla.service.webhook.incoming.IncomingWebhookUpdate;
@@ -27,6 +30,7 @@ import java.util.UUID;
 
 /** The routes of incoming webhooks. No response contains a secret. Thread-safe. */
 public final class IncomingWebhookRoutes {
+  private static final Paging PAGING = new Paging("incoming-webhooks");
   private static final Set<String> CLUSTER_FIELD = Set.of("cluster");
 
   /** Enough for the largest event that a topic can allow. */
@@ -103,7 +107,8 @@ public final class IncomingWebhookRoutes {
     }
   }
 
-  record IncomingWebhookListJson(List<IncomingWebhookJson> incomingWebhooks) {}
+  record IncomingWebhookListJson(
+      List<IncomingWebhookJson> incomingWebhooks, Optional<String> nextCursor) {}
 
   private Reply create(Request request) throws InvalidJsonException, ProblemException {
     Fields fields = request.fields(IncomingWebhookFields.CREATION.and(CLUSTER_FIELD));
@@ -120,14 +125,21 @@ public final class IncomingWebhookRoutes {
   }
 
   private Reply list(Request request) throws InvalidJsonException, ProblemException {
-    Fields fields = request.fields(Set.of("cluster", "topic"));
+    Fields fields = request.fields(Set.of("cluster", "topic", "limit", "cursor"));
     Optional<String> topic = fields.text("topic");
     List<WebhookRef> matches =
         orProblem(services.incomingWebhooks().list(request.permissions(), fields.text("cluster")))
             .stream()
             .filter(ref -> topic.map(ref.webhook().topic()::equals).orElse(true))
             .toList();
-    return Reply.json(200, new IncomingWebhookListJson(withStatistics(matches, 1)));
+    Page<WebhookRef> page =
+        PAGING
+            .parse(fields)
+            .select(
+                matches.stream(),
+                ref -> PageRequest.keyOf(ref.cluster().name(), ref.webhook().name()));
+    return Reply.json(
+        200, new IncomingWebhookListJson(withStatistics(page.items(), 1), PAGING.nextCursor(page)));
   }
 
   private Reply describe(Request request) throws InvalidJsonException, ProblemException {
