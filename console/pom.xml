@@ -50,7 +50,7 @@
                     <org.codehaus.plexus.components.io.filemappers.FlattenFileMapper/>
                   </fileMappers>
                 </artifactItem>
-                <!-- This jar has no licence file, so scalar.LICENSE.txt is among our resources. -->
+                <!-- This jar has no licence file, so build/scalar-licenses.mjs writes scalar.LICENSE.txt. -->
                 <artifactItem>
                   <groupId>com.scalar.maven</groupId>
                   <artifactId>scalar-core</artifactId>
