@@ -86,8 +86,8 @@ public final class ThirdPartyLicenses {
                 .filter(line -> !line.isBlank() && !line.startsWith("#"))
                 .map(Declaration::parse)
                 .toList());
-    try (Stream<Path> jars = Files.list(directory.resolve("lib"))) {
-      for (Path jar : jars.sorted().toList()) {
+    try (Stream<Path> jars = Files.walk(directory.resolve("lib"))) {
+      for (Path jar : jars.filter(Files::isRegularFile).sorted().toList()) {
         collector.add(jar);
       }
     }

@@ -328,6 +328,20 @@ class LauncherTest {
   }
 
   @Test
+  void toolsOfAPackageAreNotOnTheServersClassPath() throws IOException, InterruptedException {
+    assertThat(awaitOutput(launch("demo", Map.of()))).contains("/lib/tools/*");
+    assertThat(awaitOutput(serve(Map.of()))).contains("/lib/*").doesNotContain("/lib/tools");
+  }
+
+  @Test
+  void serversJarPrecedesKafkasOnTheClassPathOfTheTools() throws IOException, InterruptedException {
+    createBuiltCheckout();
+
+    assertThat(awaitOutput(launch("demo", Map.of())))
+        .contains("-cp " + workDirectory.resolve("server/target/ottla-server.jar") + ":");
+  }
+
+  @Test
   void packageRejectsTorture() throws IOException, InterruptedException {
     Process launcher = launch("torture", Map.of());
 

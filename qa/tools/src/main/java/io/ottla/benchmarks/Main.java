@@ -7,7 +7,6 @@ import io.ottla.benchmarks.load.LoadResult;
 import io.ottla.benchmarks.load.RequestRing;
 import io.ottla.benchmarks.load.Scenario;
 import io.ottla.benchmarks.nodes.NodesBench;
-import io.ottla.benchmarks.race.KafkaComparisonBench;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -43,8 +42,7 @@ import picocli.CommandLine.ScopeType;
       RestartBench.class,
       BackupBench.class,
       WebhooksBench.class,
-      NodesBench.class,
-      KafkaComparisonBench.class
+      NodesBench.class
     },
     description = {
       "Measures publish throughput and latency. Each connection has one request in flight.",

@@ -143,7 +143,8 @@ public final class NodesBench implements Callable<Integer> {
       Path nodeDirectory = Files.createDirectory(directory.resolve("node-" + id));
       commands.add(
           new ServerProcess.Command(
-              packaged.classPath(),
+              // A package has no build directory.
+              packaged.exists() ? packaged.classPath() : System.getProperty("java.class.path"),
               packaged.jvmOptions(),
               List.of("--port", "0", "--data-dir", nodeDirectory.resolve("data").toString()),
               nodeDirectory,

@@ -6,12 +6,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -27,8 +29,10 @@ import picocli.CommandLine.Spec;
  * therefore unreachable from outside, and end when it does.
  */
 @Command(
-    name = "race",
-    hidden = true, // qa/benchmarks/race downloads Kafka first
+    name = "qa/benchmarks/race",
+    sortOptions = false,
+    mixinStandardHelpOptions = true,
+    version = "ottla ${sys:ottla.version}",
     description = {
       "Compares three Ottla nodes with Kafka and other systems. Takes about 20 minutes by"
           + " default, and requires Linux.",
@@ -87,6 +91,11 @@ public final class KafkaComparisonBench implements Callable<Integer> {
   /** Set in the copy that measures one entrant: the entrant, and the directory of the run. */
   @Option(names = "--measure", hidden = true)
   private Map<Entrant, Path> assignment = Map.of();
+
+  public static void main(String[] arguments) {
+    Locale.setDefault(Locale.ROOT);
+    System.exit(new CommandLine(new KafkaComparisonBench()).execute(arguments));
+  }
 
   @Override
   public Integer call() throws IOException, InterruptedException {
@@ -153,14 +162,14 @@ public final class KafkaComparisonBench implements Callable<Integer> {
     JavaProgram self =
         new JavaProgram(
             System.getProperty("java.class.path") + ":" + RaceOptions.HOME.resolve(CLIENT_JARS),
-            spec.root().userObject().getClass().getName(),
+            KafkaComparisonBench.class.getName(),
             List.of(
                 "-Xms512m",
                 "-Xmx512m",
                 "--enable-native-access=ALL-UNNAMED",
                 "-Dottla.home=" + RaceOptions.HOME,
                 "-Dlogback.configurationFile=io/ottla/torture/logback.xml"));
-    command.addAll(self.command(spec.root().commandLine().getParseResult().originalArgs()));
+    command.addAll(self.command(spec.commandLine().getParseResult().originalArgs()));
     command.addAll(List.of("--measure", entrant + "=" + directory));
     return command;
   }
