@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # Builds the jars of a source checkout on demand. ./ottla sources this file, and provides `root`, `java_release` and the functions
 # for messages and child processes. Packages do not contain it.
+: "${root:?}" "${java_release:?}"
 
 # The modules with a main class. They are built together: the server takes most of the time, and a later build of the others would replace
 # the jars of a running server.
@@ -11,6 +12,7 @@ read_pom() {
   local pom
   pom=$(<"$root/pom.xml")
   [[ $pom =~ '<version>'([^<]+) ]]
+  # shellcheck disable=SC2034 # for the scripts that source this file
   version=${BASH_REMATCH[1]}
   [[ $pom =~ '<modules>'.*'</modules>' ]]
   pom=${BASH_REMATCH[0]}

@@ -1,3 +1,4 @@
+# shellcheck shell=sh
 # The command that contract.test.mjs gives to `ottla work`. That file describes its input and output.
 set -e
 action=$(head -c 100 | tr -cd 'a-z-')

@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Shared functions for the benchmark scripts that start their own server.
 
 # start_server CHECKOUT: starts a server with a cluster of three brokers, which ends with the script. Sets `work`, `server` and `url`.

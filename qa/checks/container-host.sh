@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # Sets up the isolated Docker and Kubernetes host of qa/checks/containers. State goes to $directory, and logs to $logs.
+# shellcheck disable=SC2154 # qa/checks/containers sets the variables
 
 address=10.77.0.1
 

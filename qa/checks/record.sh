@@ -34,7 +34,7 @@ record_result() {
   $is_recording || return 0
   last_result[$1]=${result:?} last_commit[$1]=$commit
   if [[ $result == passed ]]; then
-    passed_at[$1]=$(date -u +%FT%TZ) passed_commit[$1]=$commit passed_seconds[$1]=$seconds
+    passed_at[$1]=$(date -u +%FT%TZ) passed_commit[$1]=$commit passed_seconds[$1]=${seconds:?}
   fi
   mapfile -t steps < <(printf '%s\n' "${!last_result[@]}" | LC_ALL=C sort)
   print_rows "${steps[@]}" >"${logs:?}/results.tsv"
