@@ -10,8 +10,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The empty file {@code .authentication-required} in each data directory, which keeps a server from
- * losing its authentication together with a setting (decision 107). Immutable. The data directories
- * must be locked.
+ * losing its authentication together with a setting. Immutable. The data directories must be
+ * locked.
  */
 record AuthenticationMarker(Disk disk, Configuration configuration) {
   private static final Logger LOG = LoggerFactory.getLogger(AuthenticationMarker.class);

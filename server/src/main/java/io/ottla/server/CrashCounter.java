@@ -12,7 +12,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts consecutive abnormal exits, and points to safe mode after several (decision 139).
+ * Counts consecutive abnormal exits, and points to safe mode after several.
  *
  * <h2>On disk</h2>
  *

@@ -109,7 +109,7 @@ public final class DiskFullScenario {
 
   /**
    * Fills the disk completely between two of the server's free-space checks. Retries if a check
-   * intervenes: the filler then also consumes the released ballast, in which case decision 19
+   * intervenes: the filler then also consumes the released ballast, in which case the server
    * guarantees nothing.
    *
    * @return the number of bytes written

@@ -9,7 +9,7 @@ import java.util.function.Supplier;
 /**
  * Tells which servers run with the setting {@code safe_mode}. Such a server replicates and serves
  * administration, but starts no task that reads events, and rejects the requests that publish or
- * read them (decision 139). Thread-safe, and never blocks.
+ * read them. Thread-safe, and never blocks.
  *
  * @param isLocal whether this server is in safe mode, which holds until it stops
  * @param nodes supplies the ids of the reachable nodes that are in safe mode

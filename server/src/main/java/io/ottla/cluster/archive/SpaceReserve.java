@@ -8,8 +8,8 @@ import java.util.Random;
 
 /**
  * An object that only occupies space. A full bucket gives it up for the restore point that a
- * garbage collection or a restore needs (decision 116). Its bytes are random, because a file system
- * may compress them. Not thread-safe.
+ * garbage collection or a restore needs. Its bytes are random, because a file system may compress
+ * them. Not thread-safe.
  */
 public final class SpaceReserve {
   static final String KEY = "reserve";

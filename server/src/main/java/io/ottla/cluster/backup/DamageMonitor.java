@@ -18,10 +18,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Maintains the {@link BackupDamage} of a cluster; see decision 113. On the node of the metadata
- * leader it runs the {@link BucketScrubber}, confirms suspicions with a {@link DamageCheck}, and
- * has the coordinator repair what it can. On other nodes it forwards the suspicions. Confined to
- * one thread. Times are in epoch milliseconds on the cluster's clock.
+ * Maintains the {@link BackupDamage} of a cluster. On the node of the metadata leader it runs the
+ * {@link BucketScrubber}, confirms suspicions with a {@link DamageCheck}, and has the coordinator
+ * repair what it can. On other nodes it forwards the suspicions. Confined to one thread. Times are
+ * in epoch milliseconds on the cluster's clock.
  *
  * <p>Invariant: a scrub is recorded only after the damage that it has found.
  */

@@ -20,8 +20,8 @@ import java.util.UUID;
 
 /**
  * The WAL objects that have been uploaded since the newest restore point. They are kept across
- * failures and while snapshots are uploaded, so that the journals need not retain their entries
- * (decision 116). Confined to the coordinator's thread.
+ * failures and while snapshots are uploaded, so that the journals need not retain their entries.
+ * Confined to the coordinator's thread.
  */
 final class PendingWal {
   /** Keeps the restore point that lists the objects at a few MiB. */

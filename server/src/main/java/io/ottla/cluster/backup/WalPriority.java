@@ -13,7 +13,7 @@ import java.util.List;
 
 /**
  * Slows a node's snapshot uploads down while its WAL upload is late, so that they use only the
- * bandwidth that the WAL leaves (decision 116). Thread-safe. Only reads of paced content block.
+ * bandwidth that the WAL leaves. Thread-safe. Only reads of paced content block.
  */
 final class WalPriority {
   /** Until then snapshots keep their share, so that a slow round trip does not starve them. */

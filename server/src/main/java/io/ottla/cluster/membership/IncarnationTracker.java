@@ -19,8 +19,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Tracks the incarnation of each node, to fence a process that was started from a stale or cloned
- * data directory (decision 0036). An incarnation is one run of a node's process. A mark identifies
- * an incarnation and its heartbeat count. Not thread-safe.
+ * data directory. An incarnation is one run of a node's process. A mark identifies an incarnation
+ * and its heartbeat count. Not thread-safe.
  *
  * <p>Invariant: {@link #update} returns a new mark of this node only after persisting it.
  * Incarnations of peers are also persisted first, but are admitted even if the write fails, so that

@@ -7,8 +7,8 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * The recoveries of the controller quorum that led to a view (decision 74). Each one starts an
- * <em>epoch</em>, and discards all entries after the view that it was based on. Immutable.
+ * The recoveries of the controller quorum that led to a view. Each one starts an <em>epoch</em>,
+ * and discards all entries after the view that it was based on. Immutable.
  *
  * @param epochs the epochs after the initial one, oldest first
  * @param layoutIndex index of the last entry that changed the <em>layout</em>, or -1 if none did.

@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replaces a controller quorum that has lost its majority (decision 74). Any node can coordinate a
- * recovery, and all reachable members, the <em>survivors</em>, take part in it. Thread-safe.
+ * Replaces a controller quorum that has lost its majority. Any node can coordinate a recovery, and
+ * all reachable members, the <em>survivors</em>, take part in it. Thread-safe.
  *
  * <p>Invariant: the first view of an epoch is published only after every survivor has durably
  * fenced all earlier epochs, and it is based on the newest view that any of them had by then. No

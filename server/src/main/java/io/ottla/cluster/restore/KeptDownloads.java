@@ -24,9 +24,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The files that this node's restores have downloaded, which the next restore uses if one fails
- * (decision 116). Each is a hard link to the file that the replay works on, so it needs no space of
- * its own until then.
+ * The files that this node's restores have downloaded, which the next restore uses if one fails.
+ * Each is a hard link to the file that the replay works on, so it needs no space of its own until
+ * then.
  *
  * <h2>On disk</h2>
  *

@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Tells the restore points of a cluster from those that another server has added to its backup; see
- * decision 117. Immutable.
+ * Tells the restore points of a cluster from those that another server has added to its backup.
+ * Immutable.
  *
  * <p>The cluster knows the writers of its restore points from {@link
  * BackupWriters#knownRestorePoint} on. An earlier restore point is its own if the cluster in it is

@@ -21,7 +21,7 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 
 /**
- * The segments that a restore takes from a backup; see decision 114. Immutable.
+ * The segments that a restore takes from a backup. Immutable.
  *
  * @param topics the topics whose events are needed; empty for all
  * @param damagedKeys the objects of which only the intact batches are restored

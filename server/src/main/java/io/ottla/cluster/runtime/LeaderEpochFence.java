@@ -16,8 +16,7 @@ import java.util.Optional;
 
 /**
  * Raises the leader epoch of data groups before a restored topic reuses offsets. A Kafka consumer
- * then validates its position (KIP-320), and continues where the restored log ends. See decision
- * 117. Thread-safe.
+ * then validates its position (KIP-320), and continues where the restored log ends. Thread-safe.
  */
 public final class LeaderEpochFence {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);

@@ -8,8 +8,8 @@ import org.apache.kafka.common.Uuid;
 
 /**
  * Identifies a producer's oldest unacknowledged batch. After a topic is deleted and recreated, or
- * sequence state is evicted between transactions, the producer may resume only from that batch
- * (decision 0039). Not thread-safe; used by one connection's reader thread.
+ * sequence state is evicted between transactions, the producer may resume only from that batch. Not
+ * thread-safe; used by one connection's reader thread.
  *
  * <h2>Invariants</h2>
  *

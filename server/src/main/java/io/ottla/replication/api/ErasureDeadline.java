@@ -3,8 +3,8 @@ package io.ottla.replication.api;
 import java.time.Duration;
 
 /**
- * The time within which deleted records leave all files, and the intervals that follow from it. See
- * decision 80. Immutable.
+ * The time within which deleted records leave all files, and the intervals that follow from it.
+ * Immutable.
  *
  * @param duration a positive duration
  */

@@ -17,8 +17,7 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /**
- * Tracks the recent event ids of a data group's partitions, to deduplicate appends. See decision
- * 46.
+ * Tracks the recent event ids of a data group's partitions, to deduplicate appends.
  *
  * <h2>Invariants</h2>
  *

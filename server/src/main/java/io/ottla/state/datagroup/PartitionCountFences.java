@@ -19,7 +19,7 @@ import java.util.function.Supplier;
  *
  * <p>Invariant: once a lookup has found an id missing from a partition that is fenced at count n,
  * no request that selected that partition with a lower count can append the id. It is then safe to
- * append it to the partition that n selects. See decision 67.
+ * append it to the partition that n selects.
  *
  * <pre>{@code
  * (long topicId msb, lsb | int partition | int partitionCount) for each fenced partition

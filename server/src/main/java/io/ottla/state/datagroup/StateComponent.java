@@ -10,8 +10,7 @@ import java.util.function.Supplier;
  * Replicated state of a data group that has its own section in a {@link DataGroupCheckpoint}.
  * {@link DataGroupStateMachine} calls each lifecycle method on all components, on the apply thread.
  *
- * <p>There are no default methods, so a new component has to handle every event explicitly. See
- * decision 61.
+ * <p>There are no default methods, so a new component has to handle every event explicitly.
  */
 sealed interface StateComponent
     permits DataGroupAttempts,

@@ -52,7 +52,7 @@ public enum TopicSetting {
       "producer",
       oneOf(
           Map.of(
-              // The only codec that all Kafka clients support without a plug-in; see decision 47.
+              // The only codec that all Kafka clients support without a plug-in.
               "producer", Compression.GZIP,
               "uncompressed", Compression.NONE,
               "gzip", Compression.GZIP,

@@ -4,8 +4,8 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import io.ottla.security.authorization.Owner;
 
 /**
- * The record of a committed HTTP transaction, by which its coordinator recognizes a retry. See
- * decision 67. Immutable.
+ * The record of a committed HTTP transaction, by which its coordinator recognizes a retry.
+ * Immutable.
  *
  * @param owner the principal that committed the transaction; only it can match the receipt
  * @param idHash 64 bits of the SHA-256 hash of the identifier

@@ -1,7 +1,7 @@
 package io.ottla.storage.record;
 
 /**
- * The limits on what a batch may contain once it is decoded. See decision 106.
+ * The limits on what a batch may contain once it is decoded.
  *
  * <p>The <i>decoded size</i> of a batch is the size of its uncompressed records, plus an overhead
  * for each record and each header. The overheads are as large as they can be without rejecting an

@@ -27,7 +27,7 @@ import tools.jackson.databind.type.TypeFactory;
 
 /**
  * Pins the inter-node protocol. A changed line in the golden file breaks rolling upgrades unless it
- * follows the compatibility rules of decision 59.
+ * follows the compatibility rules in {@code docs/internals/formats.md}.
  */
 class InterNodeProtocolTest {
   private static final String LEADER_RPC = "io.ottla.cluster.forwarding.LeaderRpc";

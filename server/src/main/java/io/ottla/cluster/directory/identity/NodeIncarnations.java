@@ -18,7 +18,7 @@ import java.util.UUID;
  * lacks the marks issued after the copy was taken.
  *
  * <p>Invariant: a node publishes a mark only after it is durable. A directory that lacks a mark
- * observed by any node is therefore stale (decision 0036).
+ * observed by any node is therefore stale.
  *
  * @param history the last mark of each recent local incarnation, oldest first; never empty
  * @param observed the marks observed for all nodes, including this one; a node has several only

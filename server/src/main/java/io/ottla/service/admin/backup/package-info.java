@@ -1,6 +1,6 @@
 /**
- * Online backup of a cluster, and restore of topics from a backup. Decision 0025 describes what a
- * backup contains and why. Backups are read and written on the request's thread.
+ * Online backup of a cluster, and restore of topics from a backup. Backups are read and written on
+ * the request's thread.
  */
 @NullMarked
 package io.ottla.service.admin.backup;

@@ -12,7 +12,7 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes the uids of one partition's events. See decision 67. Not thread-safe.
+ * Computes the uids of one partition's events. Not thread-safe.
  *
  * <pre>{@code
  * origin-partition-offset-checksum        at most 49 characters, from [0-9a-f-]

@@ -6,7 +6,7 @@ import java.util.Set;
 
 /**
  * What a consumer read to reach a cursor. A transaction uses it to detect input that is already
- * committed; see decision 67. Immutable.
+ * committed. Immutable.
  *
  * @param spans for each partition with events in the cursor's response, the distance from the first
  *     event's offset to the cursor's position. Empty for the cursor of an individual event

@@ -34,7 +34,7 @@ public final class Memberships {
    * Returns whether the member owns a partition of a deleted topic whose name now belongs to a
    * restored or recreated one. Kafka clients keep their positions by name, so such a member would
    * skip the new events below its position. It must be removed, and then resumes from the group's
-   * committed offsets. See decision 117.
+   * committed offsets.
    */
   public static boolean ownsReplacedPartition(Member member, ExistingTopics topics) {
     return member.owned().entrySet().stream()
