@@ -103,7 +103,8 @@ var EventHeader;
 var EventDocument;
 
 /**
- * @typedef {{events: !Array<EventDocument>, next_cursor: ?string, scanned_events: number, remaining_events: number,
+ * @typedef {{events: !Array<EventDocument>, cursor: (string|undefined), next_cursor: ?string, scanned_events: number,
+ *   remaining_events: number,
  *   next_offset: number, end_offset: number, last_stable_offset: number, topic_id: (string|undefined),
  *   skipped: (!Array<SkippedRange>|undefined), filter_errors: (number|undefined), scan_limit_reached: (boolean|undefined)}}
  */

@@ -258,7 +258,7 @@ class ResponseJsonTest {
     assertThat(json(CheckJson.of(new ClusterCheck("c1", List.of(), List.of(), Optional.empty()))))
         .isEqualTo(
             """
-            {"cluster":"c1","equal":true,"complete":true,"partitions":[]}
+            {"cluster":"c1","equal":true,"complete":true,"next_cursor":null,"partitions":[]}
             """);
   }
 

@@ -2933,8 +2933,6 @@ paths:
         - $ref: '#/components/parameters/Raw'
         - $ref: '#/components/parameters/Limit'
         - $ref: '#/components/parameters/Cursor'
-      x-example-queries:
-        - {topic: liked, partition: 0, offset: 0}
       responses:
         '200':
           description: The next page of jobs
