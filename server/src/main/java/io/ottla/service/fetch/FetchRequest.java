@@ -8,13 +8,13 @@ import java.util.UUID;
 
 /**
  * A stateless request to read one partition without a consumer. Exactly one of {@code offset} and
- * {@code from} is present, except that a resumed stream may have both.
+ * {@code from} is present.
  *
  * @param topicId the expected topic id; if empty, the topic that currently has this name is read
  * @param until the exclusive end of the read; empty for none. It is resolved once, and is capped at
  *     the partition's end offset at that time
- * @param isResumed whether the offset is an id from an earlier stream, so that it once existed. If
- *     it is now beyond the end, the stream starts again at {@code from}
+ * @param cursor where an earlier read ended, which replaces {@code offset} and {@code from}. If
+ *     that position no longer exists, a stream starts again at {@code from}, or at the oldest event
  */
 public record FetchRequest(
     Optional<String> cluster,
@@ -26,7 +26,7 @@ public record FetchRequest(
     Optional<StartFrom> until,
     Optional<Filter> filter,
     ReadLimits limits,
-    boolean isResumed) {
+    Optional<PartitionCursor> cursor) {
   /** Creates an unbounded request without an expected topic id or a filter. */
   public FetchRequest(
       Optional<String> cluster,
@@ -45,6 +45,6 @@ public record FetchRequest(
         Optional.empty(),
         Optional.empty(),
         limits,
-        false);
+        Optional.empty());
   }
 }

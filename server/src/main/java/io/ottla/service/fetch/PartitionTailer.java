@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.UUID;
 
 /**
  * Reads one partition sequentially, without a consumer. Reads are served by the leader, so they see
@@ -83,7 +84,13 @@ public final class PartitionTailer implements AutoCloseable {
     this.batchReader = batchReader;
     this.scan = topicRef.startScan(batchReader, request.limits().quota());
 
-    this.nextOffset = request.offset().map(OptionalLong::of).orElse(OptionalLong.empty());
+    this.nextOffset =
+        request
+            .cursor()
+            .map(PartitionCursor::nextOffset)
+            .or(request::offset)
+            .map(OptionalLong::of)
+            .orElse(OptionalLong.empty());
     this.waiter =
         cluster.waiters().register(List.of(new PartitionId(topic.id(), request.partition())));
   }
@@ -91,12 +98,28 @@ public final class PartitionTailer implements AutoCloseable {
   /** Opens a tailer at the requested start position. The caller must close it. */
   public static ServiceResult<PartitionTailer> open(
       ReadResolver resolver, FetchRequest request, BatchReader batchReader) {
+    return open(resolver, request, batchReader, false);
+  }
+
+  /** Like {@link #open}, but also accepts the cursor of a deleted topic; see {@link #topicId}. */
+  public static ServiceResult<PartitionTailer> openForStream(
+      ReadResolver resolver, FetchRequest request, BatchReader batchReader) {
+    return open(resolver, request, batchReader, true);
+  }
+
+  private static ServiceResult<PartitionTailer> open(
+      ReadResolver resolver, FetchRequest request, BatchReader batchReader, boolean isStream) {
     return resolver
         .topic(request.cluster(), request.topic(), request.filter())
         .then(
             topicRef -> {
               Optional<ServiceError> error =
                   validateTopicId(topicRef.topic(), request)
+                      .or(
+                          () ->
+                              request
+                                  .cursor()
+                                  .flatMap(cursor -> validateCursor(cursor, topicRef, isStream)))
                       .or(
                           () ->
                               ConsumerLookup.validatePartition(
@@ -121,6 +144,26 @@ public final class PartitionTailer implements AutoCloseable {
                         "topic %s was recreated: its id is %s, not %s"
                             .formatted(topic.name(), topic.id(), id))
                     .inField("topic_id"));
+  }
+
+  private static Optional<ServiceError> validateCursor(
+      PartitionCursor cursor, ReadableTopic source, boolean isStream) {
+    UUID id = cursor.topicId();
+    if (id.equals(source.topic().id())) {
+      return Optional.empty();
+    }
+    // The cursor may come from a node that has already seen a newer topic.
+    if (!source.cluster().canResolve(view -> view.topic(id).isPresent())) {
+      return Optional.of(source.cluster().staleViewError());
+    }
+    return isStream && source.cluster().view().topic(id).isEmpty()
+        ? Optional.empty()
+        : Optional.of(source.foreignCursorError());
+  }
+
+  /** Returns the id of the topic. If the cursor has another, the caller must {@link #restart}. */
+  public UUID topicId() {
+    return topic.id();
   }
 
   /** A partition reader, and whether it reads from the leader. */

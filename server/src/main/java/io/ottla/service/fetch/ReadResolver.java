@@ -30,6 +30,15 @@ public final class ReadResolver {
   /** A topic, and the events of it that a request selects and may see. */
   public record ReadableTopic(
       ServingCluster cluster, Topic topic, ReadFilter filter, Permissions permissions) {
+    /** Returns the error for a cursor with another topic id. */
+    public ServiceError foreignCursorError() {
+      return ServiceError.of(
+              ErrorCode.TOPIC_NOT_FOUND,
+              "the cursor belongs to another topic, or topic %s was recreated: read without a cursor"
+                  .formatted(topic.name()))
+          .inField("cursor");
+    }
+
     /** Starts the scan for one response. */
     public FilteredScan startScan(BatchReader batchReader, QuotaTracker quota) {
       return batchReader.scans().start(filter, _ -> topic.name(), permissions, quota);

@@ -122,7 +122,10 @@ class StreamsTest {
       assertThat(lines.header("Ottla-Consumer-Id")).isEmpty();
       assertThat(readJsonLine(lines).get("value").asInt()).isEqualTo(2);
       assertThat(readJsonLine(lines).get("value").asInt()).isEqualTo(3);
-      assertThat(lines.readLine(HangTimeout.DURATION)).contains("{\"cursor\":\"3\"}");
+      String cursor = readJsonLine(lines).get("cursor").asString();
+      String resumed = "/events?topic=" + topic + "&cursor=" + cursor + "&partition=";
+      assertThat(api.get(resumed + 1).ok(200).get("events")).isEmpty();
+      api.get(resumed + 2).invalid("cursor");
       assertThat(lines.readLine(HangTimeout.DURATION)).isEmpty();
     }
   }
@@ -241,12 +244,19 @@ class StreamsTest {
   @Test
   void partitionStreamReportsDeletedEventsAndContinues() throws IOException {
     publish(0, 1, 2, 3);
-    api.delete("/topic/" + topic + "/events?partition=0&before=2").ok(200);
     String path = "/events?topic=" + topic + "&partition=0";
+    List<Event> events;
+    try (EventSource source = openSse(path, "")) {
+      events =
+          List.of(
+              source.readEvent(HangTimeout.DURATION).orElseThrow(),
+              source.readEvent(HangTimeout.DURATION).orElseThrow());
+    }
+    api.delete("/topic/" + topic + "/events?partition=0&before=2").ok(200);
 
-    try (EventSource source = openSse(path, "1")) {
+    try (EventSource source = openSse(path, events.getFirst().id())) {
       assertSkipped(source, 1, 2);
-      assertThat(source.lastId()).isEqualTo("2");
+      assertThat(source.lastId()).isEqualTo(events.getLast().id());
       assertThat(values(readEvents(source, 1))).containsExactly(3);
     }
     try (LineStream lines = openNdjson(path + "&offset=0&follow=true")) {
@@ -275,6 +285,27 @@ class StreamsTest {
       assertSkipped(source, 3, 0);
       publish(0, 1);
       assertThat(values(readEvents(source, 2))).containsExactly(0, 1);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"&partition=0", "&partition=0&offset=0", "&partition=all"})
+  void resumedStreamSkipsNothingOfARecreatedTopicThatHasPassedItsOffset(String query)
+      throws IOException {
+    publish(0, 1, 2);
+    String path = "/events?topic=" + topic + query;
+    String lastId;
+    try (EventSource source = openSse(path, "")) {
+      readEvents(source, 2);
+      lastId = source.lastId();
+    }
+    api.delete("/topic/" + topic).ok(204);
+    api.post("/topic", "{\"name\":\"" + topic + "\"}").ok(201);
+    publish(0, 7, 8, 9);
+
+    try (EventSource source = openSse(path, lastId)) {
+      assertSkipped(source, 2, 0);
+      assertThat(values(readEvents(source, 3))).containsExactly(7, 8, 9);
     }
   }
 
@@ -334,21 +365,25 @@ class StreamsTest {
   }
 
   @Test
-  void streamsAPartitionWithOffsetsAsIds() throws IOException {
+  void idsOfAPartitionStreamAreCursorsOfItsTopic() throws IOException {
     publish(2, 1, 2, 3);
     String path = "/events?topic=" + topic + "&partition=2&offset=1";
+    String startId;
     String id;
     try (EventSource source = openSse(path, "")) {
-      assertThat(source.readBlock(HangTimeout.DURATION).orElseThrow().id()).isEqualTo("1");
-      assertThat(source.readEvent(HangTimeout.DURATION).orElseThrow().id()).isEqualTo("2");
-      id = source.lastId();
+      startId = source.readBlock(HangTimeout.DURATION).orElseThrow().id();
+      id = source.readEvent(HangTimeout.DURATION).orElseThrow().id();
     }
 
     try (EventSource resumed = openSse(path, id)) {
-      Event third = resumed.readEvent(HangTimeout.DURATION).orElseThrow();
-      assertThat(third.id()).isEqualTo("3");
-      assertThat(third.json().get("value").asInt()).isEqualTo(3);
+      assertThat(values(readEvents(resumed, 1))).containsExactly(3);
     }
+    assertThat(api.get(path + "&cursor=" + startId).ok(200).findValuesAsString("value"))
+        .containsExactly("2", "3");
+    api.getAs("text/event-stream", path + "&lastEventId=2").invalid("Last-Event-ID");
+    api.delete("/topic/" + topic).ok(204);
+    api.post("/topic", "{\"name\":\"" + topic + "\"}").ok(201);
+    api.get(path + "&cursor=" + id).problem(404, "topic_not_found");
   }
 
   @Test

@@ -178,7 +178,7 @@ class ResponseJsonTest {
     assertThat(json(new ClusterRoutes.ClusterListJson(List.of(), List.of(), Optional.empty())))
         .isEqualTo(
             """
-            {"clusters":[]}
+            {"clusters":[],"next_cursor":null}
             """);
   }
 

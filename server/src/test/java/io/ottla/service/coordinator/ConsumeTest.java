@@ -303,7 +303,7 @@ class ConsumeTest {
             Optional.empty(),
             Optional.empty(),
             ConsumerFixture.DEFAULT_LIMITS,
-            false);
+            Optional.empty());
     assertThat(value(fixture.fetchService.fetch(requestById)).records()).hasSize(1);
 
     value(new Topics(fixture.deployment.deployment()).delete(Optional.empty(), topic));

@@ -109,7 +109,6 @@ class StreamResumeIT {
         }
         lastEventId = source.lastId();
       }
-      assertThat(lastEventId).isEqualTo(Long.toString(nextOffset));
     }
   }
 

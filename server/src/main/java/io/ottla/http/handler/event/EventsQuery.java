@@ -14,6 +14,7 @@ import io.ottla.service.consumer.poll.PollEvents.PollRequest;
 import io.ottla.service.consumer.poll.PollEvents.PollResult.NamedPartition;
 import io.ottla.service.consumer.poll.PollTopic.TopicRequest;
 import io.ottla.service.fetch.FetchRequest;
+import io.ottla.service.fetch.PartitionCursor;
 import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.state.group.model.StartFrom;
 import java.time.Duration;
@@ -235,15 +236,13 @@ final class EventsQuery {
           "partition", "\"offset\" requires \"partition\", because offsets are per partition.");
     }
     rejectWithoutConsumer(CONSUMER_FIELDS);
-    rejectWithoutConsumer(List.of("cursor"));
+
     OptionalLong offset = fields.longInteger("offset", 0, Long.MAX_VALUE);
     Optional<StartFrom> from = fields.startFrom("from");
     if (offset.isPresent() && from.isPresent()) {
       throw InvalidJsonException.field("from", "\"from\" cannot be combined with \"offset\".");
     }
-    if (!lastEventId.isEmpty()) {
-      offset = OptionalLong.of(parseOffset(lastEventId));
-    }
+
     if (offset.isEmpty() && from.isEmpty()) {
       from = Optional.of(new StartFrom.Earliest());
     }
@@ -261,7 +260,7 @@ final class EventsQuery {
         fields.startFrom("until"),
         filter,
         limits(),
-        !lastEventId.isEmpty());
+        partitionCursor());
   }
 
   private Optional<UUID> topicId() throws InvalidJsonException {
@@ -277,17 +276,18 @@ final class EventsQuery {
     throw fields.invalid("topic_id", "must be a topic id (UUID) from a previous response");
   }
 
-  private static long parseOffset(String lastEventId) throws InvalidJsonException {
-    try {
-      long offset = Long.parseLong(lastEventId);
-      if (offset >= 0) {
-        return offset;
-      }
-    } catch (NumberFormatException e) {
-      // rejected below
+  private Optional<PartitionCursor> partitionCursor() throws InvalidJsonException {
+    Optional<String> text =
+        lastEventId.isEmpty() ? fields.text("cursor") : Optional.of(lastEventId);
+    int partition = fields.partition().orElseThrow();
+    Optional<PartitionCursor> cursor =
+        text.flatMap(PartitionCursor::decode).filter(decoded -> decoded.partition() == partition);
+    if (text.isPresent() && cursor.isEmpty()) {
+      throw fields.invalid(
+          lastEventId.isEmpty() ? "cursor" : "Last-Event-ID",
+          "must be a cursor or event id from an earlier read of this partition");
     }
-    throw InvalidJsonException.field(
-        "Last-Event-ID", "\"Last-Event-ID\" must be an event id from this stream.");
+    return cursor;
   }
 
   PollRequest pollRequest() throws InvalidJsonException {

@@ -6,6 +6,7 @@ import io.ottla.http.json.JsonBuffer;
 import io.ottla.service.consumer.poll.PollEvents.PollResult.PartitionRecords;
 import io.ottla.service.consumer.poll.PollEvents.PollResult.Skipped;
 import io.ottla.service.fetch.FetchResult;
+import io.ottla.service.fetch.PartitionCursor;
 import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
 import java.util.List;
 
@@ -24,7 +25,10 @@ final class ReadLines {
     JsonBuffer out = new JsonBuffer(RESPONSE_OVERHEAD_BYTES + cachedSizeBytes(records, asText));
     writeEvents(out, records, asText);
     if (includeCursors) {
-      writeCursor(out, Long.toString(result.nextOffset()).getBytes(US_ASCII));
+      writeCursor(
+          out,
+          new PartitionCursor(result.topic().id(), result.partition(), result.nextOffset())
+              .encode());
     }
     return out;
   }

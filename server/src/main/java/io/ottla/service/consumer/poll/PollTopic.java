@@ -2,7 +2,6 @@ package io.ottla.service.consumer.poll;
 
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.content.filter.Filter;
-import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.poll.PollEvents.PollResult.PartitionRecords;
@@ -195,12 +194,7 @@ public final class PollTopic {
   private static Optional<ServiceError> checkPartition(
       TopicPartition partition, ReadableTopic source) {
     if (!partition.topicId().equals(source.topic().id())) {
-      return Optional.of(
-          ServiceError.of(
-                  ErrorCode.TOPIC_NOT_FOUND,
-                  "the cursor belongs to another topic, or topic %s was recreated: read without a cursor"
-                      .formatted(source.topic().name()))
-              .inField("cursor"));
+      return Optional.of(source.foreignCursorError());
     }
     // The cursor may come from a node that has already seen new partitions.
     Predicate<ClusterView> exists =

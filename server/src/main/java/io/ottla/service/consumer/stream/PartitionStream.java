@@ -1,7 +1,5 @@
 package io.ottla.service.consumer.stream;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
-
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -12,11 +10,13 @@ import io.ottla.service.consumer.poll.PollEvents.PollResult.PartitionRecords;
 import io.ottla.service.consumer.stream.EventStream.Chunk;
 import io.ottla.service.fetch.FetchRequest;
 import io.ottla.service.fetch.FetchResult;
+import io.ottla.service.fetch.PartitionCursor;
 import io.ottla.service.fetch.PartitionTailer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.UUID;
 
 /**
  * A stream of one partition's events, without a consumer. If its position no longer exists, it
@@ -37,7 +37,7 @@ final class PartitionStream implements EventStream {
 
   private Chunk emptyChunk = new Chunk(List.of(), new FixedIds(new byte[0]), List.of());
 
-  /** A position beyond the end that is yet to be reported as skipped. */
+  /** A position beyond the end, or in a deleted topic, that is yet to be reported as skipped. */
   private OptionalLong lostOffset = OptionalLong.empty();
 
   private boolean reportedBeyondEnd;
@@ -46,12 +46,21 @@ final class PartitionStream implements EventStream {
   PartitionStream(PartitionTailer tailer, FetchRequest request, StreamLinger linger) {
     this.tailer = tailer;
     this.partition = new NamedPartition(request.topic(), request.partition());
-    this.isResumed = request.isResumed();
+    this.isResumed = request.cursor().isPresent();
     this.linger = linger;
+    request
+        .cursor()
+        .filter(cursor -> !cursor.topicId().equals(tailer.topicId()))
+        .ifPresent(cursor -> restart(cursor.nextOffset()));
   }
 
-  /** Uses the next offset, in decimal, as the id of each position. */
-  private record OffsetIds(long startOffset) implements EventIds {
+  private void restart(long lost) {
+    lostOffset = OptionalLong.of(lost);
+    tailer.restart();
+  }
+
+  /** Uses a {@link PartitionCursor} as the id of each position. */
+  private record CursorIds(UUID topicId, int partition, long startOffset) implements EventIds {
     @Override
     public byte[] start() {
       return after(0, startOffset);
@@ -59,7 +68,7 @@ final class PartitionStream implements EventStream {
 
     @Override
     public byte[] after(int index, long nextOffset) {
-      return Long.toString(nextOffset).getBytes(US_ASCII);
+      return new PartitionCursor(topicId, partition, nextOffset).encode();
     }
   }
 
@@ -90,8 +99,7 @@ final class PartitionStream implements EventStream {
           if (!isResumed || !result.isBeyondEnd()) {
             return ServiceResult.ok(toChunk(result));
           }
-          lostOffset = OptionalLong.of(result.startOffset());
-          tailer.restart();
+          restart(result.startOffset());
         }
         case ServiceResult.Rejected<FetchResult>(ServiceError error) -> {
           for (ErrorDetail detail : error.attributes()) {
@@ -111,17 +119,21 @@ final class PartitionStream implements EventStream {
     }
   }
 
+  private EventIds idsFrom(long offset) {
+    return new CursorIds(tailer.topicId(), partition.partition(), offset);
+  }
+
   private Chunk skipTo(long offset) {
     long previousOffset = tailer.seek(offset);
     var skipped = new PollResult.Skipped(partition, lostOffset.orElse(previousOffset), offset);
     lostOffset = OptionalLong.empty();
-    emptyChunk = new Chunk(List.of(), new FixedIds(new OffsetIds(offset).start()), List.of());
+    emptyChunk = new Chunk(List.of(), new FixedIds(idsFrom(offset).start()), List.of());
     return new Chunk(List.of(), emptyChunk.ids(), List.of(skipped));
   }
 
   private Chunk toChunk(FetchResult result) {
     long startOffset = result.runs().isEmpty() ? result.nextOffset() : result.startOffset();
-    OffsetIds ids = new OffsetIds(startOffset);
+    EventIds ids = idsFrom(startOffset);
     emptyChunk = new Chunk(List.of(), new FixedIds(ids.after(0, result.nextOffset())), List.of());
     if (result.runs().isEmpty()) {
       boolean shouldReport = result.isBeyondEnd() && !reportedBeyondEnd;

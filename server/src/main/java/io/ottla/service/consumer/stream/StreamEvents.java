@@ -94,7 +94,7 @@ public final class StreamEvents {
 
   /** Opens a partition stream. The request's limits apply to each chunk. */
   public ServiceResult<EventStream> open(FetchRequest request) {
-    return PartitionTailer.open(readResolver, request, batchReader)
+    return PartitionTailer.openForStream(readResolver, request, batchReader)
         .then(tailer -> ServiceResult.ok(new PartitionStream(tailer, request, linger)));
   }
 

@@ -1631,7 +1631,7 @@ paths:
           schema: {$ref: '#/components/schemas/Label'}
         - name: cursor
           in: query
-          description: The `cursor` of the last response received
+          description: The `cursor` of the last response or line received, or the `id` of a server-sent event. It replaces `from` and `offset`.
           schema: {type: string}
         - name: client_id
           in: query
@@ -1664,7 +1664,7 @@ paths:
           schema: {type: string}
         - name: Last-Event-ID
           in: header
-          description: 'With `text/event-stream`: the `id` of the last event received. The stream resumes after it.'
+          description: 'With `text/event-stream`: the opaque `id` of the last event received. The stream resumes after it.'
           schema: {type: string}
       x-example-queries:
         - {topic: liked, partition: 2, offset: 0}

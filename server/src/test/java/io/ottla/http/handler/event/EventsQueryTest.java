@@ -6,10 +6,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.wire.head.RequestHeaders;
+import io.ottla.service.fetch.PartitionCursor;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 class EventsQueryTest {
@@ -34,12 +37,20 @@ class EventsQueryTest {
 
   @Test
   void acceptsLastEventIdAsQueryParameter() throws Exception {
-    assertThat(read(SSE_HEADERS, "lastEventId", "7").fetchRequest().offset()).contains(7L);
+    var inQuery = new PartitionCursor(new UUID(1, 2), 0, 7);
+    var inHeader = new PartitionCursor(new UUID(1, 2), 0, 9);
+    String queryId = new String(inQuery.encode(), StandardCharsets.US_ASCII);
+    String headerId = new String(inHeader.encode(), StandardCharsets.US_ASCII);
+
+    assertThat(read(SSE_HEADERS, "lastEventId", queryId).fetchRequest().cursor()).contains(inQuery);
     assertThat(
-            read(Map.of("Accept", "text/event-stream", "Last-Event-ID", "9"), "lastEventId", "7")
+            read(
+                    Map.of("Accept", "text/event-stream", "Last-Event-ID", headerId),
+                    "lastEventId",
+                    queryId)
                 .fetchRequest()
-                .offset())
-        .contains(9L);
+                .cursor())
+        .contains(inHeader);
     assertThatThrownBy(() -> read(Map.of(), "lastEventId", "7"))
         .isInstanceOf(InvalidJsonException.class)
         .hasMessageContaining("text/event-stream");
