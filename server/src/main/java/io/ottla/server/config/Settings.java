@@ -315,7 +315,7 @@ public final class Settings {
   public static final Setting<Map<String, String>> FILTERS =
       defineOptional(
           "filters",
-          STABLE,
+          EXPERIMENTAL,
           ValueType.namedFilters(),
           "Named filters for read grants such as read:orders?mine. Must be the same on all nodes.");
 

@@ -1,0 +1,8 @@
+/**
+ * Lists what is stable in Ottla's interfaces, and compares it with the latest release. {@code
+ * StabilityTest} calls it, on one thread.
+ */
+@NullMarked
+package io.ottla.testkit.stability;
+
+import org.jspecify.annotations.NullMarked;
