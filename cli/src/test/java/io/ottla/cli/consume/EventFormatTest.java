@@ -8,7 +8,6 @@ import io.ottla.client.consumer.ConsumerRecord;
 import io.ottla.client.consumer.JsonEvent;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
-import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -25,8 +24,11 @@ class EventFormatTest {
     var out = new ByteArrayOutputStream();
     var console = new Console(InputStream.nullInputStream(), out, out, Map.of(), "");
     var record =
-        new ConsumerRecord(
-            "t", 0, 0, 0, key.getBytes(UTF_8), null, List.of(), "uid", null, null, keySchemaId);
+        ConsumerRecord.builder("t", 0, 0)
+            .key(key.getBytes(UTF_8))
+            .uid("uid")
+            .keySchemaId(keySchemaId)
+            .build();
 
     EventFormat.parse("%K %k", new byte[0]).print(console, new JsonEvent(record, new byte[0]));
 

@@ -15,7 +15,7 @@ class EventVariablesTest {
 
   private boolean add(byte[] key, Header... headers) {
     var event =
-        new ConsumerRecord("t", 0, 0, 0, key, null, List.of(headers), "uid", null, null, null);
+        ConsumerRecord.builder("t", 0, 0).key(key).headers(List.of(headers)).uid("uid").build();
     return EventVariables.addTo(environment, event, 1);
   }
 
@@ -44,7 +44,7 @@ class EventVariablesTest {
             (json, expected) -> {
               byte[] key = json.getBytes(UTF_8);
               var event =
-                  new ConsumerRecord("t", 0, 0, 0, key, null, List.of(), "uid", null, null, 7);
+                  ConsumerRecord.builder("t", 0, 0).key(key).uid("uid").keySchemaId(7).build();
 
               EventVariables.addTo(environment, event, 1);
 

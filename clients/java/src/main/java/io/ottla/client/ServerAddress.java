@@ -10,28 +10,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A server's URLs and the credentials for connecting to it. Immutable.
- *
- * @param url the URL, such as {@code https://events.example.org}. User info in it ({@code
- *     https://ada:secret@host}) is sent as Basic authentication
- * @param token the bearer token; null for none
- * @param certificates a PEM file of CA certificates to trust in addition to the JVM's defaults;
- *     null for none
- * @param clientCertificate a PEM file with the client certificate for mutual TLS; null for none
- * @param clientKey a PEM file with that certificate's PKCS #8 private key; null if the key is in
- *     the certificate file
- * @param otherUrls the URLs of other nodes of the same deployment. Any node can serve any request;
- *     the client fails over to the next one if a node does not respond
- */
+/** A server's URLs and the credentials for connecting to it. Immutable. */
 @Stable
-public record ServerAddress(
-    URI url,
-    @Nullable String token,
-    @Nullable Path certificates,
-    @Nullable Path clientCertificate,
-    @Nullable Path clientKey,
-    List<URI> otherUrls) {
+public final class ServerAddress {
   /**
    * Also matches host names that {@link URI} does not parse, such as container names with
    * underscores.
@@ -43,18 +24,32 @@ public record ServerAddress(
 
   private static final Pattern PRINTABLE_ASCII = Pattern.compile("[ -~]*");
 
-  /**
-   * Validates that each URL uses HTTP or HTTPS and has a host, and that the token is printable
-   * ASCII.
-   */
-  public ServerAddress {
-    otherUrls = List.copyOf(otherUrls);
-    validate(Objects.requireNonNull(url, "url"));
+  private final URI url;
+  private final @Nullable String token;
+  private final @Nullable Path certificates;
+  private final @Nullable Path clientCertificate;
+  private final @Nullable Path clientKey;
+  private final List<URI> otherUrls;
+
+  private ServerAddress(
+      URI url,
+      @Nullable String token,
+      @Nullable Path certificates,
+      @Nullable Path clientCertificate,
+      @Nullable Path clientKey,
+      List<URI> otherUrls) {
+    validate(url);
     otherUrls.forEach(ServerAddress::validate);
     if (token != null && !PRINTABLE_ASCII.matcher(token).matches()) {
       throw new IllegalArgumentException(
           "the token contains a line break, or another character that is not printable ASCII");
     }
+    this.url = url;
+    this.token = token;
+    this.certificates = certificates;
+    this.clientCertificate = clientCertificate;
+    this.clientKey = clientKey;
+    this.otherUrls = List.copyOf(otherUrls);
   }
 
   private static void validate(URI url) {
@@ -124,6 +119,64 @@ public record ServerAddress(
    */
   public ServerAddress withClientCertificate(@Nullable Path certificate, @Nullable Path key) {
     return new ServerAddress(url, token, certificates, certificate, key, otherUrls);
+  }
+
+  /**
+   * {@return the URL, such as {@code https://events.example.org}} User info in it ({@code
+   * https://ada:secret@host}) is sent as Basic authentication.
+   */
+  public URI url() {
+    return url;
+  }
+
+  /** {@return the bearer token; null for none} */
+  public @Nullable String token() {
+    return token;
+  }
+
+  /**
+   * {@return a PEM file of CA certificates to trust in addition to the JVM's defaults; null for
+   * none}
+   */
+  public @Nullable Path certificates() {
+    return certificates;
+  }
+
+  /** {@return a PEM file with the client certificate for mutual TLS; null for none} */
+  public @Nullable Path clientCertificate() {
+    return clientCertificate;
+  }
+
+  /**
+   * {@return a PEM file with the client certificate's PKCS #8 private key; null if the key is in
+   * the certificate file}
+   */
+  public @Nullable Path clientKey() {
+    return clientKey;
+  }
+
+  /**
+   * {@return the URLs of other nodes of the same deployment} Any node can serve any request; the
+   * client fails over to the next one if a node does not respond.
+   */
+  public List<URI> otherUrls() {
+    return otherUrls;
+  }
+
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return other instanceof ServerAddress that
+        && url.equals(that.url)
+        && Objects.equals(token, that.token)
+        && Objects.equals(certificates, that.certificates)
+        && Objects.equals(clientCertificate, that.clientCertificate)
+        && Objects.equals(clientKey, that.clientKey)
+        && otherUrls.equals(that.otherUrls);
+  }
+
+  @Override
+  public int hashCode() {
+    return Objects.hash(url, token, certificates, clientCertificate, clientKey, otherUrls);
   }
 
   /** {@return the comma-separated URLs, without user names and passwords} */

@@ -182,7 +182,9 @@ class PackageDependenciesTest {
 
   private final SourceTree tree = SourceTree.read();
   private final Map<Path, List<Path>> sourcesByDirectory =
-      tree.mainSources().stream().collect(groupingBy(Path::getParent, TreeMap::new, toList()));
+      tree.mainSources().stream()
+          .filter(file -> !file.endsWith("module-info.java"))
+          .collect(groupingBy(Path::getParent, TreeMap::new, toList()));
 
   /** Maps each Ottla package to the other packages that it references. */
   private final Map<String, Set<String>> imports = new TreeMap<>();

@@ -7,45 +7,55 @@ import io.ottla.client.wire.Json;
 import io.ottla.client.wire.Utf8;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
 
 /**
- * A record read from a topic. Immutable, provided that its arrays are not modified.
- *
- * @param topic the topic name
- * @param partition the partition number
- * @param offset the record's offset in the partition
- * @param timestamp the timestamp, in epoch milliseconds
- * @param key the key as stored, or as JSON if {@code keySchemaId} is set; null if there is none
- * @param value the value as stored, or as JSON if {@code schemaId} is set; null for a tombstone
- * @param headers the headers, in order
- * @param uid an opaque identifier of at most 64 ASCII characters, assigned by the server. It is the
- *     same on every read and after a restore, so it can serve as an event id or idempotency key
- * @param schemaId the schema with which the server decoded the value; null if it did not
- * @param decodeError why a key or value that starts with a schema id was not decoded, or null
- * @param keySchemaId the schema with which the server decoded the key; null if it did not
+ * A record read from a topic. Immutable, provided that its arrays are not modified. Records with
+ * the same content are equal.
  */
-@SuppressWarnings("ArrayRecordComponent")
 @Stable
-public record ConsumerRecord(
-    String topic,
-    int partition,
-    long offset,
-    long timestamp,
-    byte @Nullable [] key,
-    byte @Nullable [] value,
-    List<Header> headers,
-    String uid,
-    @Nullable Integer schemaId,
-    @Nullable String decodeError,
-    @Nullable Integer keySchemaId) {
-  /** Copies the list of headers. */
-  public ConsumerRecord {
-    headers = List.copyOf(headers);
+public final class ConsumerRecord {
+  private final String topic;
+  private final int partition;
+  private final long offset;
+  private final long timestamp;
+  private final byte @Nullable [] key;
+  private final byte @Nullable [] value;
+  private final List<Header> headers;
+  private final String uid;
+  private final @Nullable Integer schemaId;
+  private final @Nullable String decodeError;
+  private final @Nullable Integer keySchemaId;
+
+  private ConsumerRecord(Builder builder) {
+    topic = builder.topic;
+    partition = builder.partition;
+    offset = builder.offset;
+    timestamp = builder.timestamp;
+    key = builder.key;
+    value = builder.value;
+    headers = builder.headers;
+    uid = builder.uid == null ? partition + "-" + offset : builder.uid;
+    schemaId = builder.schemaId;
+    decodeError = builder.decodeError;
+    keySchemaId = builder.keySchemaId;
+  }
+
+  /**
+   * {@return a builder, for example to test code that processes records without a server}
+   *
+   * @param topic the topic name
+   * @param partition the partition number
+   * @param offset the record's offset in the partition
+   */
+  public static Builder builder(String topic, int partition, long offset) {
+    return new Builder(topic, partition, offset);
   }
 
   /**
@@ -114,6 +124,98 @@ public record ConsumerRecord(
     return null;
   }
 
+  /** {@return the topic name} */
+  public String topic() {
+    return topic;
+  }
+
+  /** {@return the partition number} */
+  public int partition() {
+    return partition;
+  }
+
+  /** {@return the record's offset in the partition} */
+  public long offset() {
+    return offset;
+  }
+
+  /** {@return the timestamp, in epoch milliseconds} */
+  public long timestamp() {
+    return timestamp;
+  }
+
+  /**
+   * {@return the key as stored, or as JSON if {@code keySchemaId} is set; null if there is none}
+   */
+  public byte @Nullable [] key() {
+    return key;
+  }
+
+  /** {@return the value as stored, or as JSON if {@code schemaId} is set; null for a tombstone} */
+  public byte @Nullable [] value() {
+    return value;
+  }
+
+  /** {@return the headers, in order} */
+  public List<Header> headers() {
+    return headers;
+  }
+
+  /**
+   * {@return an opaque identifier of at most 64 ASCII characters, assigned by the server} It is the
+   * same on every read and after a restore, so it can serve as an event id or idempotency key.
+   */
+  public String uid() {
+    return uid;
+  }
+
+  /** {@return the schema with which the server decoded the value; null if it did not} */
+  public @Nullable Integer schemaId() {
+    return schemaId;
+  }
+
+  /** {@return why a key or value that starts with a schema id was not decoded, or null} */
+  public @Nullable String decodeError() {
+    return decodeError;
+  }
+
+  /** {@return the schema with which the server decoded the key; null if it did not} */
+  public @Nullable Integer keySchemaId() {
+    return keySchemaId;
+  }
+
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return other instanceof ConsumerRecord that
+        && topic.equals(that.topic)
+        && partition == that.partition
+        && offset == that.offset
+        && timestamp == that.timestamp
+        && Arrays.equals(key, that.key)
+        && Arrays.equals(value, that.value)
+        && headers.equals(that.headers)
+        && uid.equals(that.uid)
+        && Objects.equals(schemaId, that.schemaId)
+        && Objects.equals(decodeError, that.decodeError)
+        && Objects.equals(keySchemaId, that.keySchemaId);
+  }
+
+  @Override
+  public int hashCode() {
+    return Objects.hash(
+        topic,
+        partition,
+        offset,
+        timestamp,
+        Arrays.hashCode(key),
+        Arrays.hashCode(value),
+        headers,
+        uid,
+        schemaId,
+        decodeError,
+        keySchemaId);
+  }
+
   @Override
   public String toString() {
     return "ConsumerRecord[topic=%s, partition=%d, offset=%d, timestamp=%d"
@@ -125,5 +227,119 @@ public record ConsumerRecord(
   /** {@return the topic and the partition} */
   public TopicPartition topicPartition() {
     return new TopicPartition(topic, partition);
+  }
+
+  /** Builds a {@link ConsumerRecord}. Not thread-safe. */
+  public static final class Builder {
+    private final String topic;
+    private final int partition;
+    private final long offset;
+    private long timestamp;
+    private byte @Nullable [] key;
+    private byte @Nullable [] value;
+    private List<Header> headers = List.of();
+    private @Nullable String uid;
+    private @Nullable Integer schemaId;
+    private @Nullable String decodeError;
+    private @Nullable Integer keySchemaId;
+
+    private Builder(String topic, int partition, long offset) {
+      this.topic = Objects.requireNonNull(topic, "topic");
+      this.partition = partition;
+      this.offset = offset;
+    }
+
+    /**
+     * Sets the timestamp.
+     *
+     * @param timestamp epoch milliseconds; 0 by default
+     * @return this builder
+     */
+    public Builder timestamp(long timestamp) {
+      this.timestamp = timestamp;
+      return this;
+    }
+
+    /**
+     * Sets the key, which is not copied.
+     *
+     * @param key null by default
+     * @return this builder
+     */
+    public Builder key(byte @Nullable [] key) {
+      this.key = key;
+      return this;
+    }
+
+    /**
+     * Sets the value, which is not copied.
+     *
+     * @param value null (the default) for a tombstone
+     * @return this builder
+     */
+    public Builder value(byte @Nullable [] value) {
+      this.value = value;
+      return this;
+    }
+
+    /**
+     * Sets the headers.
+     *
+     * @param headers empty by default
+     * @return this builder
+     */
+    public Builder headers(List<Header> headers) {
+      this.headers = List.copyOf(headers);
+      return this;
+    }
+
+    /**
+     * Sets the identifier.
+     *
+     * @param uid by default, one that differs for each partition and offset
+     * @return this builder
+     */
+    public Builder uid(String uid) {
+      this.uid = uid;
+      return this;
+    }
+
+    /**
+     * Sets the schema with which the value was decoded.
+     *
+     * @param schemaId null by default
+     * @return this builder
+     */
+    public Builder schemaId(@Nullable Integer schemaId) {
+      this.schemaId = schemaId;
+      return this;
+    }
+
+    /**
+     * Sets why the key or value was not decoded.
+     *
+     * @param decodeError null by default
+     * @return this builder
+     */
+    public Builder decodeError(@Nullable String decodeError) {
+      this.decodeError = decodeError;
+      return this;
+    }
+
+    /**
+     * Sets the schema with which the key was decoded.
+     *
+     * @param keySchemaId null by default
+     * @return this builder
+     */
+    public Builder keySchemaId(@Nullable Integer keySchemaId) {
+      this.keySchemaId = keySchemaId;
+      return this;
+    }
+
+    /** {@return the record} */
+    public ConsumerRecord build() {
+      return new ConsumerRecord(this);
+    }
   }
 }

@@ -148,18 +148,17 @@ final class PageParser {
       leases.add(event.text("lease"));
     }
     return new JsonEvent(
-        new ConsumerRecord(
-            event.text("topic"),
-            event.integer("partition"),
-            event.number("offset"),
-            event.number("timestamp"),
-            fields.containsKey("key_schema_id") ? rawKey : bytes(event, "key"),
-            rawValue == null ? bytes(event, "value") : rawValue,
-            headers(event),
-            event.text("uid"),
-            event.optionalInteger("schema_id"),
-            event.optionalText("decode_error"),
-            event.optionalInteger("key_schema_id")),
+        ConsumerRecord.builder(
+                event.text("topic"), event.integer("partition"), event.number("offset"))
+            .timestamp(event.number("timestamp"))
+            .key(fields.containsKey("key_schema_id") ? rawKey : bytes(event, "key"))
+            .value(rawValue == null ? bytes(event, "value") : rawValue)
+            .headers(headers(event))
+            .uid(event.text("uid"))
+            .schemaId(event.optionalInteger("schema_id"))
+            .decodeError(event.optionalText("decode_error"))
+            .keySchemaId(event.optionalInteger("key_schema_id"))
+            .build(),
         Arrays.copyOfRange(body, from, (int) parser.currentLocation().getByteOffset()));
   }
 

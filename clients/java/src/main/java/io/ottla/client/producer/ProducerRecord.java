@@ -7,44 +7,71 @@ import io.ottla.client.wire.Utf8;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record to be sent. Immutable, provided that its arrays are not modified.
- *
- * @param topic the topic name
- * @param partition the partition number; null to let the producer choose, by key if there is one
- * @param timestamp the timestamp in epoch milliseconds; null for the send time
- * @param key the key, or null; records with the same key stay in order
- * @param value the value; null for a tombstone, which deletes its key from a compacted topic. Bytes
- *     that form a single JSON value are presented to readers as JSON; other bytes are returned
- *     unchanged
- * @param headers the headers; names need not be unique
- * @param id the deduplication id (see {@link #withId}); null for none
- * @param delayMs how long queues delay delivery of the record, in milliseconds
- * @param schemaId see {@link #withSchemaId}; null for none
- * @param keySchemaId see {@link #withKeySchemaId}; null for none
+ * A record to be sent. Immutable, provided that its arrays are not modified. Records with the same
+ * content are equal.
  */
-@SuppressWarnings("ArrayRecordComponent")
 @Stable
-public record ProducerRecord(
-    String topic,
-    @Nullable Integer partition,
-    @Nullable Long timestamp,
-    byte @Nullable [] key,
-    byte @Nullable [] value,
-    List<Header> headers,
-    @Nullable String id,
-    long delayMs,
-    @Nullable Integer schemaId,
-    @Nullable Integer keySchemaId) {
-  /** Rejects a null topic and copies the headers. */
-  public ProducerRecord {
-    Objects.requireNonNull(topic, "topic");
-    headers = List.copyOf(headers);
+public final class ProducerRecord {
+  private final String topic;
+  private final @Nullable Integer partition;
+  private final @Nullable Long timestamp;
+  private final byte @Nullable [] key;
+  private final byte @Nullable [] value;
+  private final List<Header> headers;
+  private final @Nullable String id;
+  private final long delayMs;
+  private final @Nullable Integer schemaId;
+  private final @Nullable Integer keySchemaId;
+
+  /** The fields of a record that is being created. One owner at a time. */
+  private static final class Draft {
+    final String topic;
+    @Nullable Integer partition;
+    @Nullable Long timestamp;
+    final byte @Nullable [] key;
+    final byte @Nullable [] value;
+    List<Header> headers;
+    @Nullable String id;
+    long delayMs;
+    @Nullable Integer schemaId;
+    @Nullable Integer keySchemaId;
+
+    Draft(
+        String topic,
+        @Nullable Integer partition,
+        @Nullable Long timestamp,
+        byte @Nullable [] key,
+        byte @Nullable [] value,
+        List<Header> headers,
+        @Nullable String id) {
+      this.topic = topic;
+      this.partition = partition;
+      this.timestamp = timestamp;
+      this.key = key;
+      this.value = value;
+      this.headers = headers;
+      this.id = id;
+    }
+  }
+
+  private ProducerRecord(Draft draft) {
+    topic = Objects.requireNonNull(draft.topic, "topic");
+    partition = draft.partition;
+    timestamp = draft.timestamp;
+    key = draft.key;
+    value = draft.value;
+    headers = List.copyOf(draft.headers);
+    id = draft.id;
+    delayMs = draft.delayMs;
+    schemaId = draft.schemaId;
+    keySchemaId = draft.keySchemaId;
   }
 
   /**
@@ -66,7 +93,7 @@ public record ProducerRecord(
       byte @Nullable [] value,
       List<Header> headers,
       @Nullable String id) {
-    this(topic, partition, timestamp, key, value, headers, id, 0, null, null);
+    this(new Draft(topic, partition, timestamp, key, value, headers, id));
   }
 
   /**
@@ -101,8 +128,9 @@ public record ProducerRecord(
    * @param newPartition the partition number
    */
   public ProducerRecord withPartition(int newPartition) {
-    return new ProducerRecord(
-        topic, newPartition, timestamp, key, value, headers, id, delayMs, schemaId, keySchemaId);
+    Draft draft = toDraft();
+    draft.partition = newPartition;
+    return new ProducerRecord(draft);
   }
 
   /**
@@ -111,8 +139,9 @@ public record ProducerRecord(
    * @param timestampMs the timestamp, in epoch milliseconds
    */
   public ProducerRecord withTimestamp(long timestampMs) {
-    return new ProducerRecord(
-        topic, partition, timestampMs, key, value, headers, id, delayMs, schemaId, keySchemaId);
+    Draft draft = toDraft();
+    draft.timestamp = timestampMs;
+    return new ProducerRecord(draft);
   }
 
   /**
@@ -123,8 +152,9 @@ public record ProducerRecord(
   public ProducerRecord withHeader(Header header) {
     List<Header> newHeaders = new ArrayList<>(headers);
     newHeaders.add(header);
-    return new ProducerRecord(
-        topic, partition, timestamp, key, value, newHeaders, id, delayMs, schemaId, keySchemaId);
+    Draft draft = toDraft();
+    draft.headers = newHeaders;
+    return new ProducerRecord(draft);
   }
 
   /**
@@ -137,8 +167,9 @@ public record ProducerRecord(
    * @return the new record
    */
   public ProducerRecord withId(String newId) {
-    return new ProducerRecord(
-        topic, partition, timestamp, key, value, headers, newId, delayMs, schemaId, keySchemaId);
+    Draft draft = toDraft();
+    draft.id = newId;
+    return new ProducerRecord(draft);
   }
 
   /**
@@ -148,17 +179,9 @@ public record ProducerRecord(
    *     the topic's retention
    */
   public ProducerRecord withDelay(Duration delay) {
-    return new ProducerRecord(
-        topic,
-        partition,
-        timestamp,
-        key,
-        value,
-        headers,
-        id,
-        delay.toMillis(),
-        schemaId,
-        keySchemaId);
+    Draft draft = toDraft();
+    draft.delayMs = delay.toMillis();
+    return new ProducerRecord(draft);
   }
 
   /**
@@ -172,8 +195,10 @@ public record ProducerRecord(
     List<Header> newHeaders = new ArrayList<>(headers);
     newHeaders.removeIf(header -> header.name().equals("ottla-due"));
     newHeaders.add(Header.of("ottla-due", Long.toString(dueAt.toEpochMilli())));
-    return new ProducerRecord(
-        topic, partition, timestamp, key, value, newHeaders, id, 0, schemaId, keySchemaId);
+    Draft draft = toDraft();
+    draft.headers = newHeaders;
+    draft.delayMs = 0;
+    return new ProducerRecord(draft);
   }
 
   /**
@@ -182,8 +207,9 @@ public record ProducerRecord(
    * @param newSchemaId the schema id; null to use the latest version on a {@code framed} topic
    */
   public ProducerRecord withSchemaId(@Nullable Integer newSchemaId) {
-    return new ProducerRecord(
-        topic, partition, timestamp, key, value, headers, id, delayMs, newSchemaId, keySchemaId);
+    Draft draft = toDraft();
+    draft.schemaId = newSchemaId;
+    return new ProducerRecord(draft);
   }
 
   /**
@@ -194,8 +220,9 @@ public record ProducerRecord(
    *     keys
    */
   public ProducerRecord withKeySchemaId(@Nullable Integer newKeySchemaId) {
-    return new ProducerRecord(
-        topic, partition, timestamp, key, value, headers, id, delayMs, schemaId, newKeySchemaId);
+    Draft draft = toDraft();
+    draft.keySchemaId = newKeySchemaId;
+    return new ProducerRecord(draft);
   }
 
   /**
@@ -217,11 +244,103 @@ public record ProducerRecord(
     return state == null ? traced : traced.withHeader(Header.of("tracestate", state));
   }
 
+  private Draft toDraft() {
+    Draft draft = new Draft(topic, partition, timestamp, key, value, headers, id);
+    draft.delayMs = delayMs;
+    draft.schemaId = schemaId;
+    draft.keySchemaId = keySchemaId;
+    return draft;
+  }
+
   /**
    * {@return this record as an event of the HTTP API: a JSON object in UTF-8, including the topic}
    */
   public byte[] toJson() {
     return EventJson.encodeWithTopic(this);
+  }
+
+  /** {@return the topic name} */
+  public String topic() {
+    return topic;
+  }
+
+  /** {@return the partition number; null to let the producer choose, by key if there is one} */
+  public @Nullable Integer partition() {
+    return partition;
+  }
+
+  /** {@return the timestamp in epoch milliseconds; null for the send time} */
+  public @Nullable Long timestamp() {
+    return timestamp;
+  }
+
+  /** {@return the key, or null; records with the same key stay in order} */
+  public byte @Nullable [] key() {
+    return key;
+  }
+
+  /**
+   * {@return the value; null for a tombstone, which deletes its key from a compacted topic} Bytes
+   * that form a single JSON value are presented to readers as JSON; other bytes are returned
+   * unchanged.
+   */
+  public byte @Nullable [] value() {
+    return value;
+  }
+
+  /** {@return the headers; names need not be unique} */
+  public List<Header> headers() {
+    return headers;
+  }
+
+  /** {@return the deduplication id (see {@link #withId}); null for none} */
+  public @Nullable String id() {
+    return id;
+  }
+
+  /** {@return how long queues delay delivery of the record, in milliseconds} */
+  public long delayMs() {
+    return delayMs;
+  }
+
+  /** {@return the schema id of the value (see {@link #withSchemaId}); null for none} */
+  public @Nullable Integer schemaId() {
+    return schemaId;
+  }
+
+  /** {@return the schema id of the key (see {@link #withKeySchemaId}); null for none} */
+  public @Nullable Integer keySchemaId() {
+    return keySchemaId;
+  }
+
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return other instanceof ProducerRecord that
+        && topic.equals(that.topic)
+        && Objects.equals(partition, that.partition)
+        && Objects.equals(timestamp, that.timestamp)
+        && Arrays.equals(key, that.key)
+        && Arrays.equals(value, that.value)
+        && headers.equals(that.headers)
+        && Objects.equals(id, that.id)
+        && delayMs == that.delayMs
+        && Objects.equals(schemaId, that.schemaId)
+        && Objects.equals(keySchemaId, that.keySchemaId);
+  }
+
+  @Override
+  public int hashCode() {
+    return Objects.hash(
+        topic,
+        partition,
+        timestamp,
+        Arrays.hashCode(key),
+        Arrays.hashCode(value),
+        headers,
+        id,
+        delayMs,
+        schemaId,
+        keySchemaId);
   }
 
   @Override
