@@ -13,7 +13,7 @@ export interface ProducerOptions {
   bufferBytes?: number;
 }
 
-type TopicResponse = { partitions: unknown[]; schema_validation?: string };
+type TopicResponse = { partitions: number; schema_validation?: string };
 
 type PublishResponse = { events: { partition: number; offset: number; repeated?: boolean; error?: Problem }[] };
 
@@ -116,7 +116,7 @@ export class Producer {
     try {
       const topic = await this.#transport.request<TopicResponse>('GET', this.#transport.path(['topic', this.#topic]));
       // The server may encode the keys of a framed topic, so their partitions cannot be predicted.
-      this.#partitionCount = topic.schema_validation === 'framed' ? 1 : topic.partitions.length;
+      this.#partitionCount = topic.schema_validation === 'framed' ? 1 : topic.partitions;
     } catch {
       this.#partitionCount = 1;
     }

@@ -23,14 +23,13 @@ export interface TopicSettings {
 }
 
 /** @experimental */
-export interface Topic extends Required<Omit<TopicSettings, 'partitions' | 'replication_factor' | 'retention_ms'>> {
+export interface Topic extends Required<Omit<TopicSettings, 'replication_factor' | 'retention_hours'>> {
   name: string;
   cluster: string;
   internal: boolean;
   /** The names of the queues and webhooks that read the topic. */
   queues: string[];
-  num_partitions: number;
-  partitions: { partition: number; leader: number | null; start_offset: number; end_offset: number }[];
+  partition_details: { partition: number; leader: number | null; start_offset: number; end_offset: number }[];
 }
 
 /** The settings that queues and webhooks share. @experimental */

@@ -15,7 +15,7 @@ export interface WorkOptions {
   signal?: AbortSignal;
 }
 
-type Outcome = { type: 'accept' | 'reject' | 'release' | 'postpone' | 'return'; reason?: string; delay_ms?: number };
+type Outcome = { type: 'accept' | 'reject' | 'release' | 'postpone'; reason?: string; delay_ms?: number };
 
 /** How long a stopping worker retries an acknowledgement. */
 const FINAL_ACK_MS = 10_000;
@@ -85,14 +85,14 @@ class WorkerLoop<T> {
   }
 
   async #process(job: Job<T>, lease: Lease, timeLimitMs?: number): Promise<void> {
-    if (this.#isStopped()) return this.#acknowledge(lease, { type: 'return' });
+    if (this.#isStopped()) return this.#acknowledge(lease, { type: 'postpone' });
     let outcome: Outcome = { type: 'accept' };
     try {
       await lease.renewDuring(() => runHandler(this.#handle, job), timeLimitMs);
     } catch (error) {
       if (error instanceof UnusableHandler) {
         this.#exiting = true;
-        await this.#acknowledge(lease, { type: 'return' });
+        await this.#acknowledge(lease, { type: 'postpone' });
         throw error;
       }
       if (!(error instanceof Postpone)) this.#queue.transport.warn(`Handler failed: ${lease.label}\n${stackTrace(error)}`);
@@ -100,7 +100,7 @@ class WorkerLoop<T> {
     }
     if (lease.accepted) return;
     // A handler that was notified of a lost lease may have returned without finishing.
-    if (lease.lost.aborted) outcome = { type: 'return' };
+    if (lease.lost.aborted) outcome = { type: 'postpone' };
     if (lease.timedOut) outcome = { type: 'release', reason: 'it exceeded its time limit' };
     if (outcome.type === 'accept') this.#finished = lease;
     else await this.#acknowledge(lease, outcome);
@@ -111,7 +111,7 @@ class WorkerLoop<T> {
     if (error instanceof Rejected) return { type: 'reject', reason };
     if (error instanceof Postpone) return { type: 'postpone', reason, delay_ms: error.delayMs };
     if (error instanceof RetryLater) return { type: 'release', reason, delay_ms: error.delayMs };
-    return this.#isStopped() ? { type: 'return' } : { type: 'release', reason };
+    return this.#isStopped() ? { type: 'postpone' } : { type: 'release', reason };
   }
 
   /** Sends an acknowledgement with retries. If that fails, the event is redelivered when its lease expires. */

@@ -55,7 +55,7 @@ test('the Node client in a backend', async (suite) => {
 
   await it('manages each kind of resource', async ({ ottla, name, proxy }) => {
     const kinds = [
-      [ottla.topics, {}, 'retention_hours', 24],
+      [ottla.topics, {}, 'retention_ms', 86_400_000],
       [ottla.queues, { topics: [name], order: 'key' }, 'filter', 'key == "a"'],
       [ottla.webhooks, { topics: [name], url: 'http://127.0.0.1:9/' }, 'paused', true],
       [ottla.incomingWebhooks, { topic: name, verification: 'github', secret: 's'.repeat(20) }, 'key_from', '/user'],

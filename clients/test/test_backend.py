@@ -114,7 +114,7 @@ class BackendTest(unittest.IsolatedAsyncioTestCase):
 
     async def test_manages_each_kind_of_resource(self):
         for resources, settings, field, value in [
-            (self.ottla.topics, {}, "retention_hours", 24),
+            (self.ottla.topics, {}, "retention_ms", 86_400_000),
             (self.ottla.queues, {"topics": [self.name], "start": "latest", "filter": "key == 'a'"}, "filter", None),
             (self.ottla.webhooks, {"topics": [self.name], "url": "http://127.0.0.1:9/"}, "paused", True),
             (self.ottla.incoming_webhooks, {"topic": self.name, "verification": "github", "secret": "s" * 20}, "key_from", "/user"),

@@ -224,7 +224,7 @@ class Producer:
         with suppress(Exception):
             topic = self._transport.request("GET", self._transport.path("topic", self._topic))
             # The server may encode the keys of a framed topic, so their partitions cannot be predicted.
-            count = 1 if topic.get("schema_validation") == "framed" else len(topic["partitions"])
+            count = 1 if topic.get("schema_validation") == "framed" else topic["partitions"]
         with self._changed:
             self._partition_count = count
             self._partition_count_expires_at = time.monotonic() + _PARTITION_COUNT_MAX_AGE_SECONDS

@@ -89,7 +89,7 @@ class _WorkerLoop:
 
     def _process(self, job: Job, lease: Lease) -> None:
         if self._worker.is_stopping():
-            self._acknowledge(lease, "return")
+            self._acknowledge(lease, "postpone")
             return
         try:
             with lease.renewing():
@@ -100,7 +100,7 @@ class _WorkerLoop:
             if isinstance(error, SystemExit) and error.code:
                 self._fail(lease, error)
             else:
-                self._acknowledge(lease, "return")
+                self._acknowledge(lease, "postpone")
             raise
         except BaseException as error:
             self._fail(lease, error)
@@ -109,7 +109,7 @@ class _WorkerLoop:
                 self._acknowledge(lease, "release", reason="it exceeded its time limit")
             elif lease.lost.is_set():
                 # A handler that was notified of a lost lease may have returned without finishing.
-                self._acknowledge(lease, "return")
+                self._acknowledge(lease, "postpone")
             elif not lease.accepted:
                 self._finished = lease
 
@@ -144,7 +144,7 @@ class _WorkerLoop:
         if not isinstance(error, Postpone):
             LOG.warning("Handler failed: %s", lease.label, exc_info=error)
         if lease.lost.is_set():
-            self._acknowledge(lease, "return")
+            self._acknowledge(lease, "postpone")
         elif isinstance(error, Rejected):
             self._acknowledge(lease, "reject", reason=_reason(error))
         elif isinstance(error, Postpone):
@@ -152,7 +152,7 @@ class _WorkerLoop:
         elif isinstance(error, RetryLater):
             self._acknowledge(lease, "release", reason=_reason(error), delay_ms=error.delay_ms)
         elif self._worker.stop.is_set() or (self._worker.exiting and not isinstance(error, SystemExit)):
-            self._acknowledge(lease, "return")
+            self._acknowledge(lease, "postpone")
         else:
             self._acknowledge(lease, "release", reason=_reason(error))
 

@@ -57,9 +57,9 @@ class Topic(TypedDict):
     internal: bool
     #: The names of the queues and webhooks that read the topic.
     queues: list[str]
-    num_partitions: int
-    partitions: list[Partition]
-    retention_hours: float
+    partitions: int
+    partition_details: list[Partition]
+    retention_ms: int
     retention_bytes: int
     segment_bytes: int
     max_record_bytes: int

@@ -49,7 +49,7 @@ public final class Client {
         new NewCluster().name(CLUSTER).numBrokers(1).partitions(1).retentionHours(BigDecimal.TEN);
     var cluster = new ClustersApi(client).createCluster(newCluster);
     expect(1, cluster.getNumBrokers());
-    expect(10, cluster.getRetentionHours().intValue());
+    expect(36_000_000, cluster.getRetentionMs().intValue());
     var topic = new TopicsApi(client).createTopic(new NewTopic().name(TOPIC).cluster(CLUSTER));
     expect(1, topic.getNumPartitions());
 
@@ -65,7 +65,8 @@ public final class Client {
     List<Object> values = poll.getEvents().stream().map(Event::getValue).toList();
     expect(List.of(Map.of("status", "paid"), "sent"), values);
     expect("u42", poll.getEvents().getFirst().getKey());
-    var commit = new OffsetsApi(client).commitOffsets(new Commit().consumerId(poll.getConsumerId()));
+    var commit =
+        new OffsetsApi(client).commitOffsets(new Commit().consumerId(poll.getConsumerId()));
     expect(2L, commit.getCommitted().getFirst().getOffset());
     var consumer = new ConsumersApi(client).getConsumer(poll.getConsumerId());
     expect("earliest", consumer.getFrom().getString());
@@ -81,7 +82,9 @@ public final class Client {
     var take = new TakeRequest().maxEvents(2).waitMs(50_000);
     List<Event> jobs = queues.takeEvents(QUEUE, CLUSTER, take).getEvents();
     var ack =
-        new AckRequest().addAcceptItem(jobs.get(0).getLease()).addRejectItem(jobs.get(1).getLease());
+        new AckRequest()
+            .addAcceptItem(jobs.get(0).getLease())
+            .addRejectItem(jobs.get(1).getLease());
     expect(List.of(), queues.ackEvents(QUEUE, CLUSTER, ack).getLost());
     var queue = queues.getQueue(QUEUE, CLUSTER);
     expect(List.of(1L, 1L), List.of(queue.getAccepted(), queue.getDead()));
@@ -98,7 +101,7 @@ public final class Client {
                 .cleanupPolicy(NewTopic.CleanupPolicyEnum.COMPACT_DELETE)
                 .compression(Compression.LZ4)
                 .putConfigsItem("segment.ms", "600000"));
-    expect(2, topic.getRetentionHours().intValue());
+    expect(7_200_000, topic.getRetentionMs().intValue());
     expect("compact,delete", topic.getCleanupPolicy().getValue());
     expect(Compression.LZ4, topic.getCompression());
     expect("600000", topic.getConfigs().get("segment.ms"));

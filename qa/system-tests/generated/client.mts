@@ -15,8 +15,8 @@ async function ok<T>(request: Promise<{ data?: T; error?: unknown }>): Promise<T
 
 async function makeFiveRequests() {
   const cluster = await ok(client.POST('/cluster', { body: { name: 'typescript', num_brokers: 1, partitions: 1, retention_hours: 24 } }));
-  assert.deepEqual([cluster.num_brokers, cluster.retention_hours], [1, 24]);
-  assert.equal((await ok(client.POST('/topic', { body: { name: topic, cluster: 'typescript' } }))).num_partitions, 1);
+  assert.deepEqual([cluster.num_brokers, cluster.retention_ms], [1, 86_400_000]);
+  assert.equal((await ok(client.POST('/topic', { body: { name: topic, cluster: 'typescript' } }))).partitions, 1);
 
   assert.equal((await ok(client.POST('/events', { body: { topic, key: 'u42', value: { total: 99 } } }))).offset, 0);
   const batch = await ok(client.POST('/events', { body: { topic, events: [{ value: 15, headers: { source: 'web' } }] } }));
@@ -45,7 +45,7 @@ async function createTopicWithSettings() {
   const settings = { retention_ms: 7_200_000, cleanup_policy: 'compact,delete', compression: 'lz4' } as const;
   const body = { name: 'typescript-users', cluster: 'typescript', configs: { 'segment.ms': '600000' }, ...settings };
   const created = await ok(client.POST('/topic', { body }));
-  assert.deepEqual([created.retention_hours, created.cleanup_policy, created.compression], [2, 'compact,delete', 'lz4']);
+  assert.deepEqual([created.retention_ms, created.cleanup_policy, created.compression], [7_200_000, 'compact,delete', 'lz4']);
   assert.equal(created.configs['segment.ms'], '600000');
 }
 

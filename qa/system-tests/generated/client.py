@@ -14,8 +14,8 @@ TOPIC = "python-orders"
 
 def make_five_requests():
     cluster = ottla.ClustersApi(client).create_cluster(ottla.NewCluster(name="python", num_brokers=1, partitions=1, retention_hours=24))
-    assert (cluster.num_brokers, cluster.retention_hours) == (1, 24), cluster
-    assert topics.create_topic(ottla.NewTopic(name=TOPIC, cluster="python")).num_partitions == 1
+    assert (cluster.num_brokers, cluster.retention_ms) == (1, 86_400_000), cluster
+    assert topics.create_topic(ottla.NewTopic(name=TOPIC, cluster="python")).partitions == 1
 
     assert publishing.publish(ottla.NewEvents(topic=TOPIC, key="u42", value={"total": 99})).offset == 0
     batch = publishing.publish(ottla.NewEvents(topic=TOPIC, events=[ottla.NewEvent(value=15, headers={"source": "web"})]))
@@ -44,7 +44,7 @@ def work_queue():
 def create_topic_with_settings():
     settings = {"retention_ms": 7_200_000, "cleanup_policy": "compact,delete", "compression": ottla.Compression.LZ4}
     topic = topics.create_topic(ottla.NewTopic(name="python-users", cluster="python", configs={"segment.ms": "600000"}, **settings))
-    assert (topic.retention_hours, topic.cleanup_policy, topic.compression) == (2, "compact,delete", "lz4"), topic
+    assert (topic.retention_ms, topic.cleanup_policy, topic.compression) == (7_200_000, "compact,delete", "lz4"), topic
     assert topic.configs["segment.ms"] == "600000", topic
 
 

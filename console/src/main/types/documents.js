@@ -12,7 +12,7 @@ var QuarantinedDirectory;
 /**
  * @typedef {{cluster_id: string, name: string, num_brokers: number, replication_factor: number, durability: string,
  *   backup: ({state: string, lag_ms: number, damaged_objects: number, checked_at: ?string, has_error: boolean}|undefined),
- *   retention_hours: number, brokers: !Array<Broker>, quarantined: (!Array<QuarantinedDirectory>|undefined)}}
+ *   retention_ms: number, brokers: !Array<Broker>, quarantined: (!Array<QuarantinedDirectory>|undefined)}}
  */
 var ClusterDocument;
 
@@ -75,16 +75,16 @@ var Replica;
 var Partition;
 
 /**
- * @typedef {{topic_id: string, name: string, cluster: string, internal: boolean, num_partitions: number, retention_hours: number,
+ * @typedef {{topic_id: string, name: string, cluster: string, internal: boolean, partitions: number, retention_ms: number,
  *   retention_bytes: number, segment_bytes: number, compression: string, cleanup_policy: string,
  *   max_record_bytes: number, timestamp_type: string, replication_factor: ?number, configs: !Object<string, string>,
- *   schema_validation: string, created_at: string, partitions: !Array<Partition>}}
+ *   schema_validation: string, created_at: string, partition_details: !Array<Partition>}}
  */
 var TopicDocument;
 
 /**
- * @typedef {{topic_id: string, name: string, cluster: string, internal: boolean, num_partitions: number, events: number,
- *   size_bytes: number, lag: ?number, cleanup_policy: string, retention_hours: number, published_per_second: ?number, read_per_second: ?number}}
+ * @typedef {{topic_id: string, name: string, cluster: string, internal: boolean, partitions: number, events: number,
+ *   size_bytes: number, lag: ?number, cleanup_policy: string, retention_ms: number, published_per_second: ?number, read_per_second: ?number}}
  */
 var TopicSummary;
 
@@ -168,7 +168,7 @@ var ProducerDocument;
 
 /**
  * @typedef {{member_id: string, consumer_id: ?number, group: string, cluster: string, protocol: string, client_id: ?string,
- *   address: ?string, active: boolean, last_seen_at: string, topics: !Array<string>, num_partitions: number, owner: ?string}}
+ *   address: ?string, active: boolean, last_seen_at: string, topics: !Array<string>, partitions: number, owner: ?string}}
  */
 var ConsumerSummary;
 

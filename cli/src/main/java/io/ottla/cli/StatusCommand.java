@@ -75,7 +75,7 @@ public final class StatusCommand extends AdminCommand {
   /** Adds one row per broker. Cluster-wide counts appear only in the first row. */
   private static void addBrokerRows(Table table, ClusterDescription cluster) {
     List<PartitionDescription> partitions =
-        cluster.topics().stream().flatMap(topic -> topic.partitions().stream()).toList();
+        cluster.topics().stream().flatMap(topic -> topic.partitionDetails().stream()).toList();
     boolean firstRow = true;
     for (ClusterDescription.Broker broker : cluster.brokers()) {
       table.addRow(

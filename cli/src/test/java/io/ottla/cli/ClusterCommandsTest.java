@@ -14,7 +14,7 @@ class ClusterCommandsTest {
       """
       {"cluster_id":"id1","name":"c1","num_brokers":2,"replication_factor":2,\
       "durability":"survives a process crash, but not the loss of the disk",\
-      "log_directory":"logs/c1","partitions":3,"retention_hours":0.5,\
+      "log_directory":"logs/c1","partitions":3,"retention_ms":1800000,\
       "brokers":[{"id":1,"host":"h","port":1,"state":"running","directory":"c1/broker-1"},\
       {"id":2,"host":"h","port":1,"state":"stopped","directory":"c1/broker-2"}],\
       "kafka":"127.0.0.1:9092","created_at":"2026-01-01T00:00:00Z","new":true}\
@@ -22,7 +22,7 @@ class ClusterCommandsTest {
   private static final String CLUSTER_WITH_TOPICS =
       CLUSTER.substring(0, CLUSTER.length() - 1)
           + """
-          ,"topics":[{"name":"liked","partitions":[\
+          ,"topics":[{"name":"liked","partition_details":[\
           {"partition":0,"leader":1,"replicas":[1,2],"start_offset":2,"end_offset":12,"last_stable_offset":12},\
           {"partition":1,"leader":null,"replicas":[2],"start_offset":0,"end_offset":5,"last_stable_offset":5}]}]}\
           """;

@@ -60,13 +60,13 @@ class ConfirmationPromptTest {
     String cluster =
         "{\"cluster_id\":\"i\",\"name\":\"c\",\"num_brokers\":3,\"replication_factor\":3,"
             + "\"durability\":\"survives\",\"log_directory\":\"c\",\"partitions\":3,"
-            + "\"retention_hours\":1,\"created_at\":\"x\",\"brokers\":["
+            + "\"retention_ms\":3600000,\"created_at\":\"x\",\"brokers\":["
             + broker.replace("%d", "1").replace("%s", "running")
             + ","
             + broker.replace("%d", "2").replace("%s", "running")
             + ","
             + broker.replace("%d", "3").replace("%s", "THIRD")
-            + "],\"topics\":[{\"name\":\"t\",\"partitions\":[{\"partition\":0,\"leader\":1,"
+            + "],\"topics\":[{\"name\":\"t\",\"partition_details\":[{\"partition\":0,\"leader\":1,"
             + "\"replicas\":[1,2,3],\"start_offset\":0,\"end_offset\":0,\"last_stable_offset\":0}]}]}";
     shell.server.stub("GET /cluster/c", 200, cluster.replace("THIRD", "running"));
     shell.server.stub("GET /cluster/c", 200, cluster.replace("THIRD", "stopped"));

@@ -168,7 +168,10 @@ class ConsumeCommandTest {
 
   @Test
   void absoluteOffsetRequiresPartitionUnlessTopicHasOnlyOne() {
-    String singlePartitionTopic = Shell.TOPIC.replaceFirst(",\\{\"partition\":1.*", "]}");
+    String singlePartitionTopic =
+        Shell.TOPIC
+            .replace("\"partitions\":2", "\"partitions\":1")
+            .replaceFirst(",\\{\"partition\":1.*", "]}");
     shell.server.stub("GET /topic/one", 200, singlePartitionTopic);
     stubFetch(
         QUERY.replace("liked", "one") + "&partition=0&offset=1", 2, eventJson(0, 1, 1, "\"last\""));

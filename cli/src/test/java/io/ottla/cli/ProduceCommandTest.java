@@ -25,7 +25,10 @@ class ProduceCommandTest {
   @BeforeEach
   void start() throws IOException {
     shell = new Shell();
-    String onePartition = Shell.TOPIC.replaceFirst(",\\{\"partition\":1.*", "]}");
+    String onePartition =
+        Shell.TOPIC
+            .replace("\"partitions\":2", "\"partitions\":1")
+            .replaceFirst(",\\{\"partition\":1.*", "]}");
     shell.server.stub("GET /topic/liked", 200, onePartition);
     shell.server.stub("GET /topic/liked?cluster=c1", 200, onePartition);
     shell.server.stub("POST /producer", 201, "{\"producer_id\":5,\"name\":\"ottla produce\"}");

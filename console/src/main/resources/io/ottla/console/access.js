@@ -63,7 +63,7 @@ function Consumers() {
     { name: 'seen', isMinor: true, title: 'last seen', value: (consumer) => Date.parse(consumer.last_seen_at), format: time },
     { name: 'client', isMinor: true, value: (consumer) => `${consumer.protocol === 'ottla' ? 'HTTP' : 'Kafka'} ${consumer.address ?? ''}` },
     { name: 'owner', isMinor: true, value: (consumer) => consumer.owner ?? '' },
-    { name: 'partitions', isMinor: true, isNumber: true, value: (consumer) => consumer.num_partitions },
+    { name: 'partitions', isMinor: true, isNumber: true, value: (consumer) => consumer.partitions },
     { name: 'topics', isMinor: true, value: (consumer) => consumer.topics.join(', ') },
   ];
   return h(AdminOnly, { live }, ({ consumers }) =>

@@ -57,7 +57,7 @@ function ClusterCard({ cluster }) {
             ? `${cluster.num_brokers}, all running`
             : h(Badge, { tone: 'warning', text: `${down.length} of ${cluster.num_brokers} not running` }),
         ],
-        ['Default retention', retention(cluster.retention_hours)],
+        ['Default retention', retention(cluster.retention_ms)],
       ],
     }),
   );
@@ -204,7 +204,7 @@ function Broker({ cluster, broker, topics, reload }) {
 }
 
 function BrokerTopic({ cluster, broker, topic }) {
-  const hosted = topic.partitions.filter((partition) => partition.replicas.includes(broker));
+  const hosted = topic.partition_details.filter((partition) => partition.replicas.includes(broker));
   return (
     hosted.length > 0 &&
     h(

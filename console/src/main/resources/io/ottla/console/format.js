@@ -118,9 +118,9 @@ export function decodeText(base64, isPrefix = false) {
   }
 }
 
-/** Formats a retention time in hours; -1 means unlimited. */
-export function retention(hours) {
-  return hours === -1 ? 'unlimited' : duration(Math.round(hours * 3_600_000));
+/** Formats a retention time in milliseconds; -1 means unlimited. */
+export function retention(ms) {
+  return ms === -1 ? 'unlimited' : duration(ms);
 }
 
 /** Formats a duration in the largest unit that fits. */

@@ -25,7 +25,7 @@ const MAX_CONCURRENT_LOOKUPS = 6;
  */
 async function targetsOf(cluster, group, { topic, partition: selected, target, value }) {
   const described = await get(pathOf('topic', topic), { cluster });
-  const partitions = described.partitions.filter((each) => selected === 'all' || String(each.partition) === selected);
+  const partitions = described.partition_details.filter((each) => selected === 'all' || String(each.partition) === selected);
   const commits = await commitsOf(cluster, group, topic);
   const resets = [];
   for (let next = 0; next < partitions.length; next += MAX_CONCURRENT_LOOKUPS) {

@@ -55,16 +55,16 @@ export function Topic({ cluster, name, tab = '' }) {
 /** The size and retention of a topic. If the request fails, the event list shows the error. */
 function StorageSummary({ cluster, name }) {
   const topic = useLive((signal) => get(pathOf('topic', name), { cluster }, signal), [], 30_000).value;
-  const size = topic?.partitions.reduce((sum, partition) => sum + sizeOf(partition), 0);
-  const offloaded = topic?.partitions.reduce((sum, partition) => sum + remoteSizeOf(partition), 0);
-  const unavailable = topic?.partitions
+  const size = topic?.partition_details.reduce((sum, partition) => sum + sizeOf(partition), 0);
+  const offloaded = topic?.partition_details.reduce((sum, partition) => sum + remoteSizeOf(partition), 0);
+  const unavailable = topic?.partition_details
     .flatMap((partition) => partition.unavailable ?? [])
     .reduce((sum, range) => sum + range.last_offset - range.first_offset + 1, 0);
   const damage = unavailable ? `, ${pluralize(unavailable, 'event')} unavailable` : '';
   const stored = topic && bytes(size) + (offloaded ? ` (${bytes(offloaded)} offloaded${damage})` : '');
   return (
     topic &&
-    h('span', { class: 'muted minor' }, `${stored} in ${pluralize(topic.num_partitions, 'partition')} · Retention: ${retentionOf(topic)} ·`)
+    h('span', { class: 'muted minor' }, `${stored} in ${pluralize(topic.partitions, 'partition')} · Retention: ${retentionOf(topic)} ·`)
   );
 }
 
@@ -115,7 +115,7 @@ function sizeOf(partition) {
 
 function Partitions({ cluster, name }) {
   const live = useLive((signal) => get(pathOf('topic', name), { cluster }, signal), [cluster, name], 2000);
-  return h(Loaded, { live }, ({ partitions }) =>
+  return h(Loaded, { live }, ({ partition_details: partitions }) =>
     h(Table, {
       label: 'Partitions',
       columns: columnsOf(cluster, name),
@@ -147,7 +147,7 @@ function retentionOf(topic) {
   }
   return topic.cleanup_policy === 'compact'
     ? 'latest event of each key'
-    : `${retention(topic.retention_hours)}${topic.cleanup_policy === 'delete' ? '' : ', compacted'}`;
+    : `${retention(topic.retention_ms)}${topic.cleanup_policy === 'delete' ? '' : ', compacted'}`;
 }
 
 function propertiesOf(topic) {
@@ -180,10 +180,10 @@ function SettingsForm({ cluster, topic, reload }) {
   const configs = topic.configs ?? {};
   const configLines = Object.entries(configs).map(([name, value]) => `${name}=${value}`);
   const before = {
-    retention_hours: String(topic.retention_hours),
+    retention_hours: String(topic.retention_ms === -1 ? -1 : topic.retention_ms / 3_600_000),
     retention_bytes: String(topic.retention_bytes),
     compression: topic.compression,
-    partitions: String(topic.num_partitions),
+    partitions: String(topic.partitions),
     configs: configLines.join('\n'),
   };
   // Only edits are state, because saving one field can change another: retention.ms and the retention in hours are one setting.
@@ -225,7 +225,7 @@ function SettingsForm({ cluster, topic, reload }) {
     h(Field, {
       label: 'Partitions',
       type: 'number',
-      min: topic.num_partitions,
+      min: topic.partitions,
       max: 1000,
       required: true,
       hint: 'The count can only be increased. This changes the mapping of keys to partitions.',
@@ -243,7 +243,7 @@ function SettingsForm({ cluster, topic, reload }) {
   );
 }
 
-function DeleteTopic({ cluster, topic: { name, partitions } }) {
+function DeleteTopic({ cluster, topic: { name, partition_details: partitions } }) {
   const count = partitions.reduce((sum, partition) => sum + (partition.end_offset - partition.start_offset), 0);
   const summary = 'Deleting a topic deletes its events on all brokers.';
   return h(

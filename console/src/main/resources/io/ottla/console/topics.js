@@ -28,14 +28,14 @@ export const TOPIC_COLUMNS = [
 const DETAILS = [
   { name: 'events', isMinor: true, isNumber: true, value: (topic) => topic.events, format: number },
   { name: 'size', isMinor: true, isNumber: true, value: (topic) => topic.size_bytes, format: bytes },
-  { name: 'partitions', isMinor: true, isNumber: true, value: (topic) => topic.num_partitions },
+  { name: 'partitions', isMinor: true, isNumber: true, value: (topic) => topic.partitions },
   {
     name: 'retention',
     isMinor: true,
     isNumber: true,
-    value: (topic) => topic.retention_hours,
+    value: (topic) => topic.retention_ms,
     show: (topic) =>
-      topic.cleanup_policy === 'compact' ? 'compacted' : retention(topic.cleanup_policy === 'none' ? -1 : topic.retention_hours),
+      topic.cleanup_policy === 'compact' ? 'compacted' : retention(topic.cleanup_policy === 'none' ? -1 : topic.retention_ms),
   },
 ];
 

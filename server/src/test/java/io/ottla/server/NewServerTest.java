@@ -53,7 +53,7 @@ class NewServerTest {
     JsonNode events = server.api().get("/events?topic=orders").expect(200);
     server.post("/offset", "{'consumer_id':1}").expect(200);
 
-    assertThat(topic.required("num_partitions").asInt()).isEqualTo(3);
+    assertThat(topic.required("partitions").asInt()).isEqualTo(3);
     assertThat(events.required("events")).hasSize(1);
     assertThat(clusters(server)).hasSize(1);
   }

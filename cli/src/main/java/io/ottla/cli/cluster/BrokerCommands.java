@@ -87,7 +87,7 @@ public final class BrokerCommands {
           runningBefore.stream().filter(broker -> broker != id).collect(Collectors.toSet());
       long affected =
           description.topics().stream()
-              .flatMap(topic -> topic.partitions().stream())
+              .flatMap(topic -> topic.partitionDetails().stream())
               .filter(partition -> hasMajority(partition, runningBefore))
               .filter(partition -> !hasMajority(partition, runningAfter))
               .count();

@@ -17,7 +17,7 @@ final class ClusterTables {
           cluster.name(),
           cluster.brokers().size(),
           cluster.replicationFactor(),
-          Retention.format(cluster.retentionHours()),
+          Retention.format(cluster.retentionMs()),
           cluster.logDirectory(),
           cluster.kafka());
     }

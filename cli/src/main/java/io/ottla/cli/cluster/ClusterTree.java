@@ -42,7 +42,7 @@ final class ClusterTree {
   private static Node node(Topic topic, int broker) {
     return new Node(
         "topic " + topic.name(),
-        topic.partitions().stream()
+        topic.partitionDetails().stream()
             .filter(partition -> partition.replicas().contains(broker))
             .map(
                 partition ->

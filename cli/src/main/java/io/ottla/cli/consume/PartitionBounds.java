@@ -18,7 +18,7 @@ record PartitionBounds(
 
   /** Returns the bounds of all partitions. */
   static List<PartitionBounds> of(TopicDescription topic) {
-    return topic.partitions().stream()
+    return topic.partitionDetails().stream()
         .map(
             info ->
                 new PartitionBounds(

@@ -255,18 +255,18 @@ public final class OffsetCommands {
       switch (target.position) {
         case "earliest" ->
             description
-                .partitions()
+                .partitionDetails()
                 .forEach(p -> targetOffsets.put(p.partition(), p.startOffset()));
         case "latest" ->
             description
-                .partitions()
+                .partitionDetails()
                 .forEach(p -> targetOffsets.put(p.partition(), p.lastStableOffset()));
         default -> {
           long timestampMs = Long.parseLong(target.position);
           try (OttlaReader reader = new OttlaReader(server())) {
             TimeLookup timeLookup =
                 new TimeLookup(reader, description.cluster(), description.name());
-            for (PartitionDescription partition : description.partitions()) {
+            for (PartitionDescription partition : description.partitionDetails()) {
               targetOffsets.put(
                   partition.partition(), timeLookup.offsetAt(partition.partition(), timestampMs));
             }

@@ -33,7 +33,7 @@ record ResetPlan(String group, String topic, List<Change> changes) {
     List<Change> changes = new ArrayList<>();
     to.forEach(
         (partition, offset) -> {
-          if (partition >= topic.partitions().size()) {
+          if (partition >= topic.partitions()) {
             throw CommandFailure.usage(topic.name() + " has no partition " + partition);
           }
           changes.add(new Change(partition, from.get(partition), offset));

@@ -253,7 +253,7 @@ public final class ProduceCommand extends ServerCommand {
    * not exist, instead of leaving it to the producer to report that later.
    */
   private int fetchPartitionCount(OttlaAdmin admin) {
-    int partitionCount = admin.describeTopic(cluster.name(), topic).partitions().size();
+    int partitionCount = admin.describeTopic(cluster.name(), topic).partitions();
     if (partition != null && (partition < 0 || partition >= partitionCount)) {
       throw CommandFailure.usage(
           "topic " + topic + " has only partitions 0 to " + (partitionCount - 1));

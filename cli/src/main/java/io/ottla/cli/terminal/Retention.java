@@ -8,12 +8,12 @@ public final class Retention {
    * Formats a retention time, such as {@code 168 h} or {@code 30 min}. A negative time is {@code
    * forever}.
    */
-  public static String format(double hours) {
-    if (hours < 0) {
+  public static String format(long retentionMs) {
+    if (retentionMs < 0) {
       return "forever";
     }
-    double minutes = hours * 60;
-    return hours >= 1 ? formatNumber(hours) + " h" : formatNumber(minutes) + " min";
+    double minutes = retentionMs / 60_000.0;
+    return minutes >= 60 ? formatNumber(minutes / 60) + " h" : formatNumber(minutes) + " min";
   }
 
   /**
@@ -21,8 +21,8 @@ public final class Retention {
    *
    * @param bytes the size limit per partition; negative for unlimited
    */
-  public static String format(double hours, long bytes) {
-    return bytes < 0 ? format(hours) : format(hours) + ", " + bytes + " bytes";
+  public static String format(long retentionMs, long bytes) {
+    return bytes < 0 ? format(retentionMs) : format(retentionMs) + ", " + bytes + " bytes";
   }
 
   /** Formats a number, omitting a zero fraction. */

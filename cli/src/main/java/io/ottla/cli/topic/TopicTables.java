@@ -24,9 +24,9 @@ final class TopicTables {
       table.addRow(
           topic.name(),
           topic.cluster(),
-          topic.partitions().size(),
-          topic.partitions().stream().mapToLong(p -> p.endOffset() - p.startOffset()).sum(),
-          Retention.format(topic.retentionHours(), topic.retentionBytes()),
+          topic.partitions(),
+          topic.partitionDetails().stream().mapToLong(p -> p.endOffset() - p.startOffset()).sum(),
+          Retention.format(topic.retentionMs(), topic.retentionBytes()),
           topic.cleanupPolicy(),
           topic.compression());
     }
@@ -48,9 +48,9 @@ final class TopicTables {
     Table queues = new Table("QUEUE");
     topic.queues().forEach(queue -> queues.addRow(queue));
     queues.printSection(console);
-    printPartitions(topic.partitions(), console);
+    printPartitions(topic.partitionDetails(), console);
     Table unavailable = new Table("PARTITION", "UNAVAILABLE FROM", "TO");
-    for (PartitionDescription partition : topic.partitions()) {
+    for (PartitionDescription partition : topic.partitionDetails()) {
       partition
           .unavailable()
           .forEach(

@@ -27,21 +27,21 @@ public final class StartUpTraining {
       """;
   private static final String TOPIC =
       """
-      {"topic_id":"t","name":"t","cluster":"c1","internal":false,"num_partitions":1,\
-      "retention_hours":168,"retention_bytes":-1,"segment_bytes":134217728,\
+      {"topic_id":"t","name":"t","cluster":"c1","internal":false,"partitions":1,\
+      "retention_ms":604800000,"retention_bytes":-1,"segment_bytes":134217728,\
       "compression":"lz4","cleanup_policy":"delete","max_record_bytes":1048576,\
       "timestamp_type":"create_time",\
-      "created_at":"2026-01-01T00:00:00Z","partitions":[\
+      "created_at":"2026-01-01T00:00:00Z","partition_details":[\
       """
           + PARTITION
           + "]}";
   private static final String CLUSTER =
       """
       {"cluster_id":"c","name":"c1","num_brokers":1,"replication_factor":1,\
-      "durability":"survives","log_directory":"c1","partitions":3,"retention_hours":168,\
+      "durability":"survives","log_directory":"c1","partitions":3,"retention_ms":604800000,\
       "brokers":[{"id":1,"host":"127.0.0.1","port":8080,"state":"running",\
       "directory":"c1/broker-1"}],"created_at":"2026-01-01T00:00:00Z",\
-      "topics":[{"name":"t","partitions":[\
+      "topics":[{"name":"t","partition_details":[\
       """
           + PARTITION
           + "]}]}";

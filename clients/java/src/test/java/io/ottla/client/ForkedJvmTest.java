@@ -29,10 +29,7 @@ class ForkedJvmTest {
   void start() throws IOException {
     server = FakeServer.start();
     server.stub("GET /cluster", 200, "{\"clusters\":[]}");
-    server.stub(
-        "GET /topic/t",
-        200,
-        "{\"name\":\"t\",\"cluster\":\"c\",\"num_partitions\":1,\"partitions\":[{\"partition\":0}]}");
+    server.stub("GET /topic/t", 200, "{\"name\":\"t\",\"cluster\":\"c\",\"partitions\":1}");
   }
 
   /** Lists the clusters at each URL given as an argument. */

@@ -274,7 +274,7 @@ class OperatingIT {
     console.click("Save");
     assertThat(console.text("90 minutes")).isVisible();
     JsonNode topic = console.api().get("/topic/life").expect(200);
-    assertThat(topic.required("num_partitions").asInt()).isEqualTo(4);
+    assertThat(topic.required("partitions").asInt()).isEqualTo(4);
     assertThat(topic.required("configs").required("segment.ms").asString()).isEqualTo("60000");
     console.field("No time limit").check();
     console.click("Save");

@@ -111,7 +111,7 @@ class KafkaStreamsIT {
                             .api()
                             .get("/topic/" + REPARTITION_TOPIC)
                             .expect(200)
-                            .required("partitions"))
+                            .required("partition_details"))
                     .allSatisfy(
                         partition ->
                             assertThat(partition.required("start_offset"))

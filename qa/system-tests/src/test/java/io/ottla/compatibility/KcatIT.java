@@ -79,7 +79,7 @@ class KcatIT {
 
   private static Path leaderSegmentFile(String topic) throws IOException, InterruptedException {
     JsonNode partition =
-        cluster.api().get("/topic/" + topic).expect(200).required("partitions").get(0);
+        cluster.api().get("/topic/" + topic).expect(200).required("partition_details").get(0);
     int leader = partition.required("leader").asInt();
     for (JsonNode replica : partition.required("replica_details")) {
       if (replica.required("broker").asInt() == leader) {

@@ -134,7 +134,13 @@ class TransactionsIT {
     killAndRestartServer();
     copier.run(arguments);
     assertThat(readValues("out")).isEqualTo(input);
-    assertThat(cluster.api().get("/topic/out").expect(200).at("/partitions/0/end_offset").asInt())
+    assertThat(
+            cluster
+                .api()
+                .get("/topic/out")
+                .expect(200)
+                .at("/partition_details/0/end_offset")
+                .asInt())
         .as("end offset, including aborted records")
         .isGreaterThan(input.size());
     assertThat(

@@ -180,7 +180,7 @@ class BrowserStreamIT {
   private void awaitAllEvents(Chromium chromium) throws IOException, InterruptedException {
     long storedCount = 0;
     JsonNode topic = api.get("/topic/" + TOPIC).expect(200);
-    for (JsonNode partition : topic.required("partitions")) {
+    for (JsonNode partition : topic.required("partition_details")) {
       storedCount += partition.required("end_offset").asLong();
     }
     awaitCount(chromium, (int) storedCount);

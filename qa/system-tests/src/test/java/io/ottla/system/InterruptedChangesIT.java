@@ -156,7 +156,7 @@ class InterruptedChangesIT {
   }
 
   private static long eventCount(String cluster, String topic) throws IOException {
-    JsonNode partitions = describeTopic(cluster, topic).expect(200).required("partitions");
+    JsonNode partitions = describeTopic(cluster, topic).expect(200).required("partition_details");
     return partitions
         .valueStream()
         .mapToLong(partition -> partition.required("end_offset").asLong())

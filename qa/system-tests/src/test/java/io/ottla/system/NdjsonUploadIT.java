@@ -186,7 +186,8 @@ class NdjsonUploadIT {
 
   private long storedCount() throws IOException, InterruptedException {
     long count = 0;
-    for (JsonNode partition : api.get("/topic/" + topic).expect(200).required("partitions")) {
+    for (JsonNode partition :
+        api.get("/topic/" + topic).expect(200).required("partition_details")) {
       count += partition.required("end_offset").asLong();
     }
     return count;

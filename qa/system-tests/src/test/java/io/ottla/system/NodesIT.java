@@ -108,7 +108,8 @@ class NodesIT {
         Awaitility.await()
             .untilAsserted(
                 () -> {
-                  for (JsonNode partition : api.get("/topic/" + TOPIC).body().path("partitions")) {
+                  for (JsonNode partition :
+                      api.get("/topic/" + TOPIC).body().path("partition_details")) {
                     assertThat(partition.required("replica_details")).hasSize(NODES);
                     for (JsonNode replica : partition.required("replica_details")) {
                       assertThat(replica.required("end_offset"))
@@ -200,7 +201,8 @@ class NodesIT {
         .allSatisfy(future -> assertThat(future).isCompleted());
     long storedCount = 0;
     try (Api api = api(1)) {
-      for (JsonNode partition : api.get("/topic/" + TOPIC).expect(200).required("partitions")) {
+      for (JsonNode partition :
+          api.get("/topic/" + TOPIC).expect(200).required("partition_details")) {
         storedCount += partition.required("end_offset").asLong();
       }
     }

@@ -229,7 +229,7 @@ class ReadmeIT {
 
   /** Returns the leader of partition 0, or 0 if it has none. */
   private static int leaderOf(String topic) throws IOException, InterruptedException {
-    return api.get("/topic/" + topic).body().at("/partitions/0/leader").asInt(0);
+    return api.get("/topic/" + topic).body().at("/partition_details/0/leader").asInt(0);
   }
 
   @Test
@@ -263,7 +263,7 @@ class ReadmeIT {
   @Test
   void pollAcceptsItsParametersInTheBody() throws IOException, InterruptedException {
     JsonNode topic = curl("POST", "/topic", "{\"name\": \"liked\", \"cluster\": \"main\"}");
-    assertThat(topic.required("partitions").size()).isEqualTo(3);
+    assertThat(topic.required("partition_details").size()).isEqualTo(3);
 
     JsonNode event =
         curl(
@@ -299,10 +299,10 @@ class ReadmeIT {
                 + " \"retention_policies\": 0.5}");
 
     assertThat(cluster.required("brokers").size()).isEqualTo(1);
-    assertThat(cluster.required("retention_hours").asDouble()).isEqualTo(0.5);
+    assertThat(cluster.required("retention_ms").asLong()).isEqualTo(1_800_000);
     assertThat(fixture.dataDirectory().resolve("logs")).isDirectory();
     JsonNode topic = curl("POST", "/topic", "{\"name\": \"t\", \"cluster\": \"c2\"}");
-    assertThat(topic.required("partitions").size()).isEqualTo(2);
+    assertThat(topic.required("partition_details").size()).isEqualTo(2);
     api.delete("/cluster/c2").expect(204);
   }
 

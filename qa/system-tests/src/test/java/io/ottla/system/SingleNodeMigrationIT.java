@@ -149,7 +149,7 @@ class SingleNodeMigrationIT {
   private static Map<Integer, List<JsonNode>> readAllEvents(Api api)
       throws IOException, InterruptedException {
     Map<Integer, List<JsonNode>> byPartition = new TreeMap<>();
-    for (JsonNode partition : api.get("/topic/orders").expect(200).required("partitions")) {
+    for (JsonNode partition : api.get("/topic/orders").expect(200).required("partition_details")) {
       int number = partition.required("partition").asInt();
       List<JsonNode> events = new ArrayList<>();
       while (events.size() < partition.required("end_offset").asInt()) {

@@ -21,7 +21,8 @@ public final class TopicReader {
   public static Map<Integer, SortedMap<Long, String>> readAll(Api api, String topic)
       throws IOException, InterruptedException {
     Map<Integer, SortedMap<Long, String>> byPartition = new TreeMap<>();
-    for (JsonNode partition : api.get("/topic/" + topic).expect(200).required("partitions")) {
+    for (JsonNode partition :
+        api.get("/topic/" + topic).expect(200).required("partition_details")) {
       int partitionId = partition.required("partition").asInt();
       SortedMap<Long, String> values = new TreeMap<>();
       long offset = partition.required("start_offset").asLong();

@@ -125,7 +125,7 @@ final class TopicUnderLoad {
         .untilAsserted(
             () -> {
               JsonNode description = api.get("/topic/" + topic).expect(200);
-              for (JsonNode partition : description.required("partitions")) {
+              for (JsonNode partition : description.required("partition_details")) {
                 assertReplicasAreIdentical(partition, dataDirectory);
               }
             });

@@ -147,7 +147,7 @@ public final class KafkaCluster implements AutoCloseable {
 
   /** Returns the broker id of the leader of partition 0, or 0 if it has no leader. */
   public int leaderOf(String topic) throws IOException, InterruptedException {
-    var partitions = api.get("/topic/" + topic).expect(200).required("partitions");
+    var partitions = api.get("/topic/" + topic).expect(200).required("partition_details");
     return partitions.required(0).path("leader").asInt(0);
   }
 

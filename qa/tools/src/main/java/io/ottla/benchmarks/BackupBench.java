@@ -366,7 +366,7 @@ final class BackupBench implements Callable<Integer> {
       return api()
           .get("/topic/" + NAME)
           .expect(200)
-          .required("partitions")
+          .required("partition_details")
           .valueStream()
           .map(partition -> partition.required("end_offset"))
           .toList()

@@ -21,7 +21,7 @@ record BenchTopic(Api api, String cluster, String name) {
 
   /** Returns the end offset of each partition. */
   long[] endOffsets() throws IOException, InterruptedException {
-    JsonNode rows = describe().path("partitions");
+    JsonNode rows = describe().path("partition_details");
     long[] endOffsets = new long[rows.size()];
     for (JsonNode row : rows) {
       endOffsets[row.path("partition").asInt()] = row.path("end_offset").asLong();
@@ -36,7 +36,7 @@ record BenchTopic(Api api, String cluster, String name) {
   private long storedEvents() throws IOException, InterruptedException {
     JsonNode topic = describe();
     long events = 0;
-    for (JsonNode partition : topic.path("partitions")) {
+    for (JsonNode partition : topic.path("partition_details")) {
       events += partition.path("end_offset").asLong() - partition.path("start_offset").asLong();
     }
     return events;

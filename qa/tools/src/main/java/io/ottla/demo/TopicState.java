@@ -44,7 +44,7 @@ record TopicState(List<Partition> partitions) {
   static TopicState read(Target target) throws IOException, InterruptedException {
     JsonNode topic = target.api().get(target.topicPath()).expect(200);
     List<Partition> partitions = new ArrayList<>();
-    for (JsonNode partition : topic.required("partitions")) {
+    for (JsonNode partition : topic.required("partition_details")) {
       partitions.add(
           new Partition(
               partition.required("partition").asInt(),

@@ -152,7 +152,7 @@ public final class MalformedRequestsScenario {
   private void checkCanary(Api api, ConnectionCanary canary)
       throws IOException, InterruptedException {
     JsonNode topic = api.get("/topic/" + CANARY_TOPIC).expect(200);
-    long stored = topic.required("partitions").required(0).required("end_offset").asLong();
+    long stored = topic.required("partition_details").required(0).required("end_offset").asLong();
     Run.print("the canary published %,d events over one connection", canary.acked());
     if (stored < canary.acked() || stored > canary.acked() + canary.rejected()) {
       run.findings()

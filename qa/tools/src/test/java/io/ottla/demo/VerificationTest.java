@@ -105,7 +105,7 @@ class VerificationTest {
 
   private ObjectNode topicResponse() {
     ObjectNode topic = Api.object();
-    ObjectNode partition = topic.putArray("partitions").addObject();
+    ObjectNode partition = topic.putArray("partition_details").addObject();
     partition.put("partition", 0).put("leader", 1).put("start_offset", 0);
     partition.put("end_offset", stored.size());
     partition.putArray("replicas");

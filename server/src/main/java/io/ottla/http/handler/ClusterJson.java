@@ -4,10 +4,10 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import io.ottla.cluster.backup.BackupStatus;
 import io.ottla.cluster.runtime.QuarantineListing.ListedDirectory;
-import io.ottla.http.json.JsonDocument;
 import io.ottla.service.admin.ClusterDescription;
 import io.ottla.service.admin.TopicDescription;
 import io.ottla.service.admin.backup.BackupDurability;
+import io.ottla.state.metadata.TopicConfig;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
@@ -28,7 +28,7 @@ record ClusterJson(
     int toleratedFailures,
     String logDirectory,
     int partitions,
-    Number retentionHours,
+    long retentionMs,
     List<BrokerJson> brokers,
     Optional<String> kafka,
     Instant createdAt,
@@ -72,7 +72,7 @@ record ClusterJson(
   }
 
   /** A topic in the description of its cluster. */
-  private record TopicOutlineJson(String name, List<PartitionJson> partitions) {
+  private record TopicOutlineJson(String name, List<PartitionJson> partitionDetails) {
     static TopicOutlineJson of(TopicDescription topic) {
       return new TopicOutlineJson(topic.name(), PartitionJson.of(topic));
     }
@@ -89,7 +89,7 @@ record ClusterJson(
         cluster.toleratedFailures(),
         cluster.logDirectory(),
         cluster.partitions(),
-        JsonDocument.number(cluster.retentionHours()),
+        TopicConfig.toRetentionMs(cluster.retentionHours()),
         cluster.brokers().stream().map(BrokerJson::of).toList(),
         cluster.kafkaBootstrap(),
         Instant.ofEpochMilli(cluster.createdAtMs()),

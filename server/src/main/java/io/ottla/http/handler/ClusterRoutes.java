@@ -40,7 +40,7 @@ public final class ClusterRoutes {
   private static final Paging PAGING = new Paging("clusters");
   private static final KnownFields CREATE_FIELDS =
       KnownFields.of(Set.of("name", "num_brokers", "log_directory", "partitions", "kafka_port"))
-          .and(TopicFields.RETENTION);
+          .and(TopicFields.CLUSTER_RETENTION);
   private static final int DEFAULT_CHECK_TIMEOUT_MS = 10_000;
   private static final int MAX_CHECK_TIMEOUT_MS = 50_000;
 
@@ -73,7 +73,7 @@ public final class ClusterRoutes {
             fields.integer("num_brokers", Integer.MIN_VALUE, Integer.MAX_VALUE),
             fields.text("log_directory"),
             TopicFields.partitions(fields),
-            TopicFields.retentionHours(fields),
+            TopicFields.retentionHours(fields, TopicFields.CLUSTER_RETENTION),
             kafkaPort(fields));
     return Reply.json(201, toJson(orProblem(services.clusters().create(newCluster))));
   }

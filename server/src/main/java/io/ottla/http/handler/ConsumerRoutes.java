@@ -106,7 +106,7 @@ public final class ConsumerRoutes {
       boolean active,
       Instant lastSeenAt,
       List<String> topics,
-      int numPartitions,
+      int partitions,
       Optional<String> owner) {
     static ConsumerSummaryJson of(ConsumerSummary consumer) {
       return new ConsumerSummaryJson(

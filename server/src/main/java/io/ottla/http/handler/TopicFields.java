@@ -26,8 +26,11 @@ import java.util.function.UnaryOperator;
  * field is absent.
  */
 final class TopicFields {
-  /** The field names for the retention time: {@code retention_policies} and its aliases. */
-  public static final Set<String> RETENTION =
+  /** The field names for a topic's retention time. */
+  static final Set<String> RETENTION = Set.of("retention_hours", "retention_ms");
+
+  /** The field names for a cluster's default retention time. */
+  static final Set<String> CLUSTER_RETENTION =
       Set.of("retention_policies", "retention_hours", "retention_ms");
 
   private static final String DELETE_AND_COMPACT = "delete,compact";
@@ -41,11 +44,12 @@ final class TopicFields {
 
   /**
    * Returns the retention time in hours: at least one millisecond, or -1 for unlimited. At most one
-   * of the fields in {@link #RETENTION} may be set.
+   * of the fields in {@code names} may be set.
    */
-  public static OptionalDouble retentionHours(Fields fields) throws InvalidJsonException {
+  public static OptionalDouble retentionHours(Fields fields, Set<String> names)
+      throws InvalidJsonException {
     String field = null;
-    for (String name : new TreeSet<>(RETENTION)) {
+    for (String name : new TreeSet<>(names)) {
       if (fields.has(name)) {
         if (field != null) {
           throw fields.invalid(
@@ -82,7 +86,7 @@ final class TopicFields {
   }
 
   private static UnaryOperator<TopicConfig> typedFields(Fields fields) throws InvalidJsonException {
-    OptionalDouble retentionHours = retentionHours(fields);
+    OptionalDouble retentionHours = retentionHours(fields, RETENTION);
     OptionalLong retentionBytes = retentionBytes(fields);
     OptionalLong segmentBytes = segmentBytes(fields);
     Optional<Compression> compression = compression(fields);

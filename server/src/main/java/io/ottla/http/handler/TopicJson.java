@@ -1,6 +1,5 @@
 package io.ottla.http.handler;
 
-import io.ottla.http.json.JsonDocument;
 import io.ottla.service.admin.TopicDescription;
 import io.ottla.service.transaction.DescribeTransactions.TransactionDescription;
 import io.ottla.state.metadata.TopicConfig;
@@ -16,8 +15,8 @@ record TopicJson(
     String name,
     String cluster,
     boolean internal,
-    int numPartitions,
-    Number retentionHours,
+    int partitions,
+    long retentionMs,
     long retentionBytes,
     long segmentBytes,
     String compression,
@@ -29,7 +28,7 @@ record TopicJson(
     Map<String, String> configs,
     Instant createdAt,
     List<String> queues,
-    List<PartitionJson> partitions) {
+    List<PartitionJson> partitionDetails) {
 
   static TopicJson of(TopicDescription topic) {
     return of(topic, PartitionJson.of(topic));
@@ -52,7 +51,7 @@ record TopicJson(
         topic.cluster(),
         topic.internal(),
         topic.partitions().size(),
-        JsonDocument.number(config.retentionHours()),
+        config.retentionMs(),
         config.retentionBytes(),
         config.segmentBytes(),
         config.compression().configName(),

@@ -14,12 +14,12 @@ record TopicSummaryJson(
     String cluster,
     UUID topicId,
     boolean internal,
-    int numPartitions,
+    int partitions,
     OptionalLong events,
     OptionalLong sizeBytes,
     OptionalLong lag,
     String cleanupPolicy,
-    Number retentionHours,
+    long retentionMs,
     Optional<Number> publishedPerSecond,
     Optional<Number> readPerSecond) {
 
@@ -35,7 +35,7 @@ record TopicSummaryJson(
         summary.sizeBytes(),
         summary.lag(),
         topic.config().cleanupPolicy().text(),
-        JsonDocument.number(topic.config().retentionHours()),
+        topic.config().retentionMs(),
         roundRate(summary.publishedPerSecond()),
         roundRate(summary.readPerSecond()));
   }

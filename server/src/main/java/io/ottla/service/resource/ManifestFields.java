@@ -175,9 +175,7 @@ public final class ManifestFields {
         return equivalent.getValue();
       }
     }
-    return field.equals("retention_ms") || field.equals("retention_policies")
-        ? "retention_hours"
-        : field;
+    return field.equals("retention_ms") ? "retention_hours" : field;
   }
 
   private static BigDecimal withoutTrailingZeros(double value) {

@@ -75,7 +75,7 @@ class ClustersTest {
     assertThat(cluster.get("tolerated_failures").asInt()).isEqualTo(1);
     assertThat(cluster.get("log_directory").asString()).isEqualTo("c1");
     assertThat(cluster.get("partitions").asInt()).isEqualTo(3);
-    assertThat(cluster.get("retention_hours").asInt()).isEqualTo(168);
+    assertThat(cluster.get("retention_ms").asLong()).isEqualTo(604_800_000);
     assertThat(Instant.parse(cluster.get("created_at").asString())).isBefore(Instant.MAX);
     assertThat(cluster.get("brokers")).hasSize(3);
     JsonNode broker = cluster.get("brokers").get(1);
@@ -118,11 +118,11 @@ class ClustersTest {
 
     assertThat(created.get("replication_factor").asInt()).isEqualTo(1);
     assertThat(created.get("tolerated_failures").asInt()).isZero();
-    assertThat(created.get("retention_hours").asDouble()).isEqualTo(0.5);
+    assertThat(created.get("retention_ms").asLong()).isEqualTo(1_800_000);
     assertThat(server.directory().resolve("deep/er/broker-1")).isDirectory();
     JsonNode topic = api.post("/topic", "{\"name\":\"t\",\"cluster\":\"one\"}").ok(201);
-    assertThat(topic.get("partitions")).hasSize(2);
-    assertThat(topic.get("retention_hours").asDouble()).isEqualTo(0.5);
+    assertThat(topic.get("partition_details")).hasSize(2);
+    assertThat(topic.get("retention_ms").asLong()).isEqualTo(1_800_000);
 
     Response removed = api.delete("/cluster/one");
 
@@ -226,7 +226,12 @@ class ClustersTest {
    * Returns the leader of each partition, or a JSON null for a partition that currently has none.
    */
   private static List<JsonNode> leaders(String topic) {
-    return api.get("/topic/" + topic + "?cluster=c1").ok(200).get("partitions").values().stream()
+    return api
+        .get("/topic/" + topic + "?cluster=c1")
+        .ok(200)
+        .get("partition_details")
+        .values()
+        .stream()
         .map(partition -> partition.get("leader"))
         .toList();
   }
@@ -246,7 +251,7 @@ class ClustersTest {
     JsonNode created =
         api.post(
                 "/topic",
-                "{\"name\":\"liked\",\"cluster\":\"c1\",\"partitions\":2,\"retention_policies\":-1,"
+                "{\"name\":\"liked\",\"cluster\":\"c1\",\"partitions\":2,\"retention_hours\":-1,"
                     + "\"retention_bytes\":1000000,\"segment_bytes\":65536,\"compression\":\"zstd\","
                     + "\"cleanup_policy\":\"delete\",\"max_record_bytes\":3145728}")
             .ok(201);
@@ -255,11 +260,11 @@ class ClustersTest {
 
     assertThat(created.get("topic_id").asString()).hasSize(36);
     assertThat(created.get("cluster").asString()).isEqualTo("c1");
-    assertThat(created.get("retention_hours").asInt()).isEqualTo(-1);
+    assertThat(created.get("retention_ms").asLong()).isEqualTo(-1);
     assertThat(created.get("retention_bytes").asInt()).isEqualTo(1000000);
     assertThat(created.get("compression").asString()).isEqualTo("zstd");
     assertThat(described.get("topic_id")).isEqualTo(created.get("topic_id"));
-    JsonNode partition = described.get("partitions").get(1);
+    JsonNode partition = described.get("partition_details").get(1);
     assertThat(partition.get("leader").asInt()).isBetween(1, 3);
     assertThat(partition.get("replicas")).hasSize(3);
     assertThat(partition.get("start_offset").asInt()).isZero();
@@ -289,7 +294,7 @@ class ClustersTest {
         api.send("PATCH", "/topic/liked", "{\"cleanup_policy\":\"delete\"}").ok(200);
     api.send("PATCH", "/topic/liked", "{\"segment_bytes\":1}").invalid("segment_bytes");
 
-    assertThat(altered.get("partitions")).hasSize(4);
+    assertThat(altered.get("partition_details")).hasSize(4);
     assertThat(altered.get("compression").asString()).isEqualTo("none");
     assertThat(altered.get("max_record_bytes").asInt()).isEqualTo(9);
     assertThat(altered.get("segment_bytes").asInt()).isEqualTo(65_536);
@@ -340,7 +345,7 @@ class ClustersTest {
         "400 | cluster            | {\"name\":\"x\",\"cluster\":1}",
         "400 | partitions         | {\"name\":\"x\",\"partitions\":0}",
         "400 | partitions         | {\"name\":\"x\",\"partitions\":99999999999}",
-        "400 | retention_policies | {\"name\":\"x\",\"retention_policies\":-0.5}",
+        "400 | retention_hours | {\"name\":\"x\",\"retention_hours\":-0.5}",
         "400 | retention_bytes    | {\"name\":\"x\",\"retention_bytes\":-2}",
         "400 | retention_bytes    | {\"name\":\"x\",\"retention_bytes\":0}",
         "400 | segment_bytes      | {\"name\":\"x\",\"segment_bytes\":1}",

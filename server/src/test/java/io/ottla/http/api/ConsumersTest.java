@@ -133,9 +133,7 @@ class ConsumersTest {
         .containsExactlyInAnyOrder(first, second);
     assertThat(Instant.parse(consumers.get(0).get("last_seen_at").asString()).toEpochMilli())
         .isGreaterThanOrEqualTo(startMs);
-    assertThat(consumers)
-        .extracting(consumer -> consumer.get("num_partitions").asInt())
-        .contains(3);
+    assertThat(consumers).extracting(consumer -> consumer.get("partitions").asInt()).contains(3);
     assertThat(listConsumers("?cluster=c2&group=listed")).isEmpty();
     assertThat(listConsumers("?limit=1000").size()).isGreaterThan(1);
     api.get("/consumer?limit=0").invalid("limit");

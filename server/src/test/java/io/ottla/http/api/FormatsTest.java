@@ -116,27 +116,24 @@ class FormatsTest {
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
-      value = {
-        "retention_policies | 24",
-        "retention_hours    | 24",
-        "retention_ms       | 86400000"
-      })
+      value = {"retention_hours    | 24", "retention_ms       | 86400000"})
   void acceptsRetentionFieldAliases(String name, String value) {
     String topic = name.replace('_', '-');
     JsonNode created =
         api.post("/topic", "{\"name\":\"" + topic + "\",\"" + name + "\":" + value + "}").ok(201);
     JsonNode altered = api.send("PATCH", "/topic/" + topic, "{\"" + name + "\":-1}").ok(200);
 
-    assertThat(created.get("retention_hours").asInt()).isEqualTo(24);
-    assertThat(altered.get("retention_hours").asInt()).isEqualTo(-1);
+    assertThat(created.get("retention_ms").asLong()).isEqualTo(86_400_000);
+    assertThat(altered.get("retention_ms").asLong()).isEqualTo(-1);
   }
 
   @Test
-  void rejectsSubMillisecondOrDuplicateRetention() {
+  void rejectsInvalidRetention() {
     api.post("/topic", "{\"name\":\"x\",\"retention_ms\":0.5}").invalid("retention_ms");
     api.post("/topic", "{\"name\":\"x\",\"retention_hours\":1e-9}").invalid("retention_hours");
-    api.post("/topic", "{\"name\":\"x\",\"retention_hours\":1,\"retention_policies\":1}")
-        .invalid("retention_policies");
+    api.post("/topic", "{\"name\":\"x\",\"retention_hours\":1,\"retention_ms\":1}")
+        .invalid("retention_ms");
+    api.post("/topic", "{\"name\":\"x\",\"retention_policies\":1}").invalid("retention_policies");
   }
 
   @ParameterizedTest

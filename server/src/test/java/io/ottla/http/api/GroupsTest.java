@@ -133,7 +133,7 @@ class GroupsTest {
         .extracting(topic -> topic.get("cluster").asString() + " " + topic.get("name").asString())
         .containsExactly("c1 __consumer_offsets", "c1 likes", "c2 __consumer_offsets", "c2 seen");
     JsonNode likes = topics.get(1);
-    assertThat(likes.get("num_partitions").asInt()).isEqualTo(3);
+    assertThat(likes.get("partitions").asInt()).isEqualTo(3);
     assertThat(likes.get("events").asInt()).isEqualTo(3);
     assertThat(likes.get("size_bytes").asLong()).isEqualTo(sizeBytesOfOneReplica("likes"));
     assertThat(api.get("/topic?view=summary&cluster=c2").ok(200).get("topics")).hasSize(2);
@@ -157,7 +157,7 @@ class GroupsTest {
 
   private static long sizeBytesOfOneReplica(String topic) {
     long sizeBytes = 0;
-    for (JsonNode partition : api.get("/topic/" + topic).ok(200).get("partitions")) {
+    for (JsonNode partition : api.get("/topic/" + topic).ok(200).get("partition_details")) {
       sizeBytes += partition.get("replica_details").get(0).get("size_bytes").asLong();
     }
     assertThat(sizeBytes).isPositive();

@@ -245,6 +245,18 @@ class JobsTest {
   }
 
   @Test
+  void postponingWithoutDelayYieldsToAnAcceptOfTheSameEvent() {
+    create(",'max_deliveries':1");
+    publish("a", "");
+    post("ack", "'postpone':" + take("a")).ok(200);
+    var lease = take("a");
+
+    post("ack", "'postpone':" + lease + ",'accept':" + lease).ok(200);
+
+    assertThat(job("id=a").get("state").asString()).isEqualTo("finished");
+  }
+
+  @Test
   void postponingUsesNoAttempt() {
     create(",'max_deliveries':1");
     publish("a", "");
@@ -253,7 +265,7 @@ class JobsTest {
     }
     String postpone = "'postpone':" + take("a");
 
-    post("ack", postpone).invalid("delay_ms");
+    post("ack", postpone.replace("postpone", "return")).invalid("return");
     post("ack", postpone + ",'delay_ms':1209600000").problem(422, "delay_exceeds_retention");
     post("ack", postpone + IN_AN_HOUR).ok(200);
 

@@ -53,7 +53,7 @@ class ManifestsTest {
 
   @Test
   void createsTheDeclaredResources() {
-    assertThat(API.get("/topic/orders").ok(200).get("retention_hours").asInt()).isEqualTo(24);
+    assertThat(API.get("/topic/orders").ok(200).get("retention_ms").asLong()).isEqualTo(86_400_000);
     assertThat(API.get("/topic/users").ok(200).at("/configs/min.compaction.lag.ms").asString())
         .isEqualTo("1000");
     assertThat(API.get("/queue/billing").ok(200).get("owner").asString()).isEqualTo("token:shop");

@@ -143,9 +143,10 @@ class MinimalRequestsTest {
         .allSatisfy(
             response ->
                 assertThat(response)
-                    .contains("retention_hours")
-                    .doesNotContain("retention_policies", "retention_ms", "replica_details"));
-    assertThat(api.get("/topic/brief").ok(200).at("/partitions/0/replica_details")).hasSize(1);
+                    .contains("retention_ms")
+                    .doesNotContain("retention_policies", "retention_hours", "replica_details"));
+    assertThat(api.get("/topic/brief").ok(200).at("/partition_details/0/replica_details"))
+        .hasSize(1);
   }
 
   @Test

@@ -208,7 +208,7 @@ class MultiNodeCorruptionTest {
                     .api(nodes.controllerId())
                     .get("/topic/" + topic)
                     .json()
-                    .at("/partitions/0/leader")
+                    .at("/partition_details/0/leader")
                     .asInt(0),
             node -> node > 0);
   }

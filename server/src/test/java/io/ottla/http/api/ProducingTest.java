@@ -76,7 +76,7 @@ class ProducingTest {
 
   private static long eventCount(String topic) {
     long count = 0;
-    for (JsonNode partition : api.get("/topic/" + topic).ok(200).get("partitions")) {
+    for (JsonNode partition : api.get("/topic/" + topic).ok(200).get("partition_details")) {
       count += partition.get("end_offset").asLong();
     }
     return count;

@@ -141,7 +141,7 @@ class QueuesTest {
     createQueue(1, ",'max_deliveries':1");
     publish("{'value':1}");
 
-    assertThat(ack("'return':" + take("").get("lease"))).isEmpty();
+    assertThat(ack("'postpone':" + take("").get("lease"))).isEmpty();
 
     assertThat(counts()).isEqualTo("ready=1");
     assertThat(take("").at("/events/0/delivery").asInt()).isOne();

@@ -30,7 +30,7 @@ class TopicSettingsTest {
             "/topic",
             "{'name':'t','replication_factor':1,'configs':{'retention.ms':7200000,'segment.ms':'9'}}",
             201);
-    assertThat(created.required("retention_hours").asInt()).isEqualTo(2);
+    assertThat(created.required("retention_ms").asLong()).isEqualTo(7_200_000);
     assertThat(created.required("replication_factor").asInt()).isEqualTo(1);
 
     assertThat(alter("{'retention_hours':2}"))
@@ -42,7 +42,7 @@ class TopicSettingsTest {
     assertThat(alter("{'configs':{'segment.ms':null,'preallocate':true}}"))
         .isEqualTo("{'preallocate':'true','retention.ms':'10800000'}");
     JsonNode reset = send("PATCH", "/topic/t", "{'configs':{'retention.ms':null}}", 200);
-    assertThat(reset.required("retention_hours").asInt()).isEqualTo(168);
+    assertThat(reset.required("retention_ms").asLong()).isEqualTo(604_800_000);
   }
 
   @Test

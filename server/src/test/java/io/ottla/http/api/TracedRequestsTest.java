@@ -193,7 +193,7 @@ class TracedRequestsTest {
                 .build(),
             BodyHandlers.ofString());
     assertThat(response.statusCode()).as(response.body()).isEqualTo(201);
-    JsonNode partition = DEPLOYMENT.api().get("/topic/t").ok(200).get("partitions").get(0);
+    JsonNode partition = DEPLOYMENT.api().get("/topic/t").ok(200).get("partition_details").get(0);
     long lastOffset = partition.get("end_offset").asLong() - 1;
     return DEPLOYMENT
         .api()

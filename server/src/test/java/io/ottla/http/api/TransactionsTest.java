@@ -323,7 +323,7 @@ class TransactionsTest {
           .problem(413, "batch_too_large");
       transact(producer + partition + ",'events':" + Collections.nCopies(10, event)).ok(201);
     }
-    assertThat(get("/topic/#-c").get("partitions"))
+    assertThat(get("/topic/#-c").get("partition_details"))
         .allMatch(partition -> partition.get("end_offset").asInt() == 10);
   }
 

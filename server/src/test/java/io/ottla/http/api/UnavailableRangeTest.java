@@ -88,7 +88,7 @@ class UnavailableRangeTest {
   }
 
   private JsonNode unavailableRanges() {
-    return topic.describe().required("partitions").required(0).path("unavailable");
+    return topic.describe().required("partition_details").required(0).path("unavailable");
   }
 
   private static List<Integer> allEventsExcept(int from, int to) {

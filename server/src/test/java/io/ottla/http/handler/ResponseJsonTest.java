@@ -167,7 +167,7 @@ class ResponseJsonTest {
             """
             {"clusters":[{"durability":"little","cluster_id":"00000000-0000-0001-0000-000000000002","name":"c1","num_brokers":2,\
             "replication_factor":2,"tolerated_failures":0,"log_directory":"c1","partitions":3,\
-            "retention_hours":1.5,"brokers":[{"id":1,\
+            "retention_ms":5400000,"brokers":[{"id":1,\
             "host":"127.0.0.1","port":8080,"kafka_port":9092,"state":"running","directory":"c1/broker-1"},{"id":2,\
             "host":"127.0.0.1","port":8080,"state":"failed","directory":"c1/broker-2",\
             "reason":"disk\\n\\t</b>é"}],"kafka":"127.0.0.1:9092","created_at":"2025-10-09T08:53:20Z"}],\
@@ -198,12 +198,12 @@ class ResponseJsonTest {
             """
             {"durability":"little","cluster_id":"00000000-0000-0001-0000-000000000002","name":"c1","num_brokers":2,\
             "replication_factor":2,"tolerated_failures":0,"log_directory":"c1","partitions":3,\
-            "retention_hours":1.5,"brokers":[{"id":1,\
+            "retention_ms":5400000,"brokers":[{"id":1,\
             "host":"127.0.0.1","port":8080,"kafka_port":9092,"state":"running","directory":"c1/broker-1"},{"id":2,\
             "host":"127.0.0.1","port":8080,"state":"failed","directory":"c1/broker-2",\
             "reason":"disk\\n\\t</b>é"}],"kafka":"127.0.0.1:9092","created_at":"2025-10-09T08:53:20Z",\
             "quarantined":[{"node":1,"path":"/data/c1/broker-1.quarantined-1","since":"2025-10-09T08:53:20.120Z",\
-            "size_bytes":17,"reason":"older-copy"}],"topics":[{"name":"liked","partitions":[{"partition":0,\
+            "size_bytes":17,"reason":"older-copy"}],"topics":[{"name":"liked","partition_details":[{"partition":0,\
             "leader":2,"replicas":[1,2],"start_offset":3,"end_offset":1099511627776,"last_stable_offset":1099511627776}]}]}
             """);
     assertThat(json(withoutBackup(cluster(Optional.of(List.of()), Optional.of(List.of())))))
@@ -211,7 +211,7 @@ class ResponseJsonTest {
             """
             {"durability":"little","cluster_id":"00000000-0000-0001-0000-000000000002","name":"c1","num_brokers":2,\
             "replication_factor":2,"tolerated_failures":0,"log_directory":"c1","partitions":3,\
-            "retention_hours":1.5,"brokers":[{"id":1,\
+            "retention_ms":5400000,"brokers":[{"id":1,\
             "host":"127.0.0.1","port":8080,"kafka_port":9092,"state":"running","directory":"c1/broker-1"},{"id":2,\
             "host":"127.0.0.1","port":8080,"state":"failed","directory":"c1/broker-2",\
             "reason":"disk\\n\\t</b>é"}],"kafka":"127.0.0.1:9092","created_at":"2025-10-09T08:53:20Z","quarantined":[],"topics":[]}
@@ -251,7 +251,7 @@ class ResponseJsonTest {
             "partitions":[{"topic":"liked","partition":0,"brokers":[1,2],"missing":[3],"start_offset":0,\
             "end_offset":9,"compared_offsets":8,"compared_bytes":700,"equal":false,"differing":[2],\
             "damaged":[{"broker":2,"file":"topics/liked-0/0.log","position_bytes":100,"length_bytes":50,\
-            "start_offset":7,"next_offset":9}]},{"topic":"liked","partition":1,"brokers":[1],"missing":[],\
+            "first_offset":7,"last_offset":8}]},{"topic":"liked","partition":1,"brokers":[1],"missing":[],\
             "start_offset":0,"end_offset":9,"compared_offsets":8,"compared_bytes":700,"equal":true,\
             "differing":[],"damaged":[]}]}
             """);
@@ -272,41 +272,41 @@ class ResponseJsonTest {
                 new TopicRoutes.TopicListJson(
                     topics.stream().map(TopicJson::of).toList(), Optional.empty())))
         .isEqualTo(
-            """
+"""
             {"topics":[{"topic_id":"00000000-0000-0001-0000-000000000002","name":"liked","cluster":"c1",\
-            "internal":false,"num_partitions":1,"retention_hours":-1,\
+            "internal":false,"partitions":1,"retention_ms":-1,\
             "retention_bytes":-1,"segment_bytes":1048576,"compression":"zstd",\
             "cleanup_policy":"compact,delete","max_record_bytes":1000,\
             "timestamp_type":"create_time","schema_validation":"off",\
             "replication_factor":null,"configs":{"cleanup.policy":"compact,delete","compression.type":"zstd",\
             "max.message.bytes":"1000","segment.bytes":"1048576"},\
             "created_at":"2025-10-09T08:53:20Z","queues":[],\
-            "partitions":[{"partition":0,"leader":null,"replicas":[1,2],"start_offset":3,\
+            "partition_details":[{"partition":0,"leader":null,"replicas":[1,2],"start_offset":3,\
             "end_offset":1099511627776,"last_stable_offset":1099511627776}]},\
             {"topic_id":"00000000-0000-0001-0000-000000000002","name":"liked","cluster":"c1",\
-            "internal":false,"num_partitions":1,\
-            "retention_hours":2.7777777777777776E-7,"retention_bytes":-1,\
+            "internal":false,"partitions":1,\
+            "retention_ms":1,"retention_bytes":-1,\
             "segment_bytes":1048576,"compression":"zstd","cleanup_policy":"compact,delete",\
             "max_record_bytes":1000,\
             "timestamp_type":"create_time","schema_validation":"off",\
             "replication_factor":null,"configs":{"cleanup.policy":"compact,delete","compression.type":"zstd",\
             "max.message.bytes":"1000","segment.bytes":"1048576"},\
-            "created_at":"2025-10-09T08:53:20Z","queues":[],"partitions":[{"partition":0,\
+            "created_at":"2025-10-09T08:53:20Z","queues":[],"partition_details":[{"partition":0,\
             "leader":1,"replicas":[1,2],"start_offset":3,"end_offset":1099511627776,"last_stable_offset":1099511627776}]}],\
             "next_cursor":null}
-            """);
+""");
     assertThat(json(TopicJson.detailed(topic(168, OptionalInt.of(1)), List.of())))
         .isEqualTo(
             """
             {"topic_id":"00000000-0000-0001-0000-000000000002","name":"liked","cluster":"c1",\
-            "internal":false,"num_partitions":1,"retention_hours":168,\
+            "internal":false,"partitions":1,"retention_ms":604800000,\
             "retention_bytes":-1,"segment_bytes":1048576,"compression":"zstd",\
             "cleanup_policy":"compact,delete","max_record_bytes":1000,\
             "timestamp_type":"create_time","schema_validation":"off",\
             "replication_factor":null,"configs":{"cleanup.policy":"compact,delete","compression.type":"zstd",\
             "max.message.bytes":"1000","segment.bytes":"1048576"},\
             "created_at":"2025-10-09T08:53:20Z","queues":[],\
-            "partitions":[{"partition":0,"leader":1,"replicas":[1,2],"start_offset":3,\
+            "partition_details":[{"partition":0,"leader":1,"replicas":[1,2],"start_offset":3,\
             "end_offset":1099511627776,"last_stable_offset":1099511627776,"replica_details":[{"broker":1,\
             "directory":"c1/broker-1/topics/liked-0","start_offset":3,"end_offset":9,"size_bytes":1024,\
             "local_bytes":24,"remote_bytes":1000}]}]}
@@ -372,17 +372,17 @@ class ResponseJsonTest {
                     List.of(TopicSummaryJson.of(measured), TopicSummaryJson.of(unknown)),
                     Optional.empty())))
         .isEqualTo(
-            """
+"""
             {"topics":[{"name":"liked","cluster":"c1","topic_id":"00000000-0000-0001-0000-000000000002",\
-            "internal":false,"num_partitions":2,"events":1099511627776,"size_bytes":7,"lag":9,\
-            "cleanup_policy":"compact,delete","retention_hours":-1,"published_per_second":20,\
+            "internal":false,"partitions":2,"events":1099511627776,"size_bytes":7,"lag":9,\
+            "cleanup_policy":"compact,delete","retention_ms":-1,"published_per_second":20,\
             "read_per_second":0.1},\
             {"name":"liked","cluster":"c1","topic_id":"00000000-0000-0001-0000-000000000002",\
-            "internal":false,"num_partitions":2,"events":null,"size_bytes":null,"lag":null,\
-            "cleanup_policy":"compact,delete","retention_hours":-1,"published_per_second":null,\
+            "internal":false,"partitions":2,"events":null,"size_bytes":null,"lag":null,\
+            "cleanup_policy":"compact,delete","retention_ms":-1,"published_per_second":null,\
             "read_per_second":null}],\
             "next_cursor":null}
-            """);
+""");
     assertThat(
             json(
                 new GroupRoutes.GroupSummaryListJson(
@@ -439,8 +439,8 @@ class ResponseJsonTest {
             "revoking":[]},{"member_id":"m-8","consumer_id":null,"client_id":null,"address":null,\
             "active":false,"last_seen_at":"2025-10-09T08:53:20Z","topics":["liked","seen"],\
             "session_timeout_ms":10000,"auto_commit":true,"assignment":[],"revoking":[{"topic":"liked",\
-            "partition":1}]}],"partitions":[{"topic":"liked","partition":0,"owner":7,"position":5,\
-            "committed":4,"end_offset":9,"last_stable_offset":9,"lag":5,"lag_ms":70},{"topic":"liked","partition":1,"owner":null,\
+            "partition":1}]}],"partitions":[{"topic":"liked","partition":0,"consumer_id":7,"position":5,\
+            "committed":4,"end_offset":9,"last_stable_offset":9,"lag":5,"lag_ms":70},{"topic":"liked","partition":1,"consumer_id":null,\
             "position":null,"committed":null,"end_offset":0,"last_stable_offset":0,"lag":0,"lag_ms":0}],"lag":5,"lag_ms":70,\
             "offsets_topic":"__consumer_offsets","offsets_partition":12}
             """);
@@ -516,14 +516,14 @@ class ResponseJsonTest {
                         .toList(),
                     Optional.empty())))
         .isEqualTo(
-            """
+"""
             {"consumers":[{"member_id":"7","consumer_id":7,"group":"g","cluster":"c1","protocol":"ottla",\
             "client_id":null,"address":null,"active":true,"last_seen_at":"2025-10-09T08:53:20Z",\
-            "topics":["liked"],"num_partitions":2,"owner":"anonymous"},{"member_id":"m-8","consumer_id":null,"group":"g",\
+            "topics":["liked"],"partitions":2,"owner":"anonymous"},{"member_id":"m-8","consumer_id":null,"group":"g",\
             "cluster":"c1","protocol":"classic","client_id":"shop","address":"10.0.0.7","active":false,\
-            "last_seen_at":"2025-10-09T08:53:20Z","topics":[],"num_partitions":0,"owner":null}],\
+            "last_seen_at":"2025-10-09T08:53:20Z","topics":[],"partitions":0,"owner":null}],\
             "next_cursor":null}
-            """);
+""");
     assertThat(json(MEMBERSHIP))
         .isEqualTo(
             """

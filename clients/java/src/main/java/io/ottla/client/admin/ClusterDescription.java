@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param durability a human-readable summary of the failures that the data survives
  * @param logDirectory the directory of the brokers' files, relative to the server's data directory
  * @param partitions the default partition count of new topics
- * @param retentionHours the default retention time of new topics; -1 for unlimited
+ * @param retentionMs the default retention time of new topics, in milliseconds; -1 for unlimited
  * @param brokers the brokers, sorted by id
  * @param kafka the Kafka bootstrap servers, or the reason why they are unavailable; null if the
  *     cluster has no Kafka listeners
@@ -30,7 +30,7 @@ public record ClusterDescription(
     String durability,
     String logDirectory,
     int partitions,
-    double retentionHours,
+    long retentionMs,
     List<Broker> brokers,
     @Nullable String kafka,
     String createdAt,
@@ -54,11 +54,12 @@ public record ClusterDescription(
    * One of a cluster's topics. Immutable.
    *
    * @param name the topic name
-   * @param partitions the partitions, sorted by number and without replica details
+   * @param partitionDetails the partitions, sorted by number and without replica details
    */
-  public record Topic(String name, List<PartitionDescription> partitions) {
+  public record Topic(String name, List<PartitionDescription> partitionDetails) {
     private static Topic of(Fields fields) {
-      return new Topic(fields.text("name"), fields.objects("partitions", PartitionDescription::of));
+      return new Topic(
+          fields.text("name"), fields.objects("partition_details", PartitionDescription::of));
     }
   }
 
@@ -70,7 +71,7 @@ public record ClusterDescription(
         fields.text("durability"),
         fields.text("log_directory"),
         fields.integer("partitions"),
-        fields.decimal("retention_hours"),
+        fields.number("retention_ms"),
         fields.objects("brokers", Broker::of),
         fields.optionalText("kafka"),
         fields.text("created_at"),

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param name the topic name, unique in its cluster
  * @param cluster the cluster name
  * @param internal whether this is an internal topic, written only by the server
- * @param retentionHours the retention time; -1 for unlimited
+ * @param partitions the number of partitions
+ * @param retentionMs the retention time in milliseconds; -1 for unlimited
  * @param retentionBytes the retention size per partition; -1 for unlimited
  * @param segmentBytes the size at which a log segment is rolled
  * @param compression the compression codec
@@ -26,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param configs the settings that were given, sorted by their Kafka names
  * @param createdAt the creation time, in ISO 8601
  * @param queues the names of the queues and webhooks that consume the topic
- * @param partitions the partitions, sorted by number
+ * @param partitionDetails the partitions, sorted by number
  * @param json the JSON returned by the server
  */
 @Experimental
@@ -35,7 +36,8 @@ public record TopicDescription(
     String name,
     String cluster,
     boolean internal,
-    double retentionHours,
+    int partitions,
+    long retentionMs,
     long retentionBytes,
     long segmentBytes,
     String compression,
@@ -46,7 +48,7 @@ public record TopicDescription(
     Map<String, String> configs,
     String createdAt,
     List<String> queues,
-    List<PartitionDescription> partitions,
+    List<PartitionDescription> partitionDetails,
     String json) {
 
   static TopicDescription of(Fields fields) {
@@ -55,7 +57,8 @@ public record TopicDescription(
         fields.text("name"),
         fields.text("cluster"),
         fields.flag("internal"),
-        fields.decimal("retention_hours"),
+        fields.integer("partitions"),
+        fields.number("retention_ms"),
         fields.number("retention_bytes"),
         fields.number("segment_bytes"),
         fields.text("compression"),
@@ -66,7 +69,7 @@ public record TopicDescription(
         fields.textMap("configs"),
         fields.text("created_at"),
         fields.texts("queues"),
-        fields.objects("partitions", PartitionDescription::of),
+        fields.objects("partition_details", PartitionDescription::of),
         fields.json());
   }
 }

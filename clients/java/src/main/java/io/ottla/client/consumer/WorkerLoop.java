@@ -43,7 +43,7 @@ final class WorkerLoop implements Runnable {
 
   private record Outcome(String type, @Nullable String reason, @Nullable Long delayMs) {
     static final Outcome ACCEPT = new Outcome("accept", null, null);
-    static final Outcome RETURN = new Outcome("return", null, null);
+    static final Outcome POSTPONE = new Outcome("postpone", null, null);
     static final Outcome TIMED_OUT = new Outcome("release", "it exceeded its time limit", null);
   }
 
@@ -99,7 +99,7 @@ final class WorkerLoop implements Runnable {
       acknowledge(lease, Outcome.TIMED_OUT);
     } else if (lease.isLost() || handlerInterrupted) {
       // The handler may have reacted by returning without finishing.
-      acknowledge(lease, Outcome.RETURN);
+      acknowledge(lease, Outcome.POSTPONE);
     } else if (outcome.equals(Outcome.ACCEPT)) {
       finished = lease;
     } else {
@@ -109,7 +109,7 @@ final class WorkerLoop implements Runnable {
 
   private Outcome handle(Job job, Lease lease, long timeLimitMs) {
     if (!enterHandler(lease)) {
-      return Outcome.RETURN;
+      return Outcome.POSTPONE;
     }
     var timeLimit = new TimeLimit(timer, () -> timeOut(lease));
     timeLimit.set(timeLimitMs);
@@ -168,7 +168,7 @@ final class WorkerLoop implements Runnable {
       return new Outcome(
           "release", reasonOf(failure), TimeUnit.MILLISECONDS.convert(retry.delay()));
     }
-    return closed.get() ? Outcome.RETURN : new Outcome("release", reasonOf(failure), null);
+    return closed.get() ? Outcome.POSTPONE : new Outcome("release", reasonOf(failure), null);
   }
 
   /**

@@ -201,7 +201,7 @@ final class TopicSender {
           producerId = null;
           cluster = metadata.text("cluster");
         }
-        count = metadata.objects("partitions").size();
+        count = metadata.integer("partitions");
         isFramed = "framed".equals(metadata.optionalText("schema_validation"));
         partitionCount = count;
         lastRefreshNanos = System.nanoTime();

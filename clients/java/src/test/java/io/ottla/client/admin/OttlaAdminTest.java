@@ -18,17 +18,17 @@ class OttlaAdminTest {
   private static final String CLUSTER =
       """
       {"cluster_id":"id1","name":"c1","num_brokers":1,"replication_factor":1,\
-      "durability":"survives","log_directory":"c1","partitions":3,"retention_hours":0.5,\
+      "durability":"survives","log_directory":"c1","partitions":3,"retention_ms":1800000,\
       "brokers":[{"id":1,"host":"h","port":8080,"state":"running","directory":"c1/broker-1"}],\
       "created_at":"2026-01-01T00:00:00Z","new_field":[1,{"a":null}]}\
       """;
   private static final String TOPIC =
       """
-      {"topic_id":"id2","name":"liked","cluster":"c1","internal":false,"num_partitions":1,\
-      "retention_hours":168,"retention_bytes":-1,"segment_bytes":134217728,\
+      {"topic_id":"id2","name":"liked","cluster":"c1","internal":false,"partitions":1,\
+      "retention_ms":604800000,"retention_bytes":-1,"segment_bytes":134217728,\
       "compression":"lz4","cleanup_policy":"delete","max_record_bytes":1048576,\
       "timestamp_type":"create_time",\
-      "created_at":"2026-01-01T00:00:00Z","partitions":[{"partition":0,"leader":null,\
+      "created_at":"2026-01-01T00:00:00Z","partition_details":[{"partition":0,"leader":null,\
       "replicas":[2,1],"start_offset":3,"end_offset":9,"last_stable_offset":9,"replica_details":[{"broker":2,\
       "directory":"d","start_offset":3,"end_offset":8,"size_bytes":77,"remote_bytes":70}]}]}\
       """;
@@ -144,7 +144,7 @@ class OttlaAdminTest {
     assertThat(onlyRequestBody())
         .isEqualTo("{\"name\":\"c1\",\"num_brokers\":1,\"retention_policies\":0.5}");
     assertThat(cluster.clusterId()).isEqualTo("id1");
-    assertThat(cluster.retentionHours()).isEqualTo(0.5);
+    assertThat(cluster.retentionMs()).isEqualTo(1_800_000);
     assertThat(cluster.brokers())
         .containsExactly(new ClusterDescription.Broker(1, "running", "c1/broker-1"));
   }
@@ -159,7 +159,7 @@ class OttlaAdminTest {
   @Test
   void describesClusterWithTopics() {
     String topics =
-        ",\"topics\":[{\"name\":\"liked\",\"partitions\":[{\"partition\":0,\"leader\":2,"
+        ",\"topics\":[{\"name\":\"liked\",\"partition_details\":[{\"partition\":0,\"leader\":2,"
             + "\"replicas\":[2],\"start_offset\":0,\"end_offset\":1,\"last_stable_offset\":1}]}]}";
     server.stub("GET /cluster/c1", 200, CLUSTER.substring(0, CLUSTER.length() - 1) + topics);
 
@@ -223,7 +223,7 @@ class OttlaAdminTest {
 
     TopicDescription topic = admin.describeTopic("c 1", "liked");
 
-    assertThat(topic.partitions())
+    assertThat(topic.partitionDetails())
         .containsExactly(
             new PartitionDescription(
                 0,

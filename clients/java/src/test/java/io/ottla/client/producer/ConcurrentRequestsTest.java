@@ -162,7 +162,6 @@ class ConcurrentRequestsTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void theServerPartitionsKeysThatItEncodes(boolean isFramed) throws Exception {
-    List<Object> partitions = Collections.nCopies(PARTITIONS, Map.of());
     String validation = isFramed ? "framed" : "none";
     server.stub(
         "GET /topic/t",
@@ -170,7 +169,7 @@ class ConcurrentRequestsTest {
             Reply.of(
                 200,
                 Map.of(
-                    "cluster", "c1", "partitions", partitions, "schema_validation", validation)));
+                    "cluster", "c1", "partitions", PARTITIONS, "schema_validation", validation)));
     server.stub(
         "POST /events",
         (request, number) -> {

@@ -170,11 +170,7 @@ public final class InMemoryServer implements AutoCloseable {
     if (partitionCount == null) {
       return Reply.problem(404, "topic_not_found", false, null);
     }
-    List<Object> descriptions = new ArrayList<>();
-    for (int i = 0; i < partitionCount; i++) {
-      descriptions.add(Map.of("partition", i));
-    }
-    return Reply.of(200, Map.of("name", topic, "cluster", "c1", "partitions", descriptions));
+    return Reply.of(200, Map.of("name", topic, "cluster", "c1", "partitions", partitionCount));
   }
 
   /** Appends the events of a request, skipping duplicates, and returns the response. */

@@ -187,7 +187,8 @@ class GroupChaosIT {
     }
 
     private Map<Integer, Long> endOffsets() throws IOException, InterruptedException {
-      return GroupMember.parseOffsets(describeTopic(topic).required("partitions"), "end_offset");
+      return GroupMember.parseOffsets(
+          describeTopic(topic).required("partition_details"), "end_offset");
     }
   }
 
@@ -204,7 +205,7 @@ class GroupChaosIT {
   /** Returns the leader of each partition of {@code __consumer_offsets}. */
   private Map<Integer, Integer> coordinators() throws IOException, InterruptedException {
     Map<Integer, Integer> leaders = new TreeMap<>();
-    for (JsonNode partition : describeTopic("__consumer_offsets").required("partitions")) {
+    for (JsonNode partition : describeTopic("__consumer_offsets").required("partition_details")) {
       leaders.put(partition.required("partition").asInt(), partition.path("leader").asInt(-1));
     }
     return leaders;

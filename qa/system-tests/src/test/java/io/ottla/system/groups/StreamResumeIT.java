@@ -125,7 +125,7 @@ class StreamResumeIT {
   private void readToEnd() throws IOException, InterruptedException {
     Map<Integer, Long> endOffsets =
         GroupMember.parseOffsets(
-            api.get("/topic/" + topic).expect(200).required("partitions"), "end_offset");
+            api.get("/topic/" + topic).expect(200).required("partition_details"), "end_offset");
     readUntil(() -> nextOffsets().equals(endOffsets));
   }
 

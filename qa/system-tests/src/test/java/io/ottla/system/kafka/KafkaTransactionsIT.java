@@ -75,7 +75,7 @@ class KafkaTransactionsIT {
       assertThat(readOverHttp(name)).containsExactly("1");
       assertThat(readOverKafka("read_committed")).containsExactly("1");
       assertThat(readOverKafka("read_uncommitted")).containsExactly("1", "2", "3", "4");
-      JsonNode partition = api.get("/topic/" + name).expect(200).at("/partitions/0");
+      JsonNode partition = api.get("/topic/" + name).expect(200).at("/partition_details/0");
       assertThat(partition.path("last_stable_offset").asInt()).isEqualTo(2);
       assertThat(partition.at("/waits_for/transactional_id").asString()).isEqualTo(name);
       assertThat(readOverHttp(backUpAndRestoreTopic(backup))).containsExactly("1", "4");

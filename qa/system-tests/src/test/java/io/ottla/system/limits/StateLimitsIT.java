@@ -301,7 +301,7 @@ class StateLimitsIT {
         .admin()
         .get("/topic/" + topic)
         .expect(200)
-        .get("partitions")
+        .get("partition_details")
         .valueStream()
         .map(partition -> partition.get("end_offset"))
         .distinct()

@@ -133,7 +133,7 @@ final class EventIdFeature extends Feature {
   private long appendedCount() throws Exception {
     return topic
         .describe()
-        .required("partitions")
+        .required("partition_details")
         .valueStream()
         .mapToLong(partition -> partition.required("end_offset").asLong())
         .sum();

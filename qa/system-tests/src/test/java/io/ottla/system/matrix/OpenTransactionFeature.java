@@ -186,7 +186,7 @@ final class OpenTransactionFeature extends KafkaTransactionFeature {
    * Sends the transaction's producer id and next sequence under the neighbor's transactional id.
    */
   private void neighborCannotWriteIntoTransaction() throws Exception {
-    int leader = topic.describe().requiredAt("/partitions/0/leader").asInt();
+    int leader = topic.describe().requiredAt("/partition_details/0/leader").asInt();
     try (RawKafkaClient owner = admin.connectToBroker(server.coordinatorOf(topic.name()));
         RawKafkaClient neighbor = server.neighbor().connectToBroker(leader)) {
       var describe =

@@ -90,7 +90,7 @@ final class TestTopic {
   }
 
   long offset(String field) throws Exception {
-    return describe().requiredAt("/partitions/0/" + field).asLong();
+    return describe().requiredAt("/partition_details/0/" + field).asLong();
   }
 
   /**
@@ -98,7 +98,7 @@ final class TestTopic {
    */
   boolean hasOffloadableSegment() throws Exception {
     String directory =
-        describe().requiredAt("/partitions/0/replica_details/0/directory").asString();
+        describe().requiredAt("/partition_details/0/replica_details/0/directory").asString();
     long lastStableOffset = offset("last_stable_offset");
     try (Stream<Path> files = Files.list(server.dataDirectory().resolve(directory))) {
       return files
@@ -110,7 +110,7 @@ final class TestTopic {
   }
 
   int lastPartition() throws Exception {
-    return describe().required("num_partitions").asInt() - 1;
+    return describe().required("partitions").asInt() - 1;
   }
 
   /** Returns an event for a publish request or a transaction. */

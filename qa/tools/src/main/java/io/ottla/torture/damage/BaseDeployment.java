@@ -105,7 +105,7 @@ record BaseDeployment(Variant inSync, Variant lagging, Path staleCopy) {
                   Api.object()
                       .put("name", topic.getKey())
                       .put("partitions", topic.getValue())
-                      .put("retention_policies", -1)
+                      .put("retention_hours", -1)
                       .put("segment_bytes", SEGMENT_BYTES))
               .expect(201);
         }

@@ -131,7 +131,7 @@ final class DamagedServer implements AutoCloseable {
     topics.add("__consumer_offsets");
     for (String topic : topics) {
       Api.Reply reply = api.get("/topic/" + topic);
-      JsonNode partitions = reply.body().path("partitions");
+      JsonNode partitions = reply.body().path("partition_details");
       if (reply.status() != 200 || partitions.isEmpty()) {
         errors.add(topic + ": " + reply);
       }

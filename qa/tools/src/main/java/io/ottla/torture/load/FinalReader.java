@@ -74,7 +74,7 @@ public final class FinalReader {
   private JsonNode describePartition(PartitionRef partition)
       throws IOException, InterruptedException {
     Api.Reply reply = getWithRetry("/topic/" + partition.topic());
-    return reply.body().path("partitions").path(partition.partition());
+    return reply.body().path("partition_details").path(partition.partition());
   }
 
   private JsonNode fetch(PartitionRef partition, long offset)

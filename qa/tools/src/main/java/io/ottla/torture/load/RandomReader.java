@@ -94,7 +94,7 @@ final class RandomReader implements Runnable {
 
   private long randomOffset(PartitionRef partition) throws IOException, InterruptedException {
     Api.Reply reply = context.api().get("/topic/" + partition.topic());
-    JsonNode metadata = reply.body().path("partitions").path(partition.partition());
+    JsonNode metadata = reply.body().path("partition_details").path(partition.partition());
     long endOffset = metadata.path("end_offset").asLong(0);
     return endOffset == 0 ? 0 : random.nextLong(endOffset);
   }

@@ -132,7 +132,8 @@ public final class NodeFaults {
   private static void writeToAllPartitions(NodeUnderTest node)
       throws IOException, InterruptedException {
     try (Api api = new Api(node.url(), Duration.ofSeconds(20))) {
-      int partitions = api.get("/topic/" + Probes.TOPIC).expect(200).required("partitions").size();
+      int partitions =
+          api.get("/topic/" + Probes.TOPIC).expect(200).required("partition_details").size();
       for (int partition = 0; partition < partitions; partition++) {
         api.post(
                 "/events",

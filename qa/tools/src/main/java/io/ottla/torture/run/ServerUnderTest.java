@@ -223,7 +223,7 @@ public final class ServerUnderTest {
       List<String> lagging = new ArrayList<>();
       for (String topic : topics) {
         Api.Reply reply = api.get("/topic/" + topic);
-        JsonNode partitions = reply.body().path("partitions");
+        JsonNode partitions = reply.body().path("partition_details");
         if (reply.status() != 200 || partitions.isEmpty()) {
           lagging.add(topic + ": " + reply);
         }

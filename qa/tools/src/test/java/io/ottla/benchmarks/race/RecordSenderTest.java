@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 class RecordSenderTest {
   /** Serves both as the description of a topic and as the registration of a producer. */
-  private static final String TOPIC = "{\"cluster\":\"c\",\"partitions\":[{}],\"producer_id\":1}";
+  private static final String TOPIC = "{\"cluster\":\"c\",\"partitions\":1,\"producer_id\":1}";
 
   private static final String RESULT = "{\"partitions\":{\"0\":{\"first\":0,\"count\":1}}}";
 

@@ -5823,7 +5823,7 @@ components:
           maximum: 1000000
         retention_hours: {description: Alias of `retention_policies`, type: number, minimum: -1, maximum: 1000000}
         retention_ms:
-          description: The retention time in milliseconds; -1 means unlimited
+          description: Alternative to `retention_hours`, in milliseconds
           type: number
           minimum: -1
           maximum: 3600000000000
@@ -5892,7 +5892,7 @@ components:
         - durability
         - log_directory
         - partitions
-        - retention_hours
+        - retention_ms
         - brokers
         - kafka
         - created_at
@@ -5919,7 +5919,7 @@ components:
             has_error: {type: boolean, description: Whether `GET /backup` reports an error for this cluster}
         log_directory: {type: string}
         partitions: {description: The default partition count for new topics, type: integer}
-        retention_hours: {description: 'The default retention time for topics, in hours; -1 means unlimited', type: number}
+        retention_ms: {description: 'The default retention time for topics, in milliseconds; -1 means unlimited', type: integer, format: int64}
         brokers: {type: array, items: {$ref: '#/components/schemas/Broker'}}
         kafka:
           description: |
@@ -5947,10 +5947,10 @@ components:
           type: array
           items:
             type: object
-            required: [name, partitions]
+            required: [name, partition_details]
             properties:
               name: {type: string}
-              partitions: {type: array, items: {$ref: '#/components/schemas/Partition'}}
+              partition_details: {type: array, items: {$ref: '#/components/schemas/Partition'}}
 
     Broker:
       type: object
@@ -6137,16 +6137,15 @@ components:
         name: {$ref: '#/components/schemas/TopicName'}
         cluster: {description: Optional if there is only one cluster, type: string}
         partitions: {description: "Default: the cluster's `partitions` setting", type: integer, minimum: 1, maximum: 1000}
-        retention_policies:
+        retention_hours:
           description: |
             The retention time in hours, measured from the append. Fractions are allowed; -1 means unlimited. Default: the cluster's
             setting.
           type: number
           minimum: -1
           maximum: 1000000
-        retention_hours: {description: Alias of `retention_policies`, type: number, minimum: -1, maximum: 1000000}
         retention_ms:
-          description: The retention time in milliseconds; -1 means unlimited
+          description: Alternative to `retention_hours`, in milliseconds
           type: number
           minimum: -1
           maximum: 3600000000000
@@ -6189,10 +6188,9 @@ components:
           type: integer
           minimum: 1
           maximum: 1000
-        retention_policies: {description: The retention time in hours; -1 means unlimited, type: number, minimum: -1, maximum: 1000000}
-        retention_hours: {description: Alias of `retention_policies`, type: number, minimum: -1, maximum: 1000000}
+        retention_hours: {description: The retention time in hours; -1 means unlimited, type: number, minimum: -1, maximum: 1000000}
         retention_ms:
-          description: The retention time in milliseconds; -1 means unlimited
+          description: Alternative to `retention_hours`, in milliseconds
           type: number
           minimum: -1
           maximum: 3600000000000
@@ -6264,8 +6262,8 @@ components:
         - name
         - cluster
         - internal
-        - num_partitions
-        - retention_hours
+        - partitions
+        - retention_ms
         - retention_bytes
         - segment_bytes
         - compression
@@ -6276,15 +6274,15 @@ components:
         - configs
         - created_at
         - queues
-        - partitions
+        - partition_details
       properties:
         topic_id: {type: string, format: uuid}
         name: {type: string}
         cluster: {type: string}
         internal: {description: Whether this is an internal topic, type: boolean}
         queues: {description: 'The queues and webhooks that consume the topic, if the caller may describe them', type: array, items: {type: string}}
-        num_partitions: {type: integer}
-        retention_hours: {description: The retention time; -1 means unlimited, type: number}
+        partitions: {type: integer}
+        retention_ms: {description: The retention time in milliseconds; -1 means unlimited, type: integer, format: int64}
         retention_bytes: {description: 'The retention size per partition, in bytes; -1 means unlimited', type: integer, format: int64}
         segment_bytes: {type: integer, format: int64}
         compression: {$ref: '#/components/schemas/Compression'}
@@ -6298,7 +6296,7 @@ components:
           type: object
           additionalProperties: {type: string}
         created_at: {type: string, format: date-time}
-        partitions: {type: array, items: {$ref: '#/components/schemas/Partition'}}
+        partition_details: {type: array, items: {$ref: '#/components/schemas/Partition'}}
 
     TopicSummary:
       x-stability: internal
@@ -6308,12 +6306,12 @@ components:
         - cluster
         - topic_id
         - internal
-        - num_partitions
+        - partitions
         - events
         - size_bytes
         - lag
         - cleanup_policy
-        - retention_hours
+        - retention_ms
         - published_per_second
         - read_per_second
       properties:
@@ -6321,7 +6319,7 @@ components:
         cluster: {type: string}
         topic_id: {type: string, format: uuid}
         internal: {description: Whether this is an internal topic, type: boolean}
-        num_partitions: {type: integer}
+        partitions: {type: integer}
         events:
           description: 'End offset minus start offset, summed over all partitions; `null` if unknown'
           type: [integer, 'null']
@@ -6335,7 +6333,7 @@ components:
           type: [integer, 'null']
           format: int64
         cleanup_policy: {type: string, enum: [delete, compact, 'compact,delete', none]}
-        retention_hours: {description: The retention time; -1 means unlimited, type: number}
+        retention_ms: {description: The retention time in milliseconds; -1 means unlimited, type: integer, format: int64}
         published_per_second: {description: Events per second over the last ten seconds; `null` if not measured, type: [number, 'null']}
         read_per_second: {description: Events per second over the last ten seconds; `null` if not measured, type: [number, 'null']}
 
@@ -6833,7 +6831,7 @@ components:
         - active
         - last_seen_at
         - topics
-        - num_partitions
+        - partitions
         - owner
       properties:
         member_id: {description: The consumer's id within its group, type: string}
@@ -6847,7 +6845,7 @@ components:
         active: {description: Whether the consumer's session is alive, type: boolean}
         last_seen_at: {description: The time of the consumer's last request, type: string, format: date-time}
         topics: {type: array, items: {type: string}}
-        num_partitions: {description: The number of assigned partitions, type: integer}
+        partitions: {description: The number of assigned partitions, type: integer}
 
     Commit:
       type: object
@@ -7470,14 +7468,13 @@ components:
           type: string
         accept: {description: Leases of events that were processed successfully, $ref: '#/components/schemas/Leases'}
         release: {description: Leases of events to redeliver later, $ref: '#/components/schemas/Leases'}
-        postpone: {description: Leases of events to redeliver after `delay_ms` without using an attempt, $ref: '#/components/schemas/Leases'}
+        postpone: {description: 'Leases of events to redeliver after `delay_ms`, or at once, without using an attempt', $ref: '#/components/schemas/Leases'}
         reject: {description: Leases of events to dead-letter, $ref: '#/components/schemas/Leases'}
-        return: {description: Leases of events to give back without using a delivery attempt, $ref: '#/components/schemas/Leases'}
         renew: {description: Leases to extend, $ref: '#/components/schemas/Leases'}
         delay_ms:
           description: |
-            The delay before released events are redelivered, in milliseconds. Default: the delay of the queue's retry policy.
-            Required with `postpone`.
+            The delay before released and postponed events are redelivered, in milliseconds. Default: the delay of the queue's retry
+            policy with `release`, and none with `postpone`.
           type: integer
           format: int64
           minimum: 0
@@ -7490,14 +7487,13 @@ components:
       properties:
         accept: {description: Leases of events that were processed successfully, $ref: '#/components/schemas/Leases'}
         release: {description: Leases of events to redeliver later, $ref: '#/components/schemas/Leases'}
-        postpone: {description: Leases of events to redeliver after `delay_ms` without using an attempt, $ref: '#/components/schemas/Leases'}
+        postpone: {description: 'Leases of events to redeliver after `delay_ms`, or at once, without using an attempt', $ref: '#/components/schemas/Leases'}
         reject: {description: Leases of events to dead-letter, $ref: '#/components/schemas/Leases'}
-        return: {description: Leases of events to give back without using a delivery attempt, $ref: '#/components/schemas/Leases'}
         renew: {description: Leases to extend, $ref: '#/components/schemas/Leases'}
         delay_ms:
           description: |
-            The delay before released events are redelivered, in milliseconds. Default: the delay of the queue's retry policy.
-            Required with `postpone`.
+            The delay before released and postponed events are redelivered, in milliseconds. Default: the delay of the queue's retry
+            policy with `release`, and none with `postpone`.
           type: integer
           format: int64
           minimum: 0
