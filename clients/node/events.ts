@@ -21,8 +21,8 @@ export interface NewEvent {
   timestamp?: number;
   /** The delay before queues deliver the event, in milliseconds, up to 30 days. Consumers and streams receive it immediately. */
   delay_ms?: number;
-  /** The time before which queues do not deliver the event, in milliseconds since the Unix epoch. An alternative to `delay_ms`. */
-  due_at_ms?: number;
+  /** The time before which queues do not deliver the event, as a date or in RFC 3339. An alternative to `delay_ms`. */
+  due_at?: Date | string | null;
 }
 
 /** An event read from a topic. A non-JSON value is in `value_base64`. The type of `value` is not checked at run time. @stable */

@@ -42,7 +42,7 @@ export class Jobs {
   }
 
   /** Gives waiting jobs a new due time, up to 30 days ahead. They keep their attempts. Returns their positions. */
-  async reschedule(queue: string, job: JobSelector, due: { delay_ms: number } | { due_at_ms: number }): Promise<Position[]> {
+  async reschedule(queue: string, job: JobSelector, due: { delay_ms: number } | { due_at: Date | string }): Promise<Position[]> {
     return this.#change(queue, 'reschedule', { ...selectorFields(job), ...due });
   }
 

@@ -121,7 +121,7 @@ export interface JobDescription<T = unknown> extends StoredEvent<T> {
   state: JobState | 'cancelled' | 'finished';
   /** The number of attempts so far. */
   delivery: number;
-  /** The current due time of a waiting job. `due_at_ms` is the one that it was published with. */
+  /** The current due time of a waiting job. The header `ottla-due` has the one that it was published with. */
   due_at: string | null;
   lease_expires_at: string | null;
   last_error: string | null;

@@ -4,7 +4,7 @@ import json
 from base64 import b64decode, b64encode
 from collections.abc import Mapping
 from dataclasses import KW_ONLY, dataclass, field
-from datetime import datetime
+from datetime import UTC, datetime
 from typing import Any
 
 from ._trace import trace_context_of
@@ -45,12 +45,6 @@ class Event:
         """The W3C headers `traceparent` and `tracestate`, which can be used as HTTP headers. Empty if the event has none."""
         return trace_context_of(self.headers)
 
-    @property
-    def due_at_ms(self) -> int | None:
-        """The time before which queues do not deliver the event, in milliseconds since the Unix epoch, if it has one."""
-        due = self.headers.get("ottla-due")
-        return None if due is None else int(due)
-
 
 @dataclass(frozen=True)
 class NewEvent:
@@ -86,8 +80,8 @@ def encode(name: str, content: object) -> dict[str, object]:
     return {} if content is None else {name: content}
 
 
-def epoch_ms(time: datetime | None) -> int | None:
-    return None if time is None else round(time.timestamp() * 1000)
+def iso_time(time: datetime | None) -> str | None:
+    return None if time is None else time.astimezone(UTC).isoformat(timespec="milliseconds")
 
 
 def to_json(fields: Mapping[str, object]) -> bytes:
@@ -97,7 +91,7 @@ def to_json(fields: Mapping[str, object]) -> bytes:
 def event_fields(event: NewEvent, trace: Mapping[str, str]) -> dict[str, object]:
     """Returns the fields of an event, except its topic. It gets the trace context, unless it has its own."""
     fields = encode("key", event.key) | (encode("value", event.value) or {"value": None}) | encode("partition", event.partition)
-    fields |= encode("delay_ms", round(event.delay * 1000) or None) | encode("due_at_ms", epoch_ms(event.due_at))
+    fields |= encode("delay_ms", round(event.delay * 1000) or None) | encode("due_at", iso_time(event.due_at))
     fields |= encode("schema_id", event.schema_id) | encode("key_schema_id", event.key_schema_id)
     headers = dict(event.headers or {})
     if "traceparent" not in headers:

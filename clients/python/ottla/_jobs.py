@@ -6,7 +6,7 @@ from datetime import datetime
 from functools import partial
 from typing import Any, Literal, cast
 
-from ._events import Event, encode, epoch_ms, parse_event, position_of, selector_fields
+from ._events import Event, encode, iso_time, parse_event, position_of, selector_fields
 from ._json import parse_events
 from ._transport import LOG, OttlaError, Transport
 from .models import ClearedKey, HistoryEntry, JobState, Position
@@ -19,7 +19,7 @@ class JobDescription(Event):
     state: JobState | Literal["cancelled", "finished"]
     #: The number of attempts so far.
     delivery: int
-    #: The current due time of a waiting job. `due_at_ms` is the one that it was published with.
+    #: The current due time of a waiting job. The header `ottla-due` has the one that it was published with.
     due_at: datetime | None
     lease_expires_at: datetime | None
     last_error: str | None
@@ -56,7 +56,7 @@ class Jobs:
         self, queue: str, job: str | Event | Position, *, delay: float | None = None, due_at: datetime | None = None
     ) -> Sequence[Position]:
         """Makes waiting jobs due either after `delay` seconds or at `due_at`, up to 30 days ahead. Returns their positions."""
-        due = encode("delay_ms", None if delay is None else round(delay * 1000)) | encode("due_at_ms", epoch_ms(due_at))
+        due = encode("delay_ms", None if delay is None else round(delay * 1000)) | encode("due_at", iso_time(due_at))
         return self._change(queue, "reschedule", selector_fields(job) | due)
 
     def run_now(self, queue: str, job: str | Event | Position) -> Sequence[Position]:

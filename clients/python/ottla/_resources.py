@@ -6,7 +6,7 @@ from functools import partial
 from typing import Any, ClassVar, Generic, Literal, TypeVar, Unpack, cast
 
 from . import models
-from ._events import Event, encode, epoch_ms, position_of, selector_fields
+from ._events import Event, encode, iso_time, position_of, selector_fields
 from ._transport import OttlaError, Transport
 
 _D = TypeVar("_D")
@@ -154,7 +154,7 @@ class Webhooks(_Resources[models.Webhook]):
 
     def resend_range(self, name: str, since: datetime, until: datetime | None = None, *, topic: str | None = None) -> models.ResentEvents:
         """Sends the matching events again whose timestamps are from `since` (inclusive) to `until` (exclusive)."""
-        times = encode("since", epoch_ms(since)) | encode("until", epoch_ms(until))
+        times = encode("since", iso_time(since)) | encode("until", iso_time(until))
         return self._resend(name, times | encode("topic", topic) | {"limit": 1000})
 
     def _resend(self, name: str, selection: dict[str, object]) -> models.ResentEvents:

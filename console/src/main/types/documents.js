@@ -97,7 +97,7 @@ var EventHeader;
  * @typedef {{topic: string, partition: number, offset: number, uid: string, timestamp: number,
  *   key: (?string|undefined), key_base64: (string|undefined), key_schema_id: (number|undefined), is_key_json: (boolean|undefined),
  *   value: (string|undefined), value_text: (string|undefined), value_base64: (string|undefined), headers: (Object<string, string>|undefined),
- *   header_list: (!Array<EventHeader>|undefined), due_at_ms: (number|undefined), schema_id: (number|undefined),
+ *   header_list: (!Array<EventHeader>|undefined), schema_id: (number|undefined),
  *   decode_error: (string|undefined)}}
  */
 var EventDocument;

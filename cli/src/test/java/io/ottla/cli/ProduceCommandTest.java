@@ -212,7 +212,7 @@ class ProduceCommandTest {
 
   @Test
   void jsonInputKeepsTheDueTime() {
-    String line = "{\"due_at_ms\":7,\"value\":1,\"headers\":{\"ottla-due\":\"5\"}}\n";
+    String line = "{\"value\":1,\"headers\":{\"ottla-due\":\"7\"}}\n";
 
     shell.runWithInput("", line, "produce", "liked", "--from-json");
 

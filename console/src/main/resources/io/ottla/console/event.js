@@ -78,6 +78,7 @@ export function EventDialog({ reference, cluster, topic, onClose }) {
 
 function Details({ event, cluster, topic }) {
   const [isSkipping, setSkipping] = useState(false);
+  const due = headersOf(event).filter(({ name }) => name === 'ottla-due').at(-1)?.value ?? '';
   const republish = () => {
     draft = event;
     navigate(['topic', cluster, topic, 'produce']);
@@ -87,7 +88,7 @@ function Details({ event, cluster, topic }) {
       items: [
         ['Time', `${time(event.timestamp)} (${event.timestamp})`],
         ['UID', event.uid],
-        event.due_at_ms !== undefined && ['Due', `${time(event.due_at_ms)} (${event.due_at_ms})`],
+        /^\d{1,15}$/.test(due) && ['Due', time(Number(due))],
         ['Key', h(Key, { event })],
         ...headersOf(event).map((header) => [
           `Header ${header.name}`,

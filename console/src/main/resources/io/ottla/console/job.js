@@ -104,9 +104,9 @@ function waitingJobButtons(commands, queue, job) {
       submitLabel: 'Save',
       fields: [
         {
-          name: 'due_at_ms',
+          name: 'due_at',
           label: 'Due time',
-          parse: parseTime,
+          parse: (text) => new Date(parseTime(text)).toISOString(),
           input: { type: 'datetime-local', required: true, hint: `${timeZoneHint()} At most 30 days from now.` },
         },
       ],

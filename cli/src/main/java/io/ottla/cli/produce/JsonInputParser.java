@@ -20,7 +20,6 @@ import tools.jackson.core.json.JsonFactory;
  * The offset and uid fields are ignored.
  */
 final class JsonInputParser implements InputParser {
-  private static final String DUE_HEADER = "ottla-due";
 
   private final JsonFactory jsonFactory =
       JsonFactory.builder().disable(TokenStreamFactory.Feature.CHARSET_DETECTION).build();
@@ -56,7 +55,6 @@ final class JsonInputParser implements InputParser {
     private byte @Nullable [] value;
     private @Nullable Integer partition;
     private @Nullable Long timestamp;
-    private @Nullable Long dueAtMs;
     private @Nullable Integer schemaId;
     private @Nullable Integer keySchemaId;
     private List<Header> headers = List.of();
@@ -77,20 +75,9 @@ final class JsonInputParser implements InputParser {
           value,
           partition,
           timestamp,
-          headersWithDueTime(),
+          headers,
           schemaId,
           keySchemaId);
-    }
-
-    /** Returns the headers, in which {@code due_at_ms} replaces any other due time. */
-    private List<Header> headersWithDueTime() {
-      if (dueAtMs == null) {
-        return headers;
-      }
-      List<Header> result = new ArrayList<>(headers);
-      result.removeIf(header -> header.name().equals(DUE_HEADER));
-      result.add(Header.of(DUE_HEADER, dueAtMs.toString()));
-      return result;
     }
 
     void readField(String name, JsonToken token) throws InvalidLineException {
@@ -100,7 +87,6 @@ final class JsonInputParser implements InputParser {
         case "schema_id" -> schemaId = parser.getIntValue();
         case "partition" -> partition = parser.getIntValue();
         case "timestamp" -> timestamp = parser.getLongValue();
-        case "due_at_ms" -> dueAtMs = parser.getLongValue();
         case "key_schema_id" -> keySchemaId = parser.getIntValue();
         case "key" -> {
           key = token == JsonToken.VALUE_STRING ? readString(token) : null;

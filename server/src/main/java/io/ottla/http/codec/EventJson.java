@@ -87,10 +87,6 @@ public final class EventJson {
       JsonBuffer out, Source source, StoredRecord event, boolean oneLine, boolean allowText) {
     out.raw(source.prefix, 0, source.prefix.length).number(event.offset());
     out.raw(TIMESTAMP, 0, TIMESTAMP.length).number(event.timestampMs());
-    long dueMs = DueTime.of(event.headers());
-    if (dueMs >= 0) {
-      out.raw(",\"due_at_ms\":").number(dueMs);
-    }
     writeKey(out, event);
     Optional<String> error = event.decodeError();
     if (!writeValue(out, event, oneLine, allowText)) {

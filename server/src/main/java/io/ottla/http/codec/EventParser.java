@@ -63,7 +63,7 @@ final class EventParser {
                   "timestamp",
                   "partition",
                   "delay_ms",
-                  "due_at_ms"))
+                  "due_at"))
           .withSynonyms("value", Set.of("body", "content", "data", "event", "message", "payload"))
           .withFieldHint(
               "topic",
@@ -157,7 +157,7 @@ final class EventParser {
       case "schema_id" -> schemaId = readSchemaId(SCHEMA_ID, name);
       case "key_schema_id" -> keySchemaId = readSchemaId(KEY_SCHEMA_ID, name);
       case "delay_ms" -> readDelay(name);
-      case "due_at_ms" -> readDueTime(name);
+      case "due_at" -> readDueTime(name);
       case "key" -> {
         markSeen(KEY, name);
         key = either(key, readKey(name), name);
@@ -226,13 +226,9 @@ final class EventParser {
 
   private void readDueTime(String name) throws InvalidJsonException {
     markSeen(DUE_AT, name);
-    if (parser.nextToken() != JsonToken.VALUE_NULL) {
+    if (readText(name) != null) {
       markDelayed(name);
-      dueMs = readInteger(parser, name, 0, Long.MAX_VALUE);
-      if (DueTime.looksLikeSeconds(dueMs)) {
-        throw InvalidJsonException.field(
-            name, "\"due_at_ms\" must be in milliseconds, not seconds.");
-      }
+      dueMs = Fields.parseTimeMs(name, parser.getString());
     }
   }
 

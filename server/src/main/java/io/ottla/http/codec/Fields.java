@@ -300,6 +300,19 @@ public final class Fields {
     };
   }
 
+  /**
+   * Parses the ISO 8601 date or time of a field into milliseconds since the epoch. An earlier time
+   * than the epoch becomes 0.
+   */
+  public static long parseTimeMs(String name, String text) throws InvalidJsonException {
+    Optional<Instant> time = IsoTime.parse(text);
+    if (time.isEmpty()) {
+      throw InvalidJsonException.field(
+          name, "\"" + name + "\" must be a time with a zone, such as 2026-01-31T12:00:00Z.");
+    }
+    return Math.max(0, time.get().toEpochMilli());
+  }
+
   private StartFrom parseStart(String name, String text) throws InvalidJsonException {
     if (text.equals("earliest")) {
       return new StartFrom.Earliest();

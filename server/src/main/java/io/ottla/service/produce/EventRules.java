@@ -130,7 +130,7 @@ final class EventRules {
     }
     return dueMs == DueTime.NONE
         ? Optional.empty()
-        : validateDelay(topic, dueMs - clock.millis(), "due_at_ms");
+        : validateDelay(topic, dueMs - clock.millis(), "due_at");
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.ottla.service.queue;
 
+import java.time.Instant;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.ottla.cluster.api.LeaderCallException;
@@ -425,7 +426,7 @@ public final class Jobs {
    */
   public ServiceResult<Changes> reschedule(Selection selected, long dueMs) {
     var audit =
-        beginAudit(OperationType.JOB_RESCHEDULE, positionsOf(selected)).with("due_at_ms", dueMs);
+        beginAudit(OperationType.JOB_RESCHEDULE, positionsOf(selected)).with("due_at", dueMs == 0 ? "now" : Instant.ofEpochMilli(dueMs).toString());
     return audit.end(selected.toChanges(checkAndReschedule(selected.jobs(), dueMs)));
   }
 

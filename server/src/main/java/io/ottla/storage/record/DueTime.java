@@ -43,11 +43,6 @@ public final class DueTime {
     return NONE;
   }
 
-  /** Returns whether a time has ten digits, as epoch seconds do in the years 2001 to 2286. */
-  public static boolean looksLikeSeconds(long dueMs) {
-    return dueMs >= 1_000_000_000L && dueMs < 10_000_000_000L;
-  }
-
   /** Returns the headers with the given due time in place of any other. */
   public static List<Header> set(List<Header> headers, long dueMs) {
     if (of(headers) == dueMs) {

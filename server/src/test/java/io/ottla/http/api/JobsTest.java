@@ -121,7 +121,7 @@ class JobsTest {
     for (int attempt = 0; attempt < 2; attempt++) {
       assertThat(post("cancel", "'id':'cancel'").ok(200).get("jobs")).hasSize(1);
       post("reschedule", "'id':'run','delay_ms':0").ok(200);
-      post("reschedule", "'id':'move','due_at_ms':" + dueMs).ok(200);
+      post("reschedule", "'id':'move','due_at':'" + Instant.ofEpochMilli(dueMs) + "'").ok(200);
     }
 
     post("ack", "'release':" + take("run") + ",'delay_ms':0").ok(200);
@@ -322,7 +322,7 @@ class JobsTest {
     post("cancel", "'topic':'$','partition':0,'offset':" + (1L << 50))
         .problem(404, "job_not_found");
     post("reschedule", "'id':'a'").invalid("delay_ms");
-    post("reschedule", "'id':'a','due_at_ms':" + Long.MAX_VALUE).invalid("due_at_ms");
+    post("reschedule", "'id':'a','due_at':'9999-01-01T00:00Z'").invalid("due_at");
     post("reschedule", "'id':'a','delay_ms':1209600000").problem(422, "delay_exceeds_retention");
     send("PATCH", "/queue/$", "{'time_limit_ms':5}").invalid("time_limit_ms");
 
@@ -330,12 +330,12 @@ class JobsTest {
   }
 
   @Test
-  void aDueTimeInSecondsIsRejected() {
+  void aNumericDueTimeIsRejected() {
     create("");
     publish("a", IN_AN_HOUR);
 
-    post("reschedule", "'id':'a','due_at_ms':1800000000").invalid("due_at_ms");
-    send("POST", "/events?topic=$", "{'value':1,'due_at_ms':1800000000}").invalid("due_at_ms");
+    post("reschedule", "'id':'a','due_at':1800000000").invalid("due_at");
+    send("POST", "/events?topic=$", "{'value':1,'due_at':1800000000}").invalid("due_at");
   }
 
   @Test

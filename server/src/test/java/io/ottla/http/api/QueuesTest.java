@@ -172,7 +172,7 @@ class QueuesTest {
     assertThat(api.get(path).ok(200).get("oldest_at").isNull()).isTrue();
 
     publish("{'value':1,'delay_ms':100}");
-    long dueMs = take("'wait_ms':50000").at("/events/0/due_at_ms").asLong();
+    long dueMs = take("'wait_ms':50000").at("/events/0/headers/ottla-due").asLong();
 
     assertThat(Instant.parse(api.get(path).ok(200).get("oldest_at").asString()))
         .isEqualTo(Instant.ofEpochMilli(dueMs));

@@ -1,5 +1,6 @@
 package io.ottla.http.api;
 
+import java.time.Instant;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -53,35 +54,35 @@ class ScheduledEventsTest {
 
     JsonNode event = take().at("/events/0");
 
-    long dueMs = event.path("due_at_ms").asLong(0);
+    long dueMs = event.at("/headers/ottla-due").asLong(0);
     assertThat(dueMs).isBetween(beforeMs + 1, deployment.clusterTimeMs());
-    assertThat(event.at("/headers/ottla-due").asString()).isEqualTo(Long.toString(dueMs));
     assertThat(List.of(read().toString(), dump(), api.get("/search?topic=" + name).text()))
-        .allSatisfy(text -> assertThat(text).contains("\"due_at_ms\":" + dueMs));
+        .allSatisfy(text -> assertThat(text).contains("\"ottla-due\":\"" + dueMs));
   }
 
   @Test
   void dueTimeTakesEffectOnEveryWritePath() {
     long dueMs = deployment.clusterTimeMs() + HOUR_MS;
     publish("{'value':1,'headers':{'ottla-due':'" + dueMs + "'}}").ok(201);
-    publish("{'value':2,'due_at_ms':" + dueMs + "}").ok(201);
+    publish("{'value':2,'due_at':'" + Instant.ofEpochMilli(dueMs) + "'}").ok(201);
     publish("{'value':3,'delay_ms':3600000,'headers':{'ottla-due':'5'}}").ok(201);
     upload("", "{'value':4,'delay_ms':3600000}").ok(201);
     send("POST", "/transaction", "{'events':[{'topic':'$','value':5,'delay_ms':3600000}]}").ok(201);
     await().until(() -> values(read()).size() == 5);
     upload("&lines=dump", dump()).ok(201);
-    publish("{'value':6,'due_at_ms':5}").ok(201);
+    publish("{'value':6,'due_at':'1969-01-01T00:00Z'}").ok(201);
 
     assertThat(values(take())).containsExactly(6);
-    List<JsonNode> dueTimes = read().findValues("due_at_ms");
+    List<JsonNode> dueTimes = read().findValues("ottla-due");
     assertThat(dueTimes.subList(5, 10)).isEqualTo(dueTimes.subList(0, 5));
   }
 
   @Test
   void invalidDueTimesAreRejected() {
     publish("{'headers':{'ottla-due':'tomorrow'}}").invalid("headers");
-    publish("{'due_at_ms':999999999999999999}").invalid("due_at_ms");
-    publish("{'delay_ms':1,'due_at_ms':1}").invalid("due_at_ms");
+    publish("{'due_at':'9999-01-01T00:00Z'}").invalid("due_at");
+    publish("{'due_at':'2026-01-31T12:00:00'}").invalid("due_at");
+    publish("{'delay_ms':1,'due_at':'2026-01-31'}").invalid("due_at");
 
     assertThat(read().get("events")).isEmpty();
   }
@@ -112,7 +113,7 @@ class ScheduledEventsTest {
     assertThat(publish("{" + twoWeeks + "}").problem(422, code).toString())
         .contains("1209600000 ms", "604800000 ms", "retention_hours to at least 337");
     publish("{'delay_ms':604800000}").problem(422, code);
-    publish("{'due_at_ms':" + (deployment.clusterTimeMs() + 200 * HOUR_MS) + "}")
+    publish("{'due_at':'" + Instant.ofEpochMilli(deployment.clusterTimeMs() + 200 * HOUR_MS) + "'}")
         .problem(422, code);
     upload("", "{" + twoWeeks + "}").problem(422, code);
     send("POST", "/transaction", "{'events':[{'topic':'$'," + twoWeeks + "}]}").problem(422, code);

@@ -47,7 +47,7 @@ public final class JsonFuzzTargets {
             JsonFuzzTargets::parseEvents,
             "{'topic':'t'," + EVENT + "}",
             "{'topic':'t','events':[{'key':'k','value':1},{'value':'v'}]}",
-            "{'topic':'t','cluster':'c','producer_id':1,'sequence':0,'timeout_ms':9,'value_text':'a','due_at_ms':1800000000000}",
+            "{'topic':'t','cluster':'c','producer_id':1,'sequence':0,'timeout_ms':9,'value_text':'a','due_at':'2027-01-15T08:00:00Z'}",
             "{'topic':'t','results':'partitions','events':[{"
                 + EVENT
                 + "},{"

@@ -51,7 +51,7 @@ class ProduceBodyTest {
         "'header_list':[],'events':null,#",
         "#,'key_base64':null,'value_text':null,'value_base64':null,'header_list':null",
         "'key_base64':null,'value_text':null,'value_base64':null,'header_list':null,#",
-        "#,'delay_ms':0,'due_at_ms':null",
+        "#,'delay_ms':0,'due_at':null",
         "'key':null,'value':null,'headers':{},'header_list':[],'events':[{#,'header_list':[]}]",
         "'events':[{'key':'k','value':7,'header_list':[{'name':'h','value':'x'}],'headers':{}}]",
         "'events':[{'key':'k','value':7,'header_list':[{'name':'h','value':'x','value_base64':null}]}]",
@@ -219,7 +219,7 @@ class ProduceBodyTest {
             + " {\"topic\":\"a\",\"header_list\":[{\"name\":\"x\",\"value\":\"\",\"y\":1}]}",
         "header_list  |"
             + " {\"topic\":\"a\",\"headers\":{\"h\":\"1\"},\"header_list\":[{\"name\":\"h\",\"value\":null}]}",
-        "due_at_ms    | {\"topic\":\"a\",\"delay_ms\":0,\"due_at_ms\":0}",
+        "due_at    | {\"topic\":\"a\",\"delay_ms\":0,\"due_at\":\"2026-01-31\"}",
         "timestamp    | {\"topic\":\"a\",\"timestamp\":-1}",
         "timestamp    | {\"topic\":\"a\",\"timestamp\":9300000000000000000}",
         "timestamp    | {\"topic\":\"a\",\"timestamp\":\"2026\"}",

@@ -95,7 +95,7 @@ class AuditedOperationsTest {
       POST /queue {'name':'q','topics':['jobs']}
         changed queue.create c1/q *
       POST /queue/q/reschedule?topic=jobs&partition=0&offset=0&delay_ms=60000
-        changed job.reschedule c1/q jobs=[jobs-0@0] due_at_ms=*
+        changed job.reschedule c1/q jobs=[jobs-0@0] due_at=*
       POST /queue/q/cancel?topic=jobs&partition=0&offset=0
         changed job.cancel c1/q jobs=[jobs-0@0]
       POST /queue/q/redrive {'events':[{'topic':'jobs','partition':0,'offset':0}]}

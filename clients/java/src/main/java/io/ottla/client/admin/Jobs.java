@@ -97,7 +97,7 @@ public final class Jobs {
    */
   public ChangedJobs reschedule(String queue, JobSelector selector, Instant dueAt) {
     return change(
-        Request.post("queue", queue, "reschedule").field("due_at_ms", dueAt.toEpochMilli()),
+        Request.post("queue", queue, "reschedule").field("due_at", dueAt.toString()),
         selector);
   }
 

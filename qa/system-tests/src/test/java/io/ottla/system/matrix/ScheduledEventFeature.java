@@ -1,5 +1,6 @@
 package io.ottla.system.matrix;
 
+import java.time.Instant;
 import static io.ottla.system.matrix.MatrixAssertions.assertProblem;
 import static io.ottla.system.matrix.MatrixAssertions.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -25,7 +26,7 @@ final class ScheduledEventFeature extends Feature {
   void arrange() throws Exception {
     queue.create();
     dueAtMs = System.currentTimeMillis() + Duration.ofDays(1).toMillis();
-    topic.publish(topic.event("tomorrow").put("due_at_ms", dueAtMs));
+    topic.publish(topic.event("tomorrow").put("due_at", Instant.ofEpochMilli(dueAtMs).toString()));
     topic.publish("immediate");
     queue.assertDelivers("immediate");
     topic.publish(topic.event("due").put("delay_ms", 50));
@@ -61,7 +62,7 @@ final class ScheduledEventFeature extends Feature {
   }
 
   private void keepsSchedule() throws Exception {
-    assertThat(topic.events().getFirst().required("due_at_ms").asLong()).isEqualTo(dueAtMs);
+    assertThat(topic.events().getFirst().requiredAt("/headers/ottla-due").asLong()).isEqualTo(dueAtMs);
     queue.assertDelivers("due");
     queue.assertCounts(Map.of("scheduled", 1, "accepted", 2));
   }
@@ -75,7 +76,7 @@ final class ScheduledEventFeature extends Feature {
           .addObject()
           .put("value", "later")
           .put("partition", partition)
-          .put("due_at_ms", dueAtMs + i);
+          .put("due_at", Instant.ofEpochMilli(dueAtMs + i).toString());
     }
     events.addObject().put("value", "soon").put("partition", partition).put("delay_ms", 100);
 
@@ -95,7 +96,7 @@ final class ScheduledEventFeature extends Feature {
   }
 
   private void searchShowsDueTime() throws Exception {
-    assertThat(admin.ok("GET /search?topic=" + topic.name()).findValues("due_at_ms"))
+    assertThat(admin.ok("GET /search?topic=" + topic.name()).findValues("ottla-due"))
         .extracting(JsonNode::asLong)
         .contains(dueAtMs);
   }

@@ -1,5 +1,6 @@
 package io.ottla.torture.combined;
 
+import java.time.Instant;
 import io.ottla.testkit.Api;
 import java.util.List;
 import tools.jackson.databind.node.ObjectNode;
@@ -39,6 +40,6 @@ record Event(String name, String topic, int partition, long dueAtMs, boolean isP
             .put("partition", partition)
             .put("key", key())
             .put("value", name);
-    return isDelayed() ? json.put("due_at_ms", dueAtMs) : json;
+    return isDelayed() ? json.put("due_at", Instant.ofEpochMilli(dueAtMs).toString()) : json;
   }
 }

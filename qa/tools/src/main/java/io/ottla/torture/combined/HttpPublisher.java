@@ -53,7 +53,7 @@ final class HttpPublisher implements Client {
     ObjectNode body = job.toJson().put("id", job.name());
     if (job.isDelayed() && context.chance(2)) {
       // The server adds the delay to a later time, so the job's due time remains a lower bound.
-      body.remove("due_at_ms");
+      body.remove("due_at");
       body.put("delay_ms", Math.max(1, job.dueAtMs() - System.currentTimeMillis()));
     }
     return new Publish(

@@ -51,7 +51,7 @@ public record ProduceQuery(
           .withFieldHint("key_base64", EVENT_FIELD_HINT)
           .withFieldHint("timestamp", EVENT_FIELD_HINT)
           .withFieldHint("delay_ms", EVENT_FIELD_HINT)
-          .withFieldHint("due_at_ms", EVENT_FIELD_HINT)
+          .withFieldHint("due_at", EVENT_FIELD_HINT)
           .withFieldHint("value", "must be sent in the body")
           .withFieldHint("value_base64", "must be sent in a JSON body")
           .withFieldHint("value_text", "must be sent in a JSON body")

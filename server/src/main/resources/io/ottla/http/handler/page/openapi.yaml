@@ -6428,13 +6428,12 @@ components:
           format: int64
           minimum: 0
           maximum: 2592000000
-        due_at_ms:
+        due_at:
           description: |
-            An alternative to `delay_ms`: the time before which queues do not deliver the event, in milliseconds since the Unix epoch.
+            An alternative to `delay_ms`: the time before which queues do not deliver the event.
             With either, the event must be due within 30 days and before the topic's retention ends.
-          type: integer
-          format: int64
-          minimum: 0
+          type: string
+          format: date-time
         partition: {description: 'Default: chosen by key', type: integer, minimum: 0, maximum: 1000000}
 
     NewEvents:
@@ -6484,13 +6483,12 @@ components:
           format: int64
           minimum: 0
           maximum: 2592000000
-        due_at_ms:
+        due_at:
           description: |
-            An alternative to `delay_ms`: the time before which queues do not deliver the event, in milliseconds since the Unix epoch.
+            An alternative to `delay_ms`: the time before which queues do not deliver the event.
             With either, the event must be due within 30 days and before the topic's retention ends.
-          type: integer
-          format: int64
-          minimum: 0
+          type: string
+          format: date-time
         partition: {description: 'Default: chosen by key', type: integer, minimum: 0, maximum: 1000000}
 
     Header:
@@ -6581,10 +6579,6 @@ components:
         partition: {type: integer}
         offset: {type: integer, format: int64}
         timestamp: {description: Milliseconds since the Unix epoch, type: integer, format: int64}
-        due_at_ms:
-          description: 'For a delayed event: its due time in milliseconds since the Unix epoch, which is stored in the header `ottla-due`'
-          type: integer
-          format: int64
         delivery: {description: 'In a queue: the delivery count', type: integer}
         lease: {description: 'In a queue: the lease for this individual event', type: string}
         state: {description: For a job, type: string, enum: [ready, scheduled, in_flight, retrying, blocked, unscanned, dead, cancelled, finished]}
@@ -7171,13 +7165,12 @@ components:
           format: int64
           minimum: 0
           maximum: 2592000000
-        due_at_ms:
+        due_at:
           description: |
-            An alternative to `delay_ms`: the time before which queues do not deliver the event, in milliseconds since the Unix epoch.
+            An alternative to `delay_ms`: the time before which queues do not deliver the event.
             With either, the event must be due within 30 days and before the topic's retention ends.
-          type: integer
-          format: int64
-          minimum: 0
+          type: string
+          format: date-time
         partition: {description: 'Default: chosen by key', type: integer, minimum: 0, maximum: 1000000}
 
     CommittedTransaction:
@@ -7536,7 +7529,7 @@ components:
         partition: {description: 'Required with `offset`', type: integer, minimum: 0, maximum: 1000000}
         offset: {description: 'Alternative to `id`', type: integer, format: int64, minimum: 0}
         delay_ms: {description: 'The new delay in milliseconds, or 0 to run the job now', type: integer, format: int64, minimum: 0, maximum: 2592000000}
-        due_at_ms: {description: 'Alternative to `delay_ms`: milliseconds since the Unix epoch', type: integer, format: int64, minimum: 0}
+        due_at: {description: Alternative to `delay_ms`, type: string, format: date-time}
 
     JobPositions:
       type: array
