@@ -219,7 +219,7 @@ export interface IncomingWebhook extends Required<IncomingWebhookSettings> {
   /** The path and query to append to the server's public URL. */
   path: string;
   accepted: number;
-  repeated: number;
+  repeated_count: number;
   rejected: number;
   last_accepted_at: string | null;
   recent_rejections: { at: string; status: number; code: string; detail: string }[];

@@ -308,7 +308,7 @@ class IncomingWebhook(IncomingWebhookSettings):
     #: The path and query to append to the server's public URL.
     path: str
     accepted: int
-    repeated: int
+    repeated_count: int
     rejected: int
     last_accepted_at: str | None
     recent_rejections: list[Rejection]

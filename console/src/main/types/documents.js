@@ -110,7 +110,7 @@ var EventDocument;
  */
 var EventsResponse;
 
-/** @typedef {{first: number, last: number, count: number, error: ({code: string}|undefined)}} */
+/** @typedef {{first_offset: number, last_offset: number, count: number, error: ({code: string}|undefined)}} */
 var PublishedPartition;
 
 /** @typedef {{committed: boolean, count: number, partitions: Object<string, PublishedPartition>}} */
@@ -149,7 +149,7 @@ var GroupSummary;
 var MemberDocument;
 
 /**
- * @typedef {{topic: string, partition: number, owner: ?number, position: ?number, committed: ?number, end_offset: number,
+ * @typedef {{topic: string, partition: number, consumer_id: ?number, position: ?number, committed: ?number, end_offset: number,
  *   last_stable_offset: number, lag: number}}
  */
 var GroupPartition;
@@ -252,7 +252,7 @@ var WebhookPage;
  * @typedef {{name: string, cluster: string, topic: string, topic_exists: boolean, path: string, verification: string, id_from: ?string,
  *   signature_header: ?string, signature_encoding: ?string,
  *   key_from: ?string, keep_headers: !Array<string>, tolerance_ms: ?number, previous_secret_expires_at: ?string, accepted: number,
- *   repeated: number, rejected: number, last_accepted_at: ?string,
+ *   repeated_count: number, rejected: number, last_accepted_at: ?string,
  *   recent_rejections: !Array<{at: string, status: number, code: string, detail: string}>}}
  */
 var IncomingWebhookDocument;
@@ -284,5 +284,5 @@ var OpenTransaction;
  */
 var LimitDocument;
 
-/** @typedef {{limits: !Array<!LimitDocument>, unavailable_groups: !Array<?>}} */
+/** @typedef {{limits: !Array<!LimitDocument>, unavailable_raft_groups: !Array<?>}} */
 var LimitList;

@@ -511,7 +511,7 @@ class ConsumeCommandTest {
         200,
 """
 {"group":"g","cluster":"c1","state":"stable","generation":1,"members":[],"partitions":[
-{"topic":"liked","partition":0,"owner":9,"position":2,"committed":1,"lag":1}],
+{"topic":"liked","partition":0,"consumer_id":9,"position":2,"committed":1,"lag":1}],
 "lag":1,"offsets_topic":"o","offsets_partition":0}
 """);
     shell.server.stub("POST /offset", 200, "{\"group\":\"g\",\"committed\":[]}");
@@ -525,8 +525,8 @@ class ConsumeCommandTest {
   private void stubGroupPosition(int position) {
     String group =
         "{\"group\":\"g\",\"cluster\":\"c1\",\"state\":\"stable\",\"generation\":1,\"members\":[],"
-            + "\"partitions\":[{\"topic\":\"liked\",\"partition\":0,\"owner\":9,\"position\":3},"
-            + "{\"topic\":\"liked\",\"partition\":1,\"owner\":9,\"position\":%d}],"
+            + "\"partitions\":[{\"topic\":\"liked\",\"partition\":0,\"consumer_id\":9,\"position\":3},"
+            + "{\"topic\":\"liked\",\"partition\":1,\"consumer_id\":9,\"position\":%d}],"
             + "\"lag\":0,\"offsets_topic\":\"o\",\"offsets_partition\":0}";
     shell.server.stub(
         "GET /group/g?cluster=c1", 200, group.replace("%d", Integer.toString(position)));

@@ -14,7 +14,7 @@ class IncomingWebhookCommandsTest {
           200,
           """
           {"name":"ci","cluster":"c","topic":"t","path":"/ingest/ci","verification":"github",
-           "topic_exists":true,"keep_headers":[],"accepted":0,"repeated":0,"rejected":1,
+           "topic_exists":true,"keep_headers":[],"accepted":0,"repeated_count":0,"rejected":1,
            "recent_rejections":[
              {"at":"2026-01-31T00:00:00Z","status":401,"code":"invalid_signature","detail":"why"}]}
           """);

@@ -21,8 +21,8 @@ class LimitCommandsTest {
         "GET /limits",
         200,
         """
-        {"limits":[{"kind":"producers","group":0,"usage":{"used":8,"limit":9,"unit":"count"},
-        "largest_holders":[{"name":"token:app","used":7}]}],"unavailable_groups":[2]}
+        {"limits":[{"kind":"producers","raft_group":0,"usage":{"used":8,"limit":9,"unit":"count"},
+        "largest_holders":[{"name":"token:app","used":7}]}],"unavailable_raft_groups":[2]}
         """);
 
     assertThat(shell.run("limits", "list").out())

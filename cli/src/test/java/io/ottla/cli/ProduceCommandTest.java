@@ -42,9 +42,9 @@ class ProduceCommandTest {
   private synchronized String handleProduce(String body) {
     long baseOffset = requestBodies.stream().mapToLong(ProduceCommandTest::countEvents).sum();
     requestBodies.add(body);
-    return "{\"topic\":\"liked\",\"committed\":true,\"partitions\":{\"0\":{\"first\":"
+    return "{\"topic\":\"liked\",\"committed\":true,\"partitions\":{\"0\":{\"first_offset\":"
         + baseOffset
-        + ",\"last\":"
+        + ",\"last_offset\":"
         + (baseOffset + countEvents(body) - 1)
         + ",\"count\":"
         + countEvents(body)
@@ -227,7 +227,7 @@ class ProduceCommandTest {
         .isEqualTo(
             """
             {"topic":"liked","committed":true,"count":3,\
-            "partitions":{"0":{"first":0,"last":2,"count":3}}}
+            "partitions":{"0":{"first_offset":0,"last_offset":2,"count":3}}}
             """);
   }
 

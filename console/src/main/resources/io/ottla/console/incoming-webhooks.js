@@ -202,7 +202,7 @@ export function IncomingWebhook({ cluster, name }) {
       h(Stats, {
         stats: [
           ['Accepted', number(webhook.accepted)],
-          ['Repeated', number(webhook.repeated)],
+          ['Repeated', number(webhook.repeated_count)],
           ['Rejected', number(webhook.rejected)],
           ['Last accepted', h(RelativeTime, { at: webhook.last_accepted_at })],
         ],

@@ -49,7 +49,7 @@ export function Limits({ cluster }) {
   const live = useLive((signal) => get('/limits', { cluster }, signal), [cluster], 30_000);
   const rows = fullestByKind(live.value?.limits ?? []).filter(({ usage }) => usage.used >= LISTED_FRACTION * usage.limit);
   const nearLimit = rows.filter(({ evicts, usage }) => !evicts && usage.used > WARNING_FRACTION * usage.limit);
-  const isIncomplete = Boolean(live.problem) || live.value?.unavailable_groups.length > 0;
+  const isIncomplete = Boolean(live.problem) || live.value?.unavailable_raft_groups.length > 0;
   return (
     (rows.length > 0 || isIncomplete) &&
     h(

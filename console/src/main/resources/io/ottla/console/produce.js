@@ -168,7 +168,7 @@ function PublishResult({ result, cluster, topic }) {
     Notice,
     { tone: result.committed ? 'info' : 'error' },
     result.committed ? `Committed: ${pluralize(result.count, 'event')}, ` : 'Not all events were committed: ',
-    partitions.map(([partition, { first, last, error }]) =>
+    partitions.map(([partition, { first_offset: first, last_offset: last, error }]) =>
       error
         ? `partition ${partition}: ${error.code}. `
         : h(

@@ -41,10 +41,10 @@ public final class LimitCommands {
                 .map(holder -> holder.name() + "=" + holder.used())
                 .collect(Collectors.joining(" "));
         table.addRow(
-            limit.kind(), limit.group(), limit.used(), limit.limit(), limit.unit(), holders);
+            limit.kind(), limit.raftGroup(), limit.used(), limit.limit(), limit.unit(), holders);
       }
       table.print(console());
-      for (int group : report.unavailableGroups()) {
+      for (int group : report.unavailableRaftGroups()) {
         console()
             .printLine("group " + group + " is not listed, because it has no reachable leader");
       }

@@ -164,7 +164,7 @@ final class GroupConsumeLoop {
   private List<PartitionProgress> assignedProgress(String group) throws InterruptedException {
     return retrier.call(() -> admin.describeGroup(request.cluster(), group)).partitions().stream()
         .filter(progress -> progress.topic().equals(request.topic()))
-        .filter(progress -> Objects.equals(progress.owner(), lastPage().consumerId()))
+        .filter(progress -> Objects.equals(progress.consumerId(), lastPage().consumerId()))
         .toList();
   }
 

@@ -106,7 +106,7 @@ public final class GroupCommands {
         table.addRow(
             progress.topic(),
             progress.partition(),
-            progress.owner(),
+            progress.consumerId(),
             progress.position(),
             progress.committed(),
             progress.endOffset(),

@@ -26,7 +26,11 @@ final class DeliveryTracker {
     }
 
     private String json() {
-      return new JsonObject().put("first", first).put("last", last).put("count", count).toString();
+      return new JsonObject()
+          .put("first_offset", first)
+          .put("last_offset", last)
+          .put("count", count)
+          .toString();
     }
   }
 

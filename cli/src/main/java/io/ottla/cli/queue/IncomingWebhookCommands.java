@@ -45,7 +45,7 @@ public final class IncomingWebhookCommands {
           webhook.topic(),
           webhook.verification(),
           webhook.accepted(),
-          webhook.repeated(),
+          webhook.repeatedCount(),
           webhook.rejected(),
           webhook.path());
     }

@@ -63,7 +63,8 @@ class NdjsonUploadIT {
     JsonNode partitions = response.required("partitions");
     for (Map.Entry<String, JsonNode> partition : partitions.properties()) {
       JsonNode range = partition.getValue();
-      assertThat(range.required("last").asLong() - range.required("first").asLong() + 1)
+      assertThat(
+              range.required("last_offset").asLong() - range.required("first_offset").asLong() + 1)
           .isEqualTo(range.required("count").asLong());
     }
   }

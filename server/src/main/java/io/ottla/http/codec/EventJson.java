@@ -11,7 +11,6 @@ import io.ottla.service.produce.ProduceEvents.ProduceResult;
 import io.ottla.service.produce.ProduceEvents.ProduceResult.EventResult;
 import io.ottla.state.metadata.Topic;
 import io.ottla.storage.record.DecodedValue;
-import io.ottla.storage.record.DueTime;
 import io.ottla.storage.record.Header;
 import io.ottla.storage.record.StoredRecord;
 import java.nio.ByteBuffer;

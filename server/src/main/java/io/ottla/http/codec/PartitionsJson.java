@@ -75,15 +75,15 @@ public final class PartitionsJson {
     out.raw(committed ? ",\"committed\":true" : ",\"committed\":false");
     out.raw(",\"count\":").number(progress.count());
     if (progress.idWindowMs().isPresent()) {
-      out.raw(",\"repeated\":").number(progress.repeated());
+      out.raw(",\"repeated_count\":").number(progress.repeated());
     }
     EventJson.writeIdWindow(out, progress.idWindowMs());
     out.raw(",\"partitions\":{");
   }
 
   private static void write(JsonBuffer out, CommittedRange range) {
-    out.raw("{\"first\":").number(range.first());
-    out.raw(",\"last\":").number(range.last());
+    out.raw("{\"first_offset\":").number(range.first());
+    out.raw(",\"last_offset\":").number(range.last());
     out.raw(",\"count\":").number(range.count()).raw('}');
   }
 }

@@ -21,7 +21,7 @@ record CheckJson(
 
   /** The check result for the state of one data group. */
   private record GroupCheckJson(
-      int group, List<Integer> brokers, List<Integer> missing, List<Integer> differing) {
+      int raftGroup, List<Integer> brokers, List<Integer> missing, List<Integer> differing) {
 
     static GroupCheckJson of(GroupCheck check) {
       return new GroupCheckJson(check.group(), check.brokers(), check.missing(), check.differing());
@@ -64,8 +64,8 @@ record CheckJson(
       String file,
       long positionBytes,
       long lengthBytes,
-      long startOffset,
-      long nextOffset) {
+      long firstOffset,
+      long lastOffset) {
 
     static DamagedRangeJson of(Damage damage) {
       return new DamagedRangeJson(
@@ -74,7 +74,7 @@ record CheckJson(
           damage.positionBytes(),
           damage.lengthBytes(),
           damage.startOffset(),
-          damage.nextOffset());
+          damage.nextOffset() - 1);
     }
   }
 

@@ -14,14 +14,14 @@ import java.util.Optional;
  * JSON representation of a consumer, its subscription and its assigned partitions.
  *
  * @param topics empty if the consumer has no subscription
- * @param from the start position: {@code "earliest"}, {@code "latest"} or epoch milliseconds
+ * @param from the start position: {@code "earliest"}, {@code "latest"} or a time in RFC 3339
  */
 record ConsumerJson(
     long consumerId,
     String group,
     String cluster,
     List<String> topics,
-    Optional<Object> from,
+    Optional<String> from,
     Optional<Long> sessionTimeoutMs,
     Optional<Boolean> autoCommit,
     @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> filter,
@@ -52,11 +52,11 @@ record ConsumerJson(
         consumer.owner().id());
   }
 
-  private static Object startPosition(StartFrom from) {
+  private static String startPosition(StartFrom from) {
     return switch (from) {
       case StartFrom.Earliest() -> "earliest";
       case StartFrom.Latest() -> "latest";
-      case StartFrom.At(long timestampMs) -> timestampMs;
+      case StartFrom.At(long timestampMs) -> Instant.ofEpochMilli(timestampMs).toString();
     };
   }
 }

@@ -61,7 +61,7 @@ record GroupJson(
   private record ProgressJson(
       String topic,
       int partition,
-      OptionalLong owner,
+      OptionalLong consumerId,
       OptionalLong position,
       OptionalLong committed,
       long endOffset,

@@ -29,11 +29,11 @@ public final class LimitRoutes {
     return List.of(Route.of("GET", "/limits", this::describe).onAnyNode().requires(OPERATE));
   }
 
-  record LimitsJson(String cluster, List<LimitJson> limits, List<Integer> unavailableGroups) {}
+  record LimitsJson(String cluster, List<LimitJson> limits, List<Integer> unavailableRaftGroups) {}
 
   record LimitJson(
       String kind,
-      int group,
+      int raftGroup,
       UsageJson usage,
       boolean evicts,
       String remedy,

@@ -76,8 +76,8 @@ public final class SearchRoutes {
     boolean needsComma = false;
     for (CorruptOffsetRange range : ranges) {
       out.raw(needsComma ? ",{" : "{").raw("\"partition\":").number(range.partition());
-      out.raw(",\"from\":").number(range.fromOffset());
-      out.raw(",\"to\":").number(range.nextOffset()).raw('}');
+      out.raw(",\"first_offset\":").number(range.fromOffset());
+      out.raw(",\"last_offset\":").number(range.nextOffset() - 1).raw('}');
       needsComma = true;
     }
     out.raw(']');

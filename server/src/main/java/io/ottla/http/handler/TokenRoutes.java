@@ -45,12 +45,12 @@ public final class TokenRoutes {
           "name",
           "role",
           "grants",
-          "lifetime_seconds",
+          "lifetime_ms",
           "requests_per_second",
           "received_bytes_per_second",
           "sent_bytes_per_second",
           "concurrent_requests");
-  private static final long MAX_LIFETIME_SECONDS = Duration.ofDays(3650).toSeconds();
+  private static final long MAX_LIFETIME_MS = Duration.ofDays(3650).toMillis();
 
   private static final long MIN_BYTES_PER_SECOND = 1024;
   private static final long MAX_QUOTA = 1_000_000_000_000L;
@@ -83,10 +83,10 @@ public final class TokenRoutes {
     String name = fields.requiredText("name");
     Permissions permissions =
         RequestHandler.orProblem(grantValidator.apply(parsePermissions(fields)));
-    OptionalLong seconds = fields.longInteger("lifetime_seconds", 1, MAX_LIFETIME_SECONDS);
+    OptionalLong lifetimeMs = fields.longInteger("lifetime_ms", 1000, MAX_LIFETIME_MS);
     Optional<Duration> lifetime =
-        seconds.isPresent()
-            ? Optional.of(Duration.ofSeconds(seconds.getAsLong()))
+        lifetimeMs.isPresent()
+            ? Optional.of(Duration.ofMillis(lifetimeMs.getAsLong()))
             : Optional.empty();
     RateLimits limits =
         new RateLimits(

@@ -114,7 +114,7 @@ public final class Tokens {
         AuditedOperation.begin(OperationType.TOKEN_CREATE, name)
             .with("role", permissions.role().map(Permissions.Role::text))
             .with("grants", permissions.grants())
-            .with("lifetime_seconds", lifetime.map(Duration::toSeconds))
+            .with("lifetime_ms", lifetime.map(Duration::toMillis))
             .with("requests_per_second", limits.requests())
             .with("received_bytes_per_second", limits.receivedBytes())
             .with("sent_bytes_per_second", limits.sentBytes())

@@ -1,6 +1,5 @@
 package io.ottla.service.queue;
 
-import java.time.Instant;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.ottla.cluster.api.LeaderCallException;
@@ -32,6 +31,7 @@ import io.ottla.storage.record.StoredRecord;
 import io.ottla.storage.segment.BucketUnavailableException;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -426,7 +426,8 @@ public final class Jobs {
    */
   public ServiceResult<Changes> reschedule(Selection selected, long dueMs) {
     var audit =
-        beginAudit(OperationType.JOB_RESCHEDULE, positionsOf(selected)).with("due_at", dueMs == 0 ? "now" : Instant.ofEpochMilli(dueMs).toString());
+        beginAudit(OperationType.JOB_RESCHEDULE, positionsOf(selected))
+            .with("due_at", dueMs == 0 ? "now" : Instant.ofEpochMilli(dueMs).toString());
     return audit.end(selected.toChanges(checkAndReschedule(selected.jobs(), dueMs)));
   }
 

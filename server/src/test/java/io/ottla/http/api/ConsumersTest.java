@@ -159,7 +159,8 @@ class ConsumersTest {
     assertThat(described.get("session_timeout_ms").asInt()).isEqualTo(45_000);
     assertThat(described.get("auto_commit").asBoolean()).isTrue();
     assertThat(described.get("active").asBoolean()).isTrue();
-    assertThat(api.get("/consumer/" + withTimestamp).ok(200).get("from").asLong()).isEqualTo(1000);
+    assertThat(api.get("/consumer/" + withTimestamp).ok(200).get("from").asString())
+        .isEqualTo("1970-01-01T00:00:01Z");
   }
 
   @ParameterizedTest

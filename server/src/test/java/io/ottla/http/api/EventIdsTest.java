@@ -93,7 +93,7 @@ class EventIdsTest {
     String twoEvents = "{'id':'b','value':2},{'id':'a','value':1}";
     String expected =
         json(
-            "'count':2,'repeated':%d,'id_window_ms':86400000,'partitions':{'0':{'first':0,'last':1,'count':2}}}");
+            "'count':2,'repeated_count':%d,'id_window_ms':86400000,'partitions':{'0':{'first_offset':0,'last_offset':1,'count':2}}}");
 
     assertThat(publish(twoEvents.replace("},", "}\n"), NDJSON).ok(201).toString())
         .endsWith(expected.formatted(1));
@@ -177,7 +177,7 @@ class EventIdsTest {
 
     JsonNode retry = publish(largeBatch, IDEMPOTENCY_KEY, "k").ok(201);
 
-    assertThat(retry.get("repeated").asInt()).isEqualTo(10_000);
+    assertThat(retry.get("repeated_count").asInt()).isEqualTo(10_000);
     assertThat(retry.get("partitions")).isEqualTo(first.get("partitions"));
     assertThat(publish("{'id':'later'}").ok(201).has("repeated")).isFalse();
     // The hash and checksum are persisted, so they must not change. The expected bytes for k#0

@@ -94,14 +94,14 @@ class GroupsTest {
         .containsExactly(
             "topic",
             "partition",
-            "owner",
+            "consumer_id",
             "position",
             "committed",
             "end_offset",
             "last_stable_offset",
             "lag",
             "lag_ms");
-    assertThat(partition.get("owner").asLong()).isEqualTo(id);
+    assertThat(partition.get("consumer_id").asLong()).isEqualTo(id);
     assertThat(group.get("partitions")).hasSize(3);
     assertThat(countCommits("shown", group.get("offsets_partition").asInt())).isPositive();
   }
@@ -181,7 +181,7 @@ class GroupsTest {
     api.delete("/consumer/" + second);
     assertThat(state("states")).isEqualTo("empty");
     JsonNode partition = api.get("/group/states?cluster=c1").ok(200).get("partitions").get(0);
-    assertThat(partition.get("owner").isNull()).isTrue();
+    assertThat(partition.get("consumer_id").isNull()).isTrue();
   }
 
   @Test

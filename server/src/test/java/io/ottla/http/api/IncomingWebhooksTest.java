@@ -40,8 +40,8 @@ class IncomingWebhooksTest {
 
   private static final String SECRET = "whsec_" + "A".repeat(32);
   private static final String NEXT_SECRET = "whsec_" + "B".repeat(32);
-  private static final String STORED = "{\"stored\":1,\"repeated\":0}\n";
-  private static final String REPEATED = "{\"stored\":0,\"repeated\":1}\n";
+  private static final String STORED = "{\"stored\":1,\"repeated_count\":0}\n";
+  private static final String REPEATED = "{\"stored\":0,\"repeated_count\":1}\n";
 
   private final String name = "i-" + UUID.randomUUID();
   private Api api = DEPLOYMENT.api();
@@ -82,7 +82,8 @@ class IncomingWebhooksTest {
     assertThat(events().findValuesAsString("content-type")).containsExactly("application/json");
     assertThat(events().findValue("headers").propertyNames())
         .containsExactly("content-type", "x-github-event", "ottla-id");
-    assertThat(describe().toString()).contains("\"accepted\":1,\"repeated\":1,\"rejected\":1");
+    assertThat(describe().toString())
+        .contains("\"accepted\":1,\"repeated_count\":1,\"rejected\":1");
     assertThat(api.get("/metrics").text())
         .contains("outcome=\"rejected\",webhook=\"" + name + "\"} 1");
   }
@@ -442,7 +443,8 @@ class IncomingWebhooksTest {
       }
 
       assertThat(events()).hasSize(1);
-      assertThat(describe().toString()).contains("\"accepted\":1,\"repeated\":2,\"rejected\":3");
+      assertThat(describe().toString())
+          .contains("\"accepted\":1,\"repeated_count\":2,\"rejected\":3");
 
       nodes.stop(1);
       nodes.stop(2);

@@ -413,6 +413,6 @@ class ProducingRulesTest {
     }
     return response.has("events")
         ? response.get("events").get(0).get("offset").asLong()
-        : response.get("partitions").iterator().next().get("first").asLong();
+        : response.get("partitions").iterator().next().get("first_offset").asLong();
   }
 }

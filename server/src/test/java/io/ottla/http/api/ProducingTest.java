@@ -166,7 +166,8 @@ class ProducingTest {
     assertThat(partitions.get("count").asInt()).isEqualTo(9);
     long offset = events.get(8).get("offset").asLong() + 1;
     assertThat(partitions.get("partitions").get("0").toString())
-        .isEqualTo("{\"first\":%d,\"last\":%d,\"count\":5}".formatted(offset, offset + 4));
+        .isEqualTo(
+            "{\"first_offset\":%d,\"last_offset\":%d,\"count\":5}".formatted(offset, offset + 4));
     assertThat(partitions.get("partitions").get("1").get("count").asInt()).isEqualTo(4);
     api.post("/events?results=events", byPartition).invalid("results");
   }

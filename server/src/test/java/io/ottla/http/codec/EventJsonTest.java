@@ -156,9 +156,9 @@ class EventJsonTest {
     assertThat(partial.toString())
         .isEqualTo(
             "{\"topic\":\"t\",\"committed\":false,\"count\":3,\"partitions\":{"
-                + "\"0\":{\"first\":7,\"last\":7,\"count\":1},"
+                + "\"0\":{\"first_offset\":7,\"last_offset\":7,\"count\":1},"
                 + "\"2\":{\"error\":{\"code\":\"no_leader\",\"retriable\":true,\"may_be_appended\":false}},"
-                + "\"10\":{\"first\":18,\"last\":19,\"count\":2}}}");
+                + "\"10\":{\"first_offset\":18,\"last_offset\":19,\"count\":2}}}");
     assertThat(complete.toString()).contains("\"committed\":true,\"count\":1,");
   }
 

@@ -149,8 +149,8 @@ class UploadTest {
     assertThat(response.body())
         .isEqualTo(
             "{\"topic\":\"t\",\"committed\":true,\"count\":4,\"partitions\":{"
-                + "\"0\":{\"first\":0,\"last\":2,\"count\":3},"
-                + "\"2\":{\"first\":0,\"last\":0,\"count\":1}}}");
+                + "\"0\":{\"first_offset\":0,\"last_offset\":2,\"count\":3},"
+                + "\"2\":{\"first_offset\":0,\"last_offset\":0,\"count\":1}}}");
     assertThat(stream.values).containsExactly("{\"n\":1}", "2", "", "\"é\"");
     assertThat(stream.keys).containsExactly("a", "b", "c", "");
     assertThat(stream.lineNumbers).containsExactly(0L, 3L, 5L, 6L);
@@ -282,7 +282,8 @@ class UploadTest {
     assertThat(response.status()).isBetween(400, 413);
     assertThat(response.body())
         .contains("\"code\":\"" + code, "\"line\":4", "\"count\":2", "\"may_be_appended\":false")
-        .contains("\"partitions\":{\"0\":{\"first\":0,\"last\":0,\"count\":1},\"2\":");
+        .contains(
+            "\"partitions\":{\"0\":{\"first_offset\":0,\"last_offset\":0,\"count\":1},\"2\":");
     assertThat(stream.values).containsExactly("1", "2");
   }
 

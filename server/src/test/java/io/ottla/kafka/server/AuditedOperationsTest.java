@@ -68,8 +68,8 @@ class AuditedOperationsTest {
   /** HTTP requests in order, each followed by its indented entries. */
   private static final String HTTP_CASES =
       """
-      POST /token?name=quiet&role=admin&lifetime_seconds=60
-        changed token.create /quiet role=admin grants=[] lifetime_seconds=60 id=*
+      POST /token?name=quiet&role=admin&lifetime_ms=60000
+        changed token.create /quiet role=admin grants=[] lifetime_ms=60000 id=*
       POST /token {'name':'quiet','grants':['produce:a']}
         failed token.create /quiet grants=[produce:a] id=* token_exists
       POST /token {'name':'quiet','s3cr3t':'s3cr3t'}

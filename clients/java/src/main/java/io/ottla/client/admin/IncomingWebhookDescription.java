@@ -15,7 +15,7 @@ import java.util.List;
  * @param path the path and query to append to the server's public URL
  * @param verification how requests are authenticated
  * @param accepted the number of accepted requests
- * @param repeated the number of requests that were duplicates
+ * @param repeatedCount the number of requests that were duplicates
  * @param rejected the number of rejected requests
  * @param recentRejections the latest rejections, newest first
  * @param json the JSON document that the server returned
@@ -28,7 +28,7 @@ public record IncomingWebhookDescription(
     String path,
     String verification,
     long accepted,
-    long repeated,
+    long repeatedCount,
     long rejected,
     List<Rejection> recentRejections,
     String json) {
@@ -59,7 +59,7 @@ public record IncomingWebhookDescription(
         fields.text("path"),
         fields.text("verification"),
         fields.number("accepted"),
-        fields.number("repeated"),
+        fields.number("repeated_count"),
         fields.number("rejected"),
         fields.objects("recent_rejections", Rejection::of),
         fields.json());

@@ -97,8 +97,7 @@ public final class Jobs {
    */
   public ChangedJobs reschedule(String queue, JobSelector selector, Instant dueAt) {
     return change(
-        Request.post("queue", queue, "reschedule").field("due_at", dueAt.toString()),
-        selector);
+        Request.post("queue", queue, "reschedule").field("due_at", dueAt.toString()), selector);
   }
 
   /**

@@ -8,28 +8,28 @@ import java.util.List;
  * The usage of a cluster's limits on replicated state. Immutable.
  *
  * @param limits one entry for each kind of state in each Raft group
- * @param unavailableGroups the data groups that are not listed, because they have no leader
+ * @param unavailableRaftGroups the data groups that are not listed, because they have no leader
  * @param json the JSON returned by the server
  */
 @Experimental
-public record LimitsReport(List<Limit> limits, List<Integer> unavailableGroups, String json) {
+public record LimitsReport(List<Limit> limits, List<Integer> unavailableRaftGroups, String json) {
   /**
    * The usage of one kind of state in one Raft group.
    *
    * @param kind the kind of state, such as {@code consumer_groups}
-   * @param group 0 for the metadata group, otherwise the data group
+   * @param raftGroup 0 for the metadata group, otherwise the data group
    * @param used the current usage
    * @param limit the limit for all holders together
    * @param unit {@code count} or {@code bytes}
    * @param largestHolders up to five holders, the largest first
    */
   public record Limit(
-      String kind, int group, long used, long limit, String unit, List<Holder> largestHolders) {
+      String kind, int raftGroup, long used, long limit, String unit, List<Holder> largestHolders) {
     static Limit of(Fields fields) {
       Fields usage = fields.object("usage");
       return new Limit(
           fields.text("kind"),
-          fields.integer("group"),
+          fields.integer("raft_group"),
           usage.number("used"),
           usage.number("limit"),
           usage.text("unit"),
@@ -48,6 +48,8 @@ public record LimitsReport(List<Limit> limits, List<Integer> unavailableGroups, 
 
   static LimitsReport of(Fields fields) {
     return new LimitsReport(
-        fields.objects("limits", Limit::of), fields.integers("unavailable_groups"), fields.json());
+        fields.objects("limits", Limit::of),
+        fields.integers("unavailable_raft_groups"),
+        fields.json());
   }
 }

@@ -38,6 +38,6 @@ public record NewToken(
         .field("received_bytes_per_second", limits.receivedBytes())
         .field("sent_bytes_per_second", limits.sentBytes())
         .field("concurrent_requests", limits.concurrentRequests())
-        .field("lifetime_seconds", lifetime == null ? null : lifetime.toSeconds());
+        .field("lifetime_ms", lifetime == null ? null : lifetime.toMillis());
   }
 }

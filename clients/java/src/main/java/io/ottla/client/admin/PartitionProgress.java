@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param topic the topic name
  * @param partition the partition number
- * @param owner the id of the assigned consumer; null if there is none or the response omits it
+ * @param consumerId the id of the assigned consumer; null if there is none or the response omits it
  * @param position the next offset to be delivered; null if not yet initialized
  * @param committed the committed offset, where consuming resumes after a restart; null if none
  * @param endOffset the offset that the next record will get; null if unknown
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 public record PartitionProgress(
     String topic,
     int partition,
-    @Nullable Long owner,
+    @Nullable Long consumerId,
     @Nullable Long position,
     @Nullable Long committed,
     @Nullable Long endOffset,
@@ -32,7 +32,7 @@ public record PartitionProgress(
     return new PartitionProgress(
         fields.text("topic"),
         fields.integer("partition"),
-        fields.optionalNumber("owner"),
+        fields.optionalNumber("consumer_id"),
         fields.optionalNumber("position"),
         fields.optionalNumber("committed"),
         fields.optionalNumber("end_offset"),

@@ -276,7 +276,7 @@ final class TopicSender {
         return;
       }
       checkCount(hasResultPerRecord ? 1 : result.number("count"), partitionRecords);
-      long offset = result.number(hasResultPerRecord ? "offset" : "first");
+      long offset = result.number(hasResultPerRecord ? "offset" : "first_offset");
       boolean repeated = result.isTrue("repeated");
       for (PendingRecord record : partitionRecords) {
         int partition =

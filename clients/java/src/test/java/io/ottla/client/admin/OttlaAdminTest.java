@@ -37,7 +37,7 @@ class OttlaAdminTest {
       {"group":"g1","cluster":"c1","state":"stable","generation":4,"protocol":"ottla",\
       "members":[{"member_id":"7","consumer_id":7,"active":true,"topics":["liked"],\
       "assignment":[{"topic":"liked","partition":0}],"revoking":[]}],\
-      "partitions":[{"topic":"liked","partition":0,"owner":7,"position":5,"committed":null,\
+      "partitions":[{"topic":"liked","partition":0,"consumer_id":7,"position":5,"committed":null,\
       "end_offset":9,"last_stable_offset":9,"lag":9}],"lag":9,"offsets_topic":"__consumer_offsets",\
       "offsets_partition":2}\
       """;

@@ -204,7 +204,12 @@ public final class InMemoryServer implements AutoCloseable {
     results.put(
         "" + partition,
         Map.of(
-            "first", baseOffset, "last", baseOffset + events.size() - 1, "count", events.size()));
+            "first_offset",
+            baseOffset,
+            "last_offset",
+            baseOffset + events.size() - 1,
+            "count",
+            events.size()));
   }
 
   public static Map<Integer, List<Map<String, Object>>> eventsByPartition(RecordedRequest request) {

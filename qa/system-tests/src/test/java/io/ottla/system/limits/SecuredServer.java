@@ -147,13 +147,14 @@ final class SecuredServer implements AutoCloseable {
             .pollDelay(Duration.ZERO)
             .until(
                 () -> admin.get("/limits"),
-                reply -> reply.status() == 200 && reply.body().get("unavailable_groups").isEmpty())
+                reply ->
+                    reply.status() == 200 && reply.body().get("unavailable_raft_groups").isEmpty())
             .body();
     Map<Integer, Usage> byGroup = new TreeMap<>();
     for (JsonNode entry : report.get("limits")) {
       if (entry.get("kind").asString().equals(kind.publicName())) {
         byGroup.put(
-            entry.get("group").asInt(),
+            entry.get("raft_group").asInt(),
             new Usage(entry.at("/usage/used").asLong(), entry.at("/usage/limit").asLong()));
       }
     }

@@ -1,12 +1,12 @@
 package io.ottla.system.matrix;
 
-import java.time.Instant;
 import static io.ottla.system.matrix.MatrixAssertions.assertProblem;
 import static io.ottla.system.matrix.MatrixAssertions.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.testkit.Api;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.function.Executable;
@@ -62,7 +62,8 @@ final class ScheduledEventFeature extends Feature {
   }
 
   private void keepsSchedule() throws Exception {
-    assertThat(topic.events().getFirst().requiredAt("/headers/ottla-due").asLong()).isEqualTo(dueAtMs);
+    assertThat(topic.events().getFirst().requiredAt("/headers/ottla-due").asLong())
+        .isEqualTo(dueAtMs);
     queue.assertDelivers("due");
     queue.assertCounts(Map.of("scheduled", 1, "accepted", 2));
   }

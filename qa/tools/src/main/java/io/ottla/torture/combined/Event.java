@@ -1,7 +1,7 @@
 package io.ottla.torture.combined;
 
-import java.time.Instant;
 import io.ottla.testkit.Api;
+import java.time.Instant;
 import java.util.List;
 import tools.jackson.databind.node.ObjectNode;
 

@@ -38,7 +38,7 @@ final class WebhookProvider implements Client {
             .http
             .get("/events?topic=" + NAME + "&partition=0&offset=" + deliveredCount)
             .expect(200);
-    if (redelivery.required("repeated").asInt() != 1
+    if (redelivery.required("repeated_count").asInt() != 1
         || !page.findValuesAsString("number").equals(List.of(Long.toString(deliveredCount)))) {
       throw new IOException(
           "expected event " + deliveredCount + " once: " + redelivery + ", " + page);

@@ -242,8 +242,8 @@ final class Producer implements Runnable {
     PublishOutcome outcome = PublishOutcome.of(reply, history.findings());
     JsonNode range = reply.body().path("partitions").path(Integer.toString(partition.partition()));
     int count = range.path("count").asInt(0);
-    long firstOffset = range.path("first").asLong(-1);
-    boolean contiguous = range.path("last").asLong() - firstOffset + 1 == count;
+    long firstOffset = range.path("first_offset").asLong(-1);
+    boolean contiguous = range.path("last_offset").asLong() - firstOffset + 1 == count;
     if (count > ids.size() || (outcome == PublishOutcome.OK && count != ids.size())) {
       reportUnexpected(reply);
       return;

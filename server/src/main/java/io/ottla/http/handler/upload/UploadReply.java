@@ -40,8 +40,8 @@ final class UploadReply {
 
   private static Map<String, Object> toFields(CommittedRange range) {
     Map<String, Object> fields = new LinkedHashMap<>();
-    fields.put("first", range.first());
-    fields.put("last", range.last());
+    fields.put("first_offset", range.first());
+    fields.put("last_offset", range.last());
     fields.put("count", range.count());
     return fields;
   }

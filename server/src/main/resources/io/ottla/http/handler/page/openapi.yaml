@@ -1467,7 +1467,7 @@ paths:
                     topic: liked
                     committed: true
                     count: 2
-                    partitions: {'0': {first: 1, last: 1, count: 1}, '1': {first: 1, last: 1, count: 1}}
+                    partitions: {'0': {first_offset: 1, last_offset: 1, count: 1}, '1': {first_offset: 1, last_offset: 1, count: 1}}
         '207':
           description: |
             Partial success: a list of `events` was committed to only some of its partitions. `committed` is `false`, and each failed event
@@ -1493,7 +1493,7 @@ paths:
                 field: key
                 line: 2
                 count: 1
-                partitions: {'1': {first: 4, last: 4, count: 1}}
+                partitions: {'1': {first_offset: 4, last_offset: 4, count: 1}}
                 may_be_appended: false
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -2649,17 +2649,17 @@ paths:
             application/json:
               schema:
                 type: object
-                required: [cluster, limits, unavailable_groups]
+                required: [cluster, limits, unavailable_raft_groups]
                 properties:
                   cluster: {type: string}
                   limits:
                     type: array
                     items:
                       type: object
-                      required: [kind, group, usage, evicts, remedy, largest_holders]
+                      required: [kind, raft_group, usage, evicts, remedy, largest_holders]
                       properties:
                         kind: {description: 'The kind of state, such as `consumer_groups`', type: string}
-                        group: {description: '0 for the metadata group, otherwise the data group', type: integer}
+                        raft_group: {description: '0 for the metadata group, otherwise the data group', type: integer}
                         usage:
                           type: object
                           required: [used, limit, unit]
@@ -2678,7 +2678,7 @@ paths:
                             properties:
                               name: {type: string}
                               used: {type: integer, format: int64}
-                  unavailable_groups:
+                  unavailable_raft_groups:
                     description: The data groups that are not listed, because they have no leader
                     type: array
                     items: {type: integer}
@@ -5639,11 +5639,12 @@ components:
           type: [array, 'null']
           items: {type: string}
           description: Permissions, such as `consume:orders-*` or `read:orders?mine`
-        lifetime_seconds:
+        lifetime_ms:
           type: [integer, 'null']
-          minimum: 1
-          maximum: 315360000
-          description: 'Seconds until the token expires. Default: no expiry.'
+          format: int64
+          minimum: 1000
+          maximum: 315360000000
+          description: 'Milliseconds until the token expires. Default: no expiry.'
         requests_per_second: {type: [integer, 'null'], format: int64, minimum: 1}
         received_bytes_per_second: {type: [integer, 'null'], format: int64, minimum: 1024}
         sent_bytes_per_second: {type: [integer, 'null'], format: int64, minimum: 1024}
@@ -6081,9 +6082,9 @@ components:
           type: array
           items:
             type: object
-            required: [group, brokers, missing, differing]
+            required: [raft_group, brokers, missing, differing]
             properties:
-              group: {type: integer}
+              raft_group: {type: integer}
               brokers: {description: The brokers whose replicas were compared, type: array, items: {type: integer}}
               missing: {description: The brokers whose replica could not be checked, type: array, items: {type: integer}}
               differing: {description: The brokers whose state differs from the majority, type: array, items: {type: integer}}
@@ -6119,14 +6120,14 @@ components:
                 type: array
                 items:
                   type: object
-                  required: [broker, file, position_bytes, length_bytes, start_offset, next_offset]
+                  required: [broker, file, position_bytes, length_bytes, first_offset, last_offset]
                   properties:
                     broker: {type: integer}
                     file: {description: The path within the broker's directory, type: string}
                     position_bytes: {type: integer, format: int64}
                     length_bytes: {type: integer, format: int64}
-                    start_offset: {type: integer, format: int64}
-                    next_offset: {description: 'The end of the corrupt range, exclusive', type: integer, format: int64}
+                    first_offset: {type: integer, format: int64}
+                    last_offset: {description: 'Inclusive; below `first_offset` if no offset is affected', type: integer, format: int64}
         next_cursor: {$ref: '#/components/schemas/NextCursor'}
 
     NewTopic:
@@ -6512,9 +6513,8 @@ components:
         partition: {description: For one event, type: integer}
         offset: {description: For one event, type: integer, format: int64}
         timestamp: {description: For one event, type: integer, format: int64}
-        repeated:
-          description: 'For one event: present and `true` if its id shows it to be a duplicate. With `partitions`: the number of duplicates.'
-          oneOf: [{type: boolean}, {type: integer, format: int64}]
+        repeated: {description: 'For one event: present and `true` if its id shows it to be a duplicate', type: boolean}
+        repeated_count: {description: 'With `partitions` and ids: the number of duplicates', type: integer, format: int64}
         id_window_ms: {$ref: '#/components/schemas/IdWindow'}
         events:
           description: One result per event, in request order
@@ -6533,8 +6533,8 @@ components:
           additionalProperties:
             type: object
             properties:
-              first: {description: The offset of the first event, type: integer, format: int64}
-              last: {description: The offset of the last event, type: integer, format: int64}
+              first_offset: {description: The offset of the first event, type: integer, format: int64}
+              last_offset: {description: The offset of the last event, type: integer, format: int64}
               count: {type: integer, format: int64}
               error: {$ref: '#/components/schemas/PublishError'}
 
@@ -6564,10 +6564,10 @@ components:
 
     OffsetRange:
       type: object
-      required: [first, last, count]
+      required: [first_offset, last_offset, count]
       properties:
-        first: {description: The offset of the first event, type: integer, format: int64}
-        last: {description: The offset of the last event, type: integer, format: int64}
+        first_offset: {description: The offset of the first event, type: integer, format: int64}
+        last_offset: {description: The offset of the last event, type: integer, format: int64}
         count: {type: integer, format: int64}
 
     Event:
@@ -6676,11 +6676,11 @@ components:
           type: array
           items:
             type: object
-            required: [partition, from, to]
+            required: [partition, first_offset, last_offset]
             properties:
               partition: {type: integer}
-              from: {type: integer, format: int64}
-              to: {description: 'The end of the range, exclusive', type: integer, format: int64}
+              first_offset: {type: integer, format: int64}
+              last_offset: {description: Inclusive, type: integer, format: int64}
         leader:
           description: Present and `false` if no leader was reachable, so recent events may be missing
           type: boolean
@@ -6800,8 +6800,8 @@ components:
         cluster: {type: string}
         topics: {type: array, items: {type: string}}
         from:
-          description: '`earliest`, `latest` or milliseconds since the Unix epoch'
-          oneOf: [{type: string}, {type: integer, format: int64}, {type: 'null'}]
+          description: '`earliest`, `latest` or a time in RFC 3339'
+          type: [string, 'null']
         session_timeout_ms: {type: [integer, 'null'], format: int64}
         auto_commit: {type: [boolean, 'null']}
         filter: {$ref: '#/components/schemas/FilterExpression'}
@@ -6936,9 +6936,9 @@ components:
           type: array
           items:
             type: object
-            required: [topic, partition, owner, position, committed, end_offset, last_stable_offset, lag, lag_ms]
+            required: [topic, partition, consumer_id, position, committed, end_offset, last_stable_offset, lag, lag_ms]
             properties:
-              owner: {description: 'The id of the assigned consumer, or `null`', type: [integer, 'null'], format: int64}
+              consumer_id: {description: 'The id of the assigned consumer, or `null`', type: [integer, 'null'], format: int64}
               topic: {type: string}
               partition: {type: integer}
               position: {description: The next offset to deliver; `null` if unknown, type: [integer, 'null'], format: int64}
@@ -7074,7 +7074,7 @@ components:
           maximum: 604800000
     IncomingWebhook:
       type: object
-      required: [name, cluster, topic, topic_exists, path, verification, keep_headers, accepted, repeated, rejected, recent_rejections]
+      required: [name, cluster, topic, topic_exists, path, verification, keep_headers, accepted, repeated_count, rejected, recent_rejections]
       properties:
         name: {description: The name of the incoming webhook, type: string}
         cluster: {$ref: '#/components/schemas/ClusterName'}
@@ -7090,7 +7090,7 @@ components:
         tolerance_ms: {description: The maximum age of a signature; null if it has no timestamp, type: [integer, 'null']}
         previous_secret_expires_at: {description: Null if only one secret is valid, type: [string, 'null'], format: date-time}
         accepted: {description: Requests that stored an event since the reachable nodes started, type: integer, format: int64}
-        repeated: {description: Requests whose events were already stored, type: integer, format: int64}
+        repeated_count: {description: Requests whose events were already stored, type: integer, format: int64}
         rejected: {description: Requests that got an error, type: integer, format: int64}
         last_accepted_at: {description: The time of the latest successful request, type: [string, 'null'], format: date-time}
         recent_rejections:
@@ -7112,10 +7112,10 @@ components:
         next_cursor: {$ref: '#/components/schemas/NextCursor'}
     Ingested:
       type: object
-      required: [stored, repeated]
+      required: [stored, repeated_count]
       properties:
         stored: {description: The number of new events, type: integer}
-        repeated: {description: The number of events that were already stored, type: integer}
+        repeated_count: {description: The number of events that were already stored, type: integer}
     NewTransaction:
       type: object
       additionalProperties: false

@@ -92,7 +92,7 @@ public final class IncomingWebhookRoutes {
       Optional<Integer> toleranceMs,
       Optional<Instant> previousSecretExpiresAt,
       long accepted,
-      long repeated,
+      long repeatedCount,
       long rejected,
       Optional<Instant> lastAcceptedAt,
       List<RejectionJson> recentRejections) {}

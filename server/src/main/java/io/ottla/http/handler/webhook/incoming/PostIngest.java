@@ -45,7 +45,7 @@ final class PostIngest implements RequestHandler {
     this.services = services;
   }
 
-  record IngestedJson(int stored, int repeated) {}
+  record IngestedJson(int stored, int repeatedCount) {}
 
   @Override
   public Reply handle(Request request) throws ProblemException {
