@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
@@ -17,7 +18,8 @@ import org.junit.jupiter.api.Test;
 /**
  * Checks that the paths and sections referenced in Markdown files exist. A path is a link target,
  * or inline code that starts with a top-level directory or has a source file extension. Fenced
- * blocks are ignored because they contain example commands and output.
+ * blocks are ignored because they contain example commands and output. Also checks that the
+ * decision records cited in any file exist.
  */
 class DocumentedPathsTest {
   private static final Pattern FENCE = Pattern.compile("(?ms)^\\s*```.*?^\\s*```");
@@ -29,6 +31,14 @@ class DocumentedPathsTest {
   private static final Pattern CODE_SPAN = Pattern.compile("`([^`\\s]+)`");
   private static final Pattern PATH = Pattern.compile("(\\./)?[\\w.-]+(/[\\w.-]+)*/?");
   private static final Pattern SOURCE_FILE = Pattern.compile("[\\w./-]+\\.(java|xml|md|ndjson)");
+
+  /** Matches "decision N", "decisions N, M and K" and "decisions/N", also across comment lines. */
+  private static final Pattern DECISION_REFERENCE =
+      Pattern.compile(
+          "[Dd]ecisions?[\\s*/#\\[]+0*[1-9]\\d*(?:(?:,|,?[\\s*/#]+(?:and|or))[\\s*/#]+\\d+)*");
+
+  private static final Pattern DECISION_RECORD = Pattern.compile("docs/decisions/(\\d+)-.*\\.md");
+  private static final Pattern NUMBER = Pattern.compile("\\d+");
 
   @Test
   void topLevelDocumentsExist() throws IOException {
@@ -73,6 +83,29 @@ class DocumentedPathsTest {
     }
 
     assertThat(missing).as("linked sections that do not exist").isEmpty();
+  }
+
+  @Test
+  void citedDecisionRecordsExist() throws IOException {
+    SourceTree tree = SourceTree.read();
+    Set<Integer> records =
+        tree.files().stream()
+            .map(file -> DECISION_RECORD.matcher(SourceTree.toUnixPath(file)))
+            .filter(Matcher::matches)
+            .map(name -> Integer.valueOf(name.group(1)))
+            .collect(Collectors.toSet());
+
+    List<String> missing = new ArrayList<>();
+    for (Path file : tree.files()) {
+      DECISION_REFERENCE
+          .matcher(tree.text(file).orElse(""))
+          .results()
+          .flatMap(reference -> NUMBER.matcher(reference.group()).results())
+          .filter(number -> !records.contains(Integer.valueOf(number.group())))
+          .forEach(number -> missing.add(file + ": " + number.group()));
+    }
+
+    assertThat(missing).as("cited decision records that do not exist").isEmpty();
   }
 
   @Test
