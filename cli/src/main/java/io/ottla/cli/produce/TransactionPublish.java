@@ -104,7 +104,8 @@ public final class TransactionPublish extends ServerCommand {
 
   private boolean commit(List<ProducerRecord> records) {
     ProducerConfig config = ProducerConfig.builder(server()).cluster(cluster.name()).build();
-    try (var producer = new OttlaProducer(config)) {
+    var producer = new OttlaProducer(config);
+    try (producer) {
       return producer.sendTransaction(records, idempotencyKey, TraceVariables.contextOf(console()));
     } catch (OttlaException e) {
       if (!e.mayBeAppended()) {

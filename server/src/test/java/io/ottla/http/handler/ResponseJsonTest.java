@@ -294,7 +294,7 @@ class ResponseJsonTest {
             "created_at":"2025-10-09T08:53:20Z","queues":[],"partition_details":[{"partition":0,\
             "leader":1,"replicas":[1,2],"start_offset":3,"end_offset":1099511627776,"last_stable_offset":1099511627776}]}],\
             "next_cursor":null}
-""");
+            """);
     assertThat(json(TopicJson.detailed(topic(168, OptionalInt.of(1)), List.of())))
         .isEqualTo(
             """
@@ -382,7 +382,7 @@ class ResponseJsonTest {
             "cleanup_policy":"compact,delete","retention_ms":-1,"published_per_second":null,\
             "read_per_second":null}],\
             "next_cursor":null}
-""");
+            """);
     assertThat(
             json(
                 new GroupRoutes.GroupSummaryListJson(
@@ -523,7 +523,7 @@ class ResponseJsonTest {
             "cluster":"c1","protocol":"classic","client_id":"shop","address":"10.0.0.7","active":false,\
             "last_seen_at":"2025-10-09T08:53:20Z","topics":[],"partitions":0,"owner":null}],\
             "next_cursor":null}
-""");
+            """);
     assertThat(json(MEMBERSHIP))
         .isEqualTo(
             """
