@@ -67,7 +67,7 @@ export interface Queue extends Required<QueueChanges> {
   name: string;
   cluster: string;
   webhook: boolean;
-  status: QueueStatus;
+  status: OpenEnum<QueueStatus>;
   ready: number;
   scheduled: number;
   in_flight: number;
@@ -89,6 +89,9 @@ export interface Queue extends Required<QueueChanges> {
   blocked_by: (Position & { deliveries: number; due_at: string | null })[];
   blocked_keys: (Position & { blocked: number; key?: string; key_base64?: string })[];
 }
+
+/** One of the known values `T`, or one that a later version of the server adds. @experimental */
+export type OpenEnum<T extends string> = T | (string & {});
 
 /** See docs/queues.md. @experimental */
 export type QueueStatus =
@@ -118,7 +121,7 @@ export type JobSelector = string | Position;
 
 /** An event as one queue sees it. @experimental */
 export interface JobDescription<T = unknown> extends StoredEvent<T> {
-  state: JobState | 'cancelled' | 'finished';
+  state: OpenEnum<JobState | 'cancelled' | 'finished'>;
   /** The number of attempts so far. */
   delivery: number;
   /** The current due time of a waiting job. The header `ottla-due` has the one that it was published with. */
@@ -149,7 +152,7 @@ export type WebhookChanges = WebhookSettings & { url?: string; topics?: string[]
 
 /** An outgoing webhook. `url`, `secret`, `headers` and `ca_certificate` are null unless the caller manages it. @experimental */
 export interface Webhook extends Queue {
-  state: 'sending' | 'throttled' | 'down' | 'suspended' | 'paused';
+  state: OpenEnum<'sending' | 'throttled' | 'down' | 'suspended' | 'paused'>;
   url: string | null;
   secret: string | null;
   headers: Record<string, string> | null;
@@ -215,7 +218,7 @@ export interface IncomingWebhook extends Required<IncomingWebhookSettings> {
   name: string;
   cluster: string;
   topic: string;
-  verification: Verification;
+  verification: OpenEnum<Verification>;
   /** The path and query to append to the server's public URL. */
   path: string;
   accepted: number;
@@ -228,8 +231,8 @@ export interface IncomingWebhook extends Required<IncomingWebhookSettings> {
 /** The result of applying a manifest. @experimental */
 export interface ManifestChanges {
   changes: {
-    action: 'create' | 'update';
-    kind: 'topic' | 'queue' | 'webhook' | 'incoming_webhook' | 'schema';
+    action: OpenEnum<'create' | 'update'>;
+    kind: OpenEnum<'topic' | 'queue' | 'webhook' | 'incoming_webhook' | 'schema'>;
     name: string;
     fields: { name: string; before: string | null; after: string | null; data_loss: boolean }[];
   }[];

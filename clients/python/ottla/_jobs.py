@@ -16,7 +16,7 @@ from .models import ClearedKey, HistoryEntry, JobState, Position
 class JobDescription(Event):
     """An event as one queue sees it. Stability: experimental."""
 
-    state: JobState | Literal["cancelled", "finished"]
+    state: JobState | Literal["cancelled", "finished"] | str
     #: The number of attempts so far.
     delivery: int
     #: The current due time of a waiting job. The header `ottla-due` has the one that it was published with.

@@ -148,7 +148,7 @@ class Queue(QueueChanges):
         "dead_letters",
         "retrying",
         "ok",
-    ]
+    ] | str
     ready: int
     scheduled: int
     in_flight: int
@@ -175,7 +175,7 @@ class HistoryEntry(TypedDict):
     """Stability: experimental."""
 
     at: str
-    type: Literal["failed", "dead_lettered", "postponed", "rescheduled", "cancelled", "redriven", "accepted"]
+    type: Literal["failed", "dead_lettered", "postponed", "rescheduled", "cancelled", "redriven", "accepted"] | str
     delivery: int
     reason: str | None
 
@@ -242,7 +242,7 @@ class Webhook(Queue):
     Stability: experimental.
     """
 
-    state: WebhookState
+    state: WebhookState | str
     url: str | None
     secret: str | None
     headers: dict[str, str] | None
@@ -304,7 +304,7 @@ class IncomingWebhook(IncomingWebhookSettings):
     name: str
     cluster: str
     topic: str
-    verification: Verification
+    verification: Verification | str
     #: The path and query to append to the server's public URL.
     path: str
     accepted: int
@@ -326,8 +326,8 @@ class FieldChange(TypedDict):
 class ResourceChange(TypedDict):
     """Stability: experimental."""
 
-    action: Literal["create", "update"]
-    kind: Literal["topic", "queue", "webhook", "incoming_webhook", "schema"]
+    action: Literal["create", "update"] | str
+    kind: Literal["topic", "queue", "webhook", "incoming_webhook", "schema"] | str
     name: str
     fields: list[FieldChange]
 

@@ -14,7 +14,6 @@ import org.openapitools.client.api.ReadingApi;
 import org.openapitools.client.api.TopicsApi;
 import org.openapitools.client.model.AckRequest;
 import org.openapitools.client.model.Commit;
-import org.openapitools.client.model.Compression;
 import org.openapitools.client.model.DeadLetterSelection;
 import org.openapitools.client.model.Event;
 import org.openapitools.client.model.NewCluster;
@@ -99,11 +98,11 @@ public final class Client {
                 .cluster(CLUSTER)
                 .retentionMs(BigDecimal.valueOf(7_200_000))
                 .cleanupPolicy(NewTopic.CleanupPolicyEnum.COMPACT_DELETE)
-                .compression(Compression.LZ4)
+                .compression("lz4")
                 .putConfigsItem("segment.ms", "600000"));
     expect(7_200_000, topic.getRetentionMs().intValue());
     expect("compact,delete", topic.getCleanupPolicy().getValue());
-    expect(Compression.LZ4, topic.getCompression());
+    expect("lz4", topic.getCompression());
     expect("600000", topic.getConfigs().get("segment.ms"));
   }
 

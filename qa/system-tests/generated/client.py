@@ -42,7 +42,7 @@ def work_queue():
 
 
 def create_topic_with_settings():
-    settings = {"retention_ms": 7_200_000, "cleanup_policy": "compact,delete", "compression": ottla.Compression.LZ4}
+    settings = {"retention_ms": 7_200_000, "cleanup_policy": "compact,delete", "compression": "lz4"}
     topic = topics.create_topic(ottla.NewTopic(name="python-users", cluster="python", configs={"segment.ms": "600000"}, **settings))
     assert (topic.retention_ms, topic.cleanup_policy, topic.compression) == (7_200_000, "compact,delete", "lz4"), topic
     assert topic.configs["segment.ms"] == "600000", topic

@@ -119,11 +119,11 @@ var PublishResponse;
 /** @typedef {{topic: string, partition: number, from: number, to: number}} */
 var SkippedRange;
 
-/** @typedef {{since: number, until: number, bucket_ms: number, counts: !Array<number>}} */
+/** @typedef {{since: string, until: string, bucket_ms: number, counts: !Array<number>}} */
 var VolumeDocument;
 
 /**
- * @typedef {{until: number, interval_ms: number, published_events: !Array<?number>, published_bytes: !Array<?number>,
+ * @typedef {{until: string, interval_ms: number, published_events: !Array<?number>, published_bytes: !Array<?number>,
  *   read_events: !Array<?number>, read_bytes: !Array<?number>, lag: !Array<?number>}}
  */
 var HistoryDocument;

@@ -78,7 +78,7 @@ async function volumeOf(topic, query, signal) {
     if (query.until || last < 0 || 2 * last >= volume.counts.length || volume.bucket_ms === 1) {
       return volume;
     }
-    until = volume.since + (last + 1) * volume.bucket_ms;
+    until = Date.parse(volume.since) + (last + 1) * volume.bucket_ms;
   }
 }
 
@@ -97,7 +97,7 @@ function Volume({ cluster, topic, filters }) {
   const iso = (ms) => new Date(ms).toISOString();
   return h(Chart, {
     label: 'Events over time. Click or drag to zoom in.',
-    times: volume.counts.map((_, index) => volume.since + index * volume.bucket_ms),
+    times: volume.counts.map((_, index) => Date.parse(volume.since) + index * volume.bucket_ms),
     series: [{ name: 'events', values: volume.counts }],
     format: number,
     bars: true,

@@ -25,7 +25,7 @@ function chartOf(title, history, series, minIntervals = MIN_INTERVALS) {
   const count = series[0].values.length;
   const known = series.map(({ values }) => values.findIndex((value) => value !== null)).filter((first) => first >= 0);
   const first = Math.max(0, Math.min(count - minIntervals, ...known));
-  const until = history.until || Date.now();
+  const until = new Date(history.until).getTime() || Date.now();
   const minutes = Math.round(((count - first) * history.interval_ms) / 60_000);
   return {
     label: `${title}, last ${minutes >= 59 ? 'hour' : `${minutes} minutes`}`,

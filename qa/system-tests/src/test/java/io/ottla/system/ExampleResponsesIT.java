@@ -95,7 +95,7 @@ class ExampleResponsesIT {
           new Mask("20\\d\\d-?\\d\\d-?\\d\\dT[\\d:.]+Z", "<time>"),
           new Mask("(?<=\":)\\d{13}\\b", "<milliseconds>"),
           new Mask("(?<=_at_ms\":\")\\d+", "<milliseconds>"),
-          new Mask("(?<=\"(lag_ms|until|duration_ms)\":)\\d+", "<milliseconds>"),
+          new Mask("(?<=\"(lag_ms|duration_ms)\":)\\d+", "<milliseconds>"),
           new Mask("\\[(null|\\d+)(,null|,\\d+){359}]", "<360 intervals>"),
           new Mask("(?<=\"port\":|127\\.0\\.0\\.1:)\\d+", "<port>"),
           new Mask("(?<=\"cursor\":\")[\\w-]+", "<cursor>"),

@@ -1,5 +1,6 @@
 package io.ottla.http.handler;
 
+import java.time.Instant;
 import static io.ottla.http.routing.RequestHandler.orProblem;
 import static io.ottla.security.authorization.Action.DESCRIBE;
 
@@ -35,7 +36,7 @@ public final class HistoryRoutes {
   /** The response for a cluster or topic. Intervals without a sample are written as null. */
   record TrafficJson(
       long intervalMs,
-      long until,
+      Instant until,
       List<Optional<Long>> publishedEvents,
       List<Optional<Long>> publishedBytes,
       List<Optional<Long>> readEvents,
@@ -43,7 +44,7 @@ public final class HistoryRoutes {
     static TrafficJson of(History<TrafficSample> history) {
       return new TrafficJson(
           ActivityHistory.INTERVAL.toMillis(),
-          history.untilMs(),
+          Instant.ofEpochMilli(history.untilMs()),
           series(history, TrafficSample::publishedEvents),
           series(history, TrafficSample::publishedBytes),
           series(history, TrafficSample::readEvents),
@@ -57,7 +58,7 @@ public final class HistoryRoutes {
   }
 
   /** The response for a consumer group. */
-  record LagJson(long intervalMs, long until, List<Optional<Long>> lag) {}
+  record LagJson(long intervalMs, Instant until, List<Optional<Long>> lag) {}
 
   /**
    * {@code GET /history}: returns the traffic of a cluster or topic, or the lag of a consumer
@@ -75,7 +76,7 @@ public final class HistoryRoutes {
     if (group.isPresent()) {
       History<Long> lags = orProblem(historyService.groupLag(cluster, group.get()));
       return Reply.json(
-          200, new LagJson(ActivityHistory.INTERVAL.toMillis(), lags.untilMs(), lags.intervals()));
+          200, new LagJson(ActivityHistory.INTERVAL.toMillis(), Instant.ofEpochMilli(lags.untilMs()), lags.intervals()));
     }
     History<TrafficSample> traffic =
         orProblem(

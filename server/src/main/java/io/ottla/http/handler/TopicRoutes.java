@@ -145,7 +145,7 @@ public final class TopicRoutes {
             services.describeTransactions(request.permissions()).listAvailable(topic.cluster())));
   }
 
-  record VolumeJson(String topic, long since, long until, long bucketMs, List<Long> counts) {}
+  record VolumeJson(String topic, Instant since, Instant until, long bucketMs, List<Long> counts) {}
 
   /** {@code GET /topic/{name}/volume}: returns a topic's event counts per time bucket. */
   private Reply volume(Request request) throws InvalidJsonException, ProblemException {
@@ -164,8 +164,8 @@ public final class TopicRoutes {
         200,
         new VolumeJson(
             volume.topic(),
-            volume.sinceMs(),
-            volume.untilMs(),
+            Instant.ofEpochMilli(volume.sinceMs()),
+            Instant.ofEpochMilli(volume.untilMs()),
             volume.bucketMs(),
             volume.counts()));
   }

@@ -36,6 +36,15 @@ final class OpenApiResponseValidator {
   OpenApiResponseValidator(ApiDescription api) {
     this.components = api.root().required("components").deepCopy();
     forbidAdditionalProperties(components.required("schemas"));
+    closeEnums(components);
+  }
+
+  /** Allows only the known values of each open-ended enum: this version must document its own. */
+  private static void closeEnums(JsonNode schema) {
+    if (schema instanceof ObjectNode object && object.has("x-extensible-enum")) {
+      object.set("enum", object.remove("x-extensible-enum"));
+    }
+    schema.forEach(OpenApiResponseValidator::closeEnums);
   }
 
   /**
@@ -155,6 +164,7 @@ final class OpenApiResponseValidator {
         schema,
         key -> {
           ObjectNode root = (ObjectNode) key.deepCopy();
+          closeEnums(root);
           return registry.getSchema(root.set("components", components));
         });
   }

@@ -499,7 +499,7 @@ class ResponseJsonTest {
             """);
     assertThat(consumerFrom(new StartFrom.Latest())).contains(",\"from\":\"latest\",");
     assertThat(consumerFrom(new StartFrom.At(CREATED_MS)))
-        .contains(",\"from\":" + CREATED_MS + ",");
+        .contains(",\"from\":\"2025-10-09T08:53:20Z\",");
     assertThat(json(ConsumerJson.of(inactive)))
         .isEqualTo(
             """

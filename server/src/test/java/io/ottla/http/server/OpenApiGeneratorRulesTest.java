@@ -127,7 +127,7 @@ class OpenApiGeneratorRulesTest {
         schema -> schema.isOptional() && schema.isCollection() && !schema.types().contains("null"));
   }
 
-  /** Generators keep only one type. Use {@code x-also-accepts}, or {@code oneOf} in a response. */
+  /** Generators keep only one type. Use {@code x-also-accepts}. */
   @Test
   void schemasHaveOneTypeBesidesNull() {
     assertNone(
@@ -136,7 +136,22 @@ class OpenApiGeneratorRulesTest {
 
   @Test
   void enumerationsAreStrings() {
-    assertNone(all(), schema -> schema.node().has("enum") && !schema.types().contains("string"));
+    assertNone(all(), schema -> !ApiDescription.knownValues(schema.node()).isEmpty() && !schema.types().contains("string"));
+  }
+
+  /** A generated client fails on a value that its {@code enum} lacks. Use {@code x-extensible-enum}. */
+  @Test
+  void enumerationsInResponsesAreOpenEnded() {
+    assertNone(responses, schema -> schema.node().has("enum"));
+  }
+
+  @Test
+  void timestampsInResponsesAreDateTimes() {
+    assertNone(
+        responses,
+        schema ->
+            schema.path().matches(".*[._](at|since|until|time)")
+                && !schema.node().path("format").asString("").equals("date-time"));
   }
 
   @Test

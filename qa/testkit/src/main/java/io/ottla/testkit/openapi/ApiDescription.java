@@ -39,6 +39,11 @@ public final class ApiDescription {
     this.root = root;
   }
 
+  /** Returns the values that a schema lists, whether or not later versions may add others. */
+  public static JsonNode knownValues(JsonNode schema) {
+    return schema.path(schema.has("enum") ? "enum" : "x-extensible-enum");
+  }
+
   /** Parses a description in YAML. */
   public static ApiDescription parse(String yaml) {
     ApiDescription description = new ApiDescription(new YAMLMapper().readTree(yaml));

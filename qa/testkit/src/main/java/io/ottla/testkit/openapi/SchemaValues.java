@@ -32,7 +32,7 @@ final class SchemaValues {
   List<JsonNode> allowed(JsonNode reference) {
     JsonNode schema = api.resolve(reference);
     List<JsonNode> values = new ArrayList<>();
-    schema.path("enum").forEach(values::add);
+    ApiDescription.knownValues(schema).forEach(values::add);
     schema.path("examples").forEach(values::add);
     if (!schema.has("type")) {
       for (String keyword : List.of("anyOf", "oneOf")) {
@@ -174,7 +174,7 @@ final class SchemaValues {
     List<String> strings = new ArrayList<>();
     if (types.contains("string")) {
       boolean unconstrained =
-          !schema.has("enum")
+          ApiDescription.knownValues(schema).isEmpty()
               && !schema.has("pattern")
               && !schema.has("contentEncoding")
               && !schema.has("format");

@@ -148,9 +148,10 @@ public final class HttpSurface {
     if (schema.has("type")) {
       surface.require(subject, "a listed type");
     }
-    if (schema.has("enum")) {
+    JsonNode values = ApiDescription.knownValues(schema);
+    if (!values.isEmpty()) {
       surface.require(subject, "a listed value");
-      schema.get("enum").forEach(value -> surface.guarantee(subject, "accepts " + value));
+      values.forEach(value -> surface.guarantee(subject, "accepts " + value));
     }
     if (schema.has("default")) {
       surface.guarantee(subject, "defaults to " + schema.get("default"));

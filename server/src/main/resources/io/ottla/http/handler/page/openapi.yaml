@@ -20,7 +20,8 @@ info:
     map that would conflict with another field. Integers have at most 18 digits.
 
     **Bodies** are UTF-8. `Content-Encoding` may be `gzip`, `deflate` or `zstd`. A body without a `Content-Type` is parsed as JSON. Later
-    versions may add response fields, so clients should ignore unknown ones. Large responses are compressed if `Accept-Encoding` includes
+    versions may add response fields, so clients should ignore unknown ones. They may also add values to an `x-extensible-enum`, which
+    lists those known today. Large responses are compressed if `Accept-Encoding` includes
     `gzip`.
 
     **Stability.** Each operation is `stable`, `experimental` or `internal` (`x-stability`). Only a major release changes a stable one
@@ -440,7 +441,7 @@ paths:
                         holder: {type: string, format: uuid, description: "A restored, copied or moved cluster has a new id"}
                         state:
                           type: string
-                          enum: [active, fenced, expired]
+                          x-extensible-enum: [active, fenced, expired]
                           description: 'A `fenced` holder runs, but only reads the backup. An `expired` one has stopped, or cannot reach the bucket'
                         local: {type: boolean, description: Whether the holder is a cluster of this deployment that writes the backup}
                         expires_at: {type: string, format: date-time}
@@ -637,7 +638,7 @@ paths:
                 type: object
                 required: [state, phase, done_bytes, total_bytes, error]
                 properties:
-                  state: {type: string, enum: [none, running, succeeded, failed]}
+                  state: {type: string, x-extensible-enum: [none, running, succeeded, failed]}
                   phase: {type: string, description: The current or last step}
                   done_bytes: {type: integer, format: int64}
                   total_bytes: {type: integer, format: int64, description: 'The size of the step, which may grow, or 0 if it has none'}
@@ -1123,11 +1124,11 @@ paths:
                 required: [topic, since, until, bucket_ms, counts]
                 properties:
                   topic: {type: string}
-                  since: {description: 'Start of the first bucket, in milliseconds since the Unix epoch', type: integer, format: int64}
+                  since: {description: Start of the first bucket, type: string, format: date-time}
                   until:
-                    description: 'End of the last bucket, in milliseconds since the Unix epoch. The last bucket may be shorter than the others.'
-                    type: integer
-                    format: int64
+                    description: End of the last bucket. The last bucket may be shorter than the others.
+                    type: string
+                    format: date-time
                   bucket_ms: {description: Bucket width in milliseconds, type: integer, format: int64}
                   counts: {description: 'Events per bucket, oldest first', type: array, items: {type: integer, format: int64}}
               example: {topic: liked, since: 1797613193783, until: 1797613195283, bucket_ms: 500, counts: [2, 0, 3]}
@@ -1181,7 +1182,7 @@ paths:
                       required: [at, protocol, principal, detail]
                       properties:
                         at: {type: string, format: date-time}
-                        protocol: {type: string, enum: [http, kafka]}
+                        protocol: {type: string, x-extensible-enum: [http, kafka]}
                         principal: {description: 'The identity of the producer. Only operators see it.', type: [string, 'null']}
                         detail: {type: string}
         '400': {$ref: '#/components/responses/InvalidRequest'}
@@ -2553,8 +2554,8 @@ paths:
                       type: object
                       required: [action, kind, name, fields]
                       properties:
-                        action: {type: string, enum: [create, update]}
-                        kind: {type: string, enum: [schema, topic, queue, webhook, incoming_webhook]}
+                        action: {type: string, x-extensible-enum: [create, update]}
+                        kind: {type: string, x-extensible-enum: [schema, topic, queue, webhook, incoming_webhook]}
                         name: {type: string}
                         fields:
                           type: array
@@ -2666,7 +2667,7 @@ paths:
                           properties:
                             used: {type: integer, format: int64}
                             limit: {type: integer, format: int64}
-                            unit: {type: string, enum: [count, bytes]}
+                            unit: {type: string, x-extensible-enum: [count, bytes]}
                         evicts: {description: Whether the oldest state is routinely evicted at the limit, type: boolean}
                         remedy: {description: How to free space, type: string}
                         largest_holders:
@@ -5014,7 +5015,7 @@ paths:
                       - `provider`: a token issued by the identity provider.
                       - `certificate`: a client certificate.
                     type: string
-                    enum: [none, token, provider, certificate]
+                    x-extensible-enum: [none, token, provider, certificate]
                   permissions:
                     description: 'The permissions: a role, grants such as `produce:orders-*`, or both. May be empty.'
                     type: array
@@ -5072,7 +5073,7 @@ paths:
                         caller: {description: The name of the principal; `-` if unknown, type: string}
                         credential: {description: The non-secret part of the credential; `-` if the principal is unknown, type: string}
                         remote: {description: The address of the client, type: string}
-                        protocol: {type: string, enum: [http, kafka]}
+                        protocol: {type: string, x-extensible-enum: [http, kafka]}
                         method: {description: The HTTP method or the name of the Kafka API, type: string}
                         path: {description: The HTTP path; empty for Kafka, type: string}
                   next_cursor: {$ref: '#/components/schemas/NextCursor'}
@@ -5693,7 +5694,7 @@ components:
                   The state is `unknown` while this node does not hear from the metadata leader.
                   An `unsupported` one has the format of an older or newer build. The newest restore point of a `damaged` one lacks objects.
                 type: string
-                enum: [starting, active, failing, fenced, unknown, drill, detached, deleted, standalone, incomplete, damaged, unsupported]
+                x-extensible-enum: [starting, active, failing, fenced, unknown, drill, detached, deleted, standalone, incomplete, damaged, unsupported]
               oldest_restore_point: {type: [string, 'null'], format: date-time}
               newest_restore_point: {type: [string, 'null'], format: date-time}
               lag_ms: {type: [integer, 'null'], format: int64, description: The age of the oldest change that no restore point has}
@@ -5713,7 +5714,7 @@ components:
                     partition: {type: [integer, 'null']}
                     first_offset: {type: [integer, 'null'], format: int64}
                     last_offset: {type: [integer, 'null'], format: int64, description: Inclusive}
-                    reason: {type: string, enum: [missing, truncated, corrupt, unreadable]}
+                    reason: {type: string, x-extensible-enum: [missing, truncated, corrupt, unreadable]}
     AuditOutcome:
       description: |
         - `changed`: administrative state was changed.
@@ -5721,7 +5722,7 @@ components:
         - `failed`: an operation was rejected, or was not confirmed and may still take effect.
         - `denied`: a request that failed authentication or authorization.
       type: string
-      enum: [changed, revealed, failed, denied]
+      x-extensible-enum: [changed, revealed, failed, denied]
     Token:
       type: object
       required: [name, id, role, grants, created_at, expires_at]
@@ -5878,7 +5879,7 @@ components:
                   `deleting`: a deletion failed partway and should be retried. `unlisted`: the directory is not registered in this
                   deployment, and may be a backup.
                 type: string
-                enum: [damaged, deleting, unlisted]
+                x-extensible-enum: [damaged, deleting, unlisted]
               reason: {type: string}
         next_cursor: {$ref: '#/components/schemas/NextCursor'}
 
@@ -5912,7 +5913,7 @@ components:
           type: object
           required: [state, newest_restore_point, lag_ms, damaged_objects, checked_at, has_error]
           properties:
-            state: {type: string, enum: [starting, active, failing, fenced, unknown]}
+            state: {type: string, x-extensible-enum: [starting, active, failing, fenced, unknown]}
             newest_restore_point: {type: [string, 'null'], format: date-time}
             lag_ms: {type: integer, format: int64, description: The age of the oldest change that no restore point has}
             damaged_objects: {type: integer, description: The number of objects that were found missing or corrupt}
@@ -5973,7 +5974,7 @@ components:
         - `failed`: see `reason`.
         - `unreachable`: its node is not responding.
       type: string
-      enum: [running, stopped, waiting, failed, unreachable]
+      x-extensible-enum: [running, stopped, waiting, failed, unreachable]
 
     Features:
       type: object
@@ -6004,7 +6005,7 @@ components:
               id: {description: The node id, type: integer}
               url: {description: The node's client URL; empty while the node is unreachable, type: string}
               version: {description: The node's version of Ottla; empty while the node is unreachable, type: string}
-              state: {type: string, enum: [up, unreachable]}
+              state: {type: string, x-extensible-enum: [up, unreachable]}
               controller: {description: Whether this node is the controller, type: boolean}
               self: {description: Whether this node served the request, type: boolean}
               voter: {description: Whether this node is one of the three voters of the controller quorum or is handing one over, type: boolean}
@@ -6043,7 +6044,7 @@ components:
                   The reassignment phase. The broker keeps running during `copying`, and is stopped during the final `handover`.
                   During `rebuilding`, a lost or failed broker is copied from the other replicas. A voter is always in `handover`, at 0 percent.
                 type: string
-                enum: [copying, handover, rebuilding]
+                x-extensible-enum: [copying, handover, rebuilding]
               percent: {type: integer}
         waiting:
           description: The brokers and voters that should leave their node but cannot be moved now; at most 1,000
@@ -6057,7 +6058,7 @@ components:
               broker: {description: '`null` for a voter of the controller quorum', type: [integer, 'null']}
               reason:
                 type: string
-                enum: [queued, backing_off, no_disk_space, no_memory, node_stale, node_unreachable, broker_not_in_sync, peer_not_in_sync,
+                x-extensible-enum: [queued, backing_off, no_disk_space, no_memory, node_stale, node_unreachable, broker_not_in_sync, peer_not_in_sync,
                   no_target, split_in_progress, no_controller]
               detail: {description: The cause and its remedy, type: string}
 
@@ -6225,7 +6226,7 @@ components:
         How new values are validated against the subject `TOPIC-value`, which must exist. `framed` stores them in Confluent's wire format,
         and encodes JSON; likewise for keys if `TOPIC-key` exists. `plain` requires a JSON Schema, and stores JSON unchanged. A new topic has `off`.
       type: string
-      enum: ['off', framed, plain]
+      x-extensible-enum: ['off', framed, plain]
 
     EncodingSchemaId:
       description: 'The registered schema with which the server encodes the key or value. Default on a `framed` topic: the latest version.'
@@ -6233,7 +6234,7 @@ components:
       minimum: 1
       maximum: 2147483647
 
-    Compression: {type: string, enum: [none, gzip, snappy, lz4, zstd]}
+    Compression: {type: string, x-extensible-enum: [none, gzip, snappy, lz4, zstd]}
 
     DeclaredReplicationFactor:
       description: |
@@ -6254,7 +6255,7 @@ components:
         `create_time` keeps the producer's `timestamp`. `log_append_time` replaces it with the time of the append. A new topic has
         `create_time`.
       type: string
-      enum: [create_time, log_append_time]
+      x-extensible-enum: [create_time, log_append_time]
 
     Topic:
       type: object
@@ -6287,7 +6288,7 @@ components:
         retention_bytes: {description: 'The retention size per partition, in bytes; -1 means unlimited', type: integer, format: int64}
         segment_bytes: {type: integer, format: int64}
         compression: {$ref: '#/components/schemas/Compression'}
-        cleanup_policy: {type: string, enum: [delete, compact, 'compact,delete', none]}
+        cleanup_policy: {type: string, x-extensible-enum: [delete, compact, 'compact,delete', none]}
         max_record_bytes: {type: integer}
         timestamp_type: {$ref: '#/components/schemas/TimestampType'}
         schema_validation: {$ref: '#/components/schemas/SchemaValidation'}
@@ -6333,7 +6334,7 @@ components:
           description: 'The lag of the slowest consumer group, in events. Inactive groups are considered only if there is no active group. `null` if unknown, or if no group consumes the topic.'
           type: [integer, 'null']
           format: int64
-        cleanup_policy: {type: string, enum: [delete, compact, 'compact,delete', none]}
+        cleanup_policy: {type: string, x-extensible-enum: [delete, compact, 'compact,delete', none]}
         retention_ms: {description: The retention time in milliseconds; -1 means unlimited, type: integer, format: int64}
         published_per_second: {description: Events per second over the last ten seconds; `null` if not measured, type: [number, 'null']}
         read_per_second: {description: Events per second over the last ten seconds; `null` if not measured, type: [number, 'null']}
@@ -6343,7 +6344,7 @@ components:
       required: [interval_ms, until, published_events, published_bytes, read_events, read_bytes]
       properties:
         interval_ms: {type: integer}
-        until: {description: 'End of the last interval, in milliseconds since the Unix epoch', type: integer, format: int64}
+        until: {description: End of the last interval, type: string, format: date-time}
         published_events: {$ref: '#/components/schemas/TimeSeries'}
         published_bytes: {$ref: '#/components/schemas/TimeSeries'}
         read_events: {$ref: '#/components/schemas/TimeSeries'}
@@ -6354,7 +6355,7 @@ components:
       required: [interval_ms, until, lag]
       properties:
         interval_ms: {type: integer}
-        until: {description: 'End of the last interval, in milliseconds since the Unix epoch', type: integer, format: int64}
+        until: {description: End of the last interval, type: string, format: date-time}
         lag: {$ref: '#/components/schemas/TimeSeries'}
 
     TimeSeries:
@@ -6581,12 +6582,12 @@ components:
         timestamp: {description: Milliseconds since the Unix epoch, type: integer, format: int64}
         delivery: {description: 'In a queue: the delivery count', type: integer}
         lease: {description: 'In a queue: the lease for this individual event', type: string}
-        state: {description: For a job, type: string, enum: [ready, scheduled, in_flight, retrying, blocked, unscanned, dead, cancelled, finished]}
-        due_at: {description: 'For a waiting job that is not ready and has an attempt left: its current due time', type: [string, 'null']}
-        lease_expires_at: {description: For a job in flight, type: [string, 'null']}
+        state: {description: For a job, type: string, x-extensible-enum: [ready, scheduled, in_flight, retrying, blocked, unscanned, dead, cancelled, finished]}
+        due_at: {description: 'For a waiting job that is not ready and has an attempt left: its current due time', type: [string, 'null'], format: date-time}
+        lease_expires_at: {description: For a job in flight, type: [string, 'null'], format: date-time}
         last_error: {description: 'For a job: the reason for its last failure, or why it was dead-lettered; null if unknown', type: [string, 'null']}
         history: {$ref: '#/components/schemas/JobHistory'}
-        expires_at: {description: 'For a dead letter: the earliest time at which time-based retention can delete it', type: [string, 'null']}
+        expires_at: {description: 'For a dead letter: the earliest time at which time-based retention can delete it', type: [string, 'null'], format: date-time}
         key: {description: 'A string, or any JSON with `key_schema_id`; `null` if the event has no key'}
         key_schema_id: {description: The schema with which `key` was decoded, type: integer}
         key_base64: {description: 'Replaces `key` if the key is not valid UTF-8, or needs over 512 KiB of escapes', type: string, contentEncoding: base64}
@@ -6893,7 +6894,7 @@ components:
         - `balancing`: a rebalance is in progress.
         - `stable`: every partition is assigned.
       type: string
-      enum: [empty, balancing, stable]
+      x-extensible-enum: [empty, balancing, stable]
 
     Group:
       type: object
@@ -6984,7 +6985,7 @@ components:
         subject: {type: string}
         version: {type: integer}
         id: {description: The id in the wire format, type: integer}
-        schemaType: {description: Omitted for Avro, type: string, enum: [JSON, PROTOBUF]}
+        schemaType: {description: Omitted for Avro, type: string, x-extensible-enum: [JSON, PROTOBUF]}
         references: {$ref: '#/components/schemas/SchemaReferences'}
         metadata: {$ref: '#/components/schemas/SchemaMetadata'}
         schema: {description: The text, type: string}
@@ -7036,11 +7037,11 @@ components:
     Verification:
       description: How a request proves that its sender has the secret. It cannot be changed.
       type: string
-      enum: [standard_webhooks, github, stripe, shopify, slack, hmac, gitlab, password]
+      x-extensible-enum: [standard_webhooks, github, stripe, shopify, slack, hmac, gitlab, password]
     SignatureHeader:
       description: 'Required for `hmac`: the header with the HMAC-SHA256 of the body. A label such as `sha256=` may precede it.'
       type: [string, 'null']
-    SignatureEncoding: {description: 'For `hmac`. Default: `hex`.', type: [string, 'null'], enum: [hex, base64, null]}
+    SignatureEncoding: {description: 'For `hmac`. Default: `hex`.', type: [string, 'null'], x-extensible-enum: [hex, base64, null]}
     ProviderSecret: {description: The provider's secret. Only an export returns it., type: string, minLength: 16, maxLength: 256}
     ToleranceMs:
       description: 'For `standard_webhooks`, `stripe` and `slack`: the maximum age of a signature. Default: 300000.'
@@ -7313,10 +7314,10 @@ components:
         filtered: {description: Events that were passed over because they did not match or were aborted, type: integer, format: int64}
         filter_errors: {description: Events that were passed over because the filter failed on them, type: integer, format: int64}
         stalled: {description: Whether undeliverable events fill the queue's memory so that unscanned events must wait, type: boolean}
-        oldest_at: {description: Approximately when the oldest unfinished event became due, type: [string, 'null']}
+        oldest_at: {description: Approximately when the oldest unfinished event became due, type: [string, 'null'], format: date-time}
         time_limit_ms: {$ref: '#/components/schemas/TimeLimitMs'}
         status: {$ref: '#/components/schemas/QueueStatus'}
-        last_worker_at: {description: 'When a worker last asked for events or acknowledged any, if known', type: [string, 'null']}
+        last_worker_at: {description: 'When a worker last asked for events or acknowledged any, if known', type: [string, 'null'], format: date-time}
         recent_failures: {$ref: '#/components/schemas/RecentFailures'}
         last_filter_error: {$ref: '#/components/schemas/FilterError'}
         blocked_by: {$ref: '#/components/schemas/BlockingEvents'}
@@ -7351,7 +7352,7 @@ components:
         filtered: {description: Events that were passed over because they did not match or were aborted, type: integer, format: int64}
         filter_errors: {description: Events that were passed over because the filter failed on them, type: integer, format: int64}
         stalled: {description: Whether undeliverable events fill the queue's memory so that unscanned events must wait, type: boolean}
-        oldest_at: {description: Approximately when the oldest unfinished event became due, type: [string, 'null']}
+        oldest_at: {description: Approximately when the oldest unfinished event became due, type: [string, 'null'], format: date-time}
 
     QueueFilter:
       description: |
@@ -7366,7 +7367,7 @@ components:
         the events of each key are delivered in order, and a failed event blocks only its key. It cannot be changed to or from `key`.
         Default: `none`.
       type: string
-      enum: [none, partition, key]
+      x-extensible-enum: [none, partition, key]
 
     BlockedKeys:
       description: The five keys with the most blocked events. A key is omitted above 1 KiB, or if the caller may not consume its topic.
@@ -7417,7 +7418,7 @@ components:
           partition: {type: integer}
           offset: {type: integer, format: int64}
           delivery: {description: 'The number of the delivery, starting at 1', type: integer}
-          at: {description: When the failure was recorded, type: string}
+          at: {description: When the failure was recorded, type: string, format: date-time}
           reason: {description: Empty if the worker gave no reason, type: string}
 
     FilterError:
@@ -7442,7 +7443,7 @@ components:
           partition: {type: integer}
           offset: {type: integer, format: int64}
           deliveries: {description: The number of deliveries so far, type: integer}
-          due_at: {description: The time of the next delivery; null if the event is due or in flight, type: [string, 'null']}
+          due_at: {description: The time of the next delivery; null if the event is due or in flight, type: [string, 'null'], format: date-time}
 
     Leases: {description: A list of leases. A single one may also be sent as a string., type: [array, 'null'], x-also-accepts: [string], items: {type: string}}
 
@@ -7561,7 +7562,7 @@ components:
       required: [jobs]
       properties:
         jobs: {$ref: '#/components/schemas/JobPositions'}
-        due_at: {description: The new due time of rescheduled jobs, type: string}
+        due_at: {description: The new due time of rescheduled jobs, type: string, format: date-time}
         unreadable: {$ref: '#/components/schemas/UnreadableJobs'}
 
     SettledJobs:
@@ -7589,8 +7590,8 @@ components:
         type: object
         required: [at, type, delivery, reason]
         properties:
-          at: {type: string}
-          type: {type: string, enum: [failed, dead_lettered, postponed, rescheduled, cancelled, redriven, accepted]}
+          at: {type: string, format: date-time}
+          type: {type: string, x-extensible-enum: [failed, dead_lettered, postponed, rescheduled, cancelled, redriven, accepted]}
           delivery: {description: The number of deliveries up to then, type: integer}
           reason: {type: [string, 'null']}
 
@@ -7599,7 +7600,7 @@ components:
       required: [interval_ms, until, accepted, failed]
       properties:
         interval_ms: {type: integer}
-        until: {description: 'The current time, which is within the last interval', type: string}
+        until: {description: 'The current time, which is within the last interval', type: string, format: date-time}
         accepted: {description: 'Accepted events per interval, oldest first; null if unknown', type: array, items: {type: [integer, 'null']}}
         failed: {description: 'Failed deliveries per interval, oldest first; null if unknown', type: array, items: {type: [integer, 'null']}}
 
@@ -7612,7 +7613,7 @@ components:
     QueueStatus:
       description: The first of these conditions that applies
       type: string
-      enum: [no_topic, losing_events, filter_failing, paused, suspended, no_workers, stalled, unreadable, failing, blocked, dead_letters, retrying, ok]
+      x-extensible-enum: [no_topic, losing_events, filter_failing, paused, suspended, no_workers, stalled, unreadable, failing, blocked, dead_letters, retrying, ok]
 
     NextCursor:
       description: The opaque `cursor` of the next page; null on the last page. A page may be short or empty although more follow.
@@ -7740,10 +7741,10 @@ components:
         filtered: {description: Events that were passed over because they did not match or were aborted, type: integer, format: int64}
         filter_errors: {description: Events that were passed over because the filter failed on them, type: integer, format: int64}
         stalled: {description: Whether undeliverable events fill the queue's memory so that unscanned events must wait, type: boolean}
-        oldest_at: {description: Approximately when the oldest unfinished event became due, type: [string, 'null']}
+        oldest_at: {description: Approximately when the oldest unfinished event became due, type: [string, 'null'], format: date-time}
         time_limit_ms: {$ref: '#/components/schemas/TimeLimitMs'}
         status: {$ref: '#/components/schemas/QueueStatus'}
-        last_worker_at: {description: 'When a worker last asked for events or acknowledged any, if known', type: [string, 'null']}
+        last_worker_at: {description: 'When a worker last asked for events or acknowledged any, if known', type: [string, 'null'], format: date-time}
         recent_failures: {$ref: '#/components/schemas/RecentFailures'}
         last_filter_error: {$ref: '#/components/schemas/FilterError'}
         blocked_by: {$ref: '#/components/schemas/BlockingEvents'}
@@ -7754,7 +7755,7 @@ components:
         state:
           description: 'While `throttled`, the webhook waits as the endpoint asked. While `down`, it sends only occasional probes. While `suspended`, a node is in safe mode.'
           type: string
-          enum: [sending, throttled, down, suspended, paused]
+          x-extensible-enum: [sending, throttled, down, suspended, paused]
         headers: {description: Null unless the caller may manage the webhook, type: [object, 'null'], additionalProperties: {type: string}}
         ca_certificate: {description: Null unless it is set and the caller may manage the webhook, type: [string, 'null']}
         forward_headers: {type: array, items: {type: string}}
