@@ -96,7 +96,7 @@ public final class Client {
             new NewTopic()
                 .name("java-users")
                 .cluster(CLUSTER)
-                .retentionMs(BigDecimal.valueOf(7_200_000))
+                .retentionMs(7_200_000L)
                 .cleanupPolicy(NewTopic.CleanupPolicyEnum.COMPACT_DELETE)
                 .compression("lz4")
                 .putConfigsItem("segment.ms", "600000"));

@@ -343,7 +343,7 @@ class ConsumeCommandTest {
     shell.server.stub(
         query,
         200,
-        "{\"events\":[],\"next_offset\":5,\"last_stable_offset\":5,\"end_offset\":5,\"leader\":false}");
+        "{\"events\":[],\"next_offset\":5,\"last_stable_offset\":5,\"end_offset\":5,\"from_leader\":false}");
     stubFetch(query, 7, eventJson(1, 6, 30, "6"));
 
     assertThat(shell.run("consume", "liked", "-p1", "-o", "1970-01-01T00:00:00.025Z").out())

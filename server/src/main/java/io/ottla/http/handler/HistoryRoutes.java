@@ -1,6 +1,5 @@
 package io.ottla.http.handler;
 
-import java.time.Instant;
 import static io.ottla.http.routing.RequestHandler.orProblem;
 import static io.ottla.security.authorization.Action.DESCRIBE;
 
@@ -15,6 +14,7 @@ import io.ottla.service.monitoring.DescribeHistory;
 import io.ottla.service.monitoring.DescribeHistory.History;
 import io.ottla.service.monitoring.history.ActivityHistory;
 import io.ottla.service.monitoring.history.TrafficSample;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -76,7 +76,11 @@ public final class HistoryRoutes {
     if (group.isPresent()) {
       History<Long> lags = orProblem(historyService.groupLag(cluster, group.get()));
       return Reply.json(
-          200, new LagJson(ActivityHistory.INTERVAL.toMillis(), Instant.ofEpochMilli(lags.untilMs()), lags.intervals()));
+          200,
+          new LagJson(
+              ActivityHistory.INTERVAL.toMillis(),
+              Instant.ofEpochMilli(lags.untilMs()),
+              lags.intervals()));
     }
     History<TrafficSample> traffic =
         orProblem(

@@ -68,7 +68,7 @@ public final class SearchRoutes {
     if (!result.corruptRanges().isEmpty()) {
       writeCorruptRanges(out, result.corruptRanges());
     }
-    return out.raw(result.fromLeaders() ? "}" : ",\"leader\":false}");
+    return out.raw(result.fromLeaders() ? "}" : ",\"from_leader\":false}");
   }
 
   private static void writeCorruptRanges(JsonBuffer out, List<CorruptOffsetRange> ranges) {

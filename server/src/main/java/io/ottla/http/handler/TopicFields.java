@@ -62,7 +62,10 @@ final class TopicFields {
     if (field == null) {
       return OptionalDouble.empty();
     }
-    double value = fields.number(field).orElseThrow();
+    double value =
+        field.equals("retention_ms")
+            ? fields.longInteger(field, -1, TopicConfig.MAX_RETENTION_MS).orElseThrow()
+            : fields.number(field).orElseThrow();
     double hours =
         field.equals("retention_ms") && value != -1 ? value / TopicConfig.MS_PER_HOUR : value;
     if (!TopicConfig.isValidRetention(hours)) {

@@ -86,7 +86,7 @@ class EventsTest {
     assertThat(events.get(2).get("key").isNull()).isTrue();
     assertThat(events.get(2).get("value").isNull()).isTrue();
     assertThat(read.json().get("next_offset").asLong()).isEqualTo(3);
-    assertThat(read.json().has("leader")).isFalse();
+    assertThat(read.json().has("from_leader")).isFalse();
     assertThat(api.get("/events?topic=read&partition=2&offset=2").ok(200).get("events")).hasSize(1);
     assertThat(api.get("/events?topic=read&partition=2&from=latest").ok(200).get("events"))
         .isEmpty();

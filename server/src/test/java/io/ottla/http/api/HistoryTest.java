@@ -1,9 +1,9 @@
 package io.ottla.http.api;
 
-import java.time.Instant;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
@@ -38,7 +38,7 @@ class HistoryTest {
     assertThat(api.get("/topic/likes/volume?since=1000&until=4000&buckets=3").ok(200))
         .hasToString(
             "{\"topic\":\"likes\",\"since\":\"1970-01-01T00:00:01Z\",\"until\":\"1970-01-01T00:00:04Z\","
- + "\"bucket_ms\":1000,\"counts\":[3,1,2]}");
+                + "\"bucket_ms\":1000,\"counts\":[3,1,2]}");
     assertThat(counts("since=1970-01-01T00:00:01Z&until=3999&buckets=2")).containsExactly(4L, 1L);
     assertThat(counts("since=earliest&until=4001&buckets=2")).containsExactly(4L, 2L);
     assertThat(counts("since=0&until=10&buckets=1000")).hasSize(10).containsOnly(0L);
@@ -53,7 +53,8 @@ class HistoryTest {
     JsonNode volume = api.get("/topic/likes/volume").ok(200);
 
     assertThat(Instant.parse(volume.get("since").asString()).toEpochMilli()).isEqualTo(1_000);
-    assertThat(Instant.parse(volume.get("until").asString()).toEpochMilli()).isBetween(beforeMs, System.currentTimeMillis() + 1);
+    assertThat(Instant.parse(volume.get("until").asString()).toEpochMilli())
+        .isBetween(beforeMs, System.currentTimeMillis() + 1);
     assertThat(volume.get("counts")).hasSize(60);
     assertThat(counts("").stream().mapToLong(Long::longValue).sum()).isEqualTo(6);
     assertThat(api.get("/topic/none/volume").ok(200).get("counts")).hasSize(60);

@@ -253,7 +253,7 @@ class JobsTest {
 
     post("ack", "'postpone':" + lease + ",'accept':" + lease).ok(200);
 
-    assertThat(job("id=a").get("state").asString()).isEqualTo("finished");
+    assertThat(List.of("ready", "in_flight", "dead")).allMatch(state -> list(state).isEmpty());
   }
 
   @Test

@@ -119,7 +119,9 @@ class ScannedQueuesTest {
         .containsPattern("filter: .?value > 17.?\\s+order: .?key");
     assertThat(send("POST", "/manifest?dry_run=true", manifest.formatted("value >", "key")).text())
         .contains("invalid_filter");
-    assertThat(send("POST", "/manifest?dry_run=true", manifest.formatted("value > 1", "partition")).text())
+    assertThat(
+            send("POST", "/manifest?dry_run=true", manifest.formatted("value > 1", "partition"))
+                .text())
         .contains("cannot be changed");
   }
 

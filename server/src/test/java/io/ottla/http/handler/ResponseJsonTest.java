@@ -272,7 +272,7 @@ class ResponseJsonTest {
                 new TopicRoutes.TopicListJson(
                     topics.stream().map(TopicJson::of).toList(), Optional.empty())))
         .isEqualTo(
-"""
+            """
             {"topics":[{"topic_id":"00000000-0000-0001-0000-000000000002","name":"liked","cluster":"c1",\
             "internal":false,"partitions":1,"retention_ms":-1,\
             "retention_bytes":-1,"segment_bytes":1048576,"compression":"zstd",\
@@ -372,7 +372,7 @@ class ResponseJsonTest {
                     List.of(TopicSummaryJson.of(measured), TopicSummaryJson.of(unknown)),
                     Optional.empty())))
         .isEqualTo(
-"""
+            """
             {"topics":[{"name":"liked","cluster":"c1","topic_id":"00000000-0000-0001-0000-000000000002",\
             "internal":false,"partitions":2,"events":1099511627776,"size_bytes":7,"lag":9,\
             "cleanup_policy":"compact,delete","retention_ms":-1,"published_per_second":20,\
@@ -516,7 +516,7 @@ class ResponseJsonTest {
                         .toList(),
                     Optional.empty())))
         .isEqualTo(
-"""
+            """
             {"consumers":[{"member_id":"7","consumer_id":7,"group":"g","cluster":"c1","protocol":"ottla",\
             "client_id":null,"address":null,"active":true,"last_seen_at":"2025-10-09T08:53:20Z",\
             "topics":["liked"],"partitions":2,"owner":"anonymous"},{"member_id":"m-8","consumer_id":null,"group":"g",\

@@ -136,10 +136,16 @@ class OpenApiGeneratorRulesTest {
 
   @Test
   void enumerationsAreStrings() {
-    assertNone(all(), schema -> !ApiDescription.knownValues(schema.node()).isEmpty() && !schema.types().contains("string"));
+    assertNone(
+        all(),
+        schema ->
+            !ApiDescription.knownValues(schema.node()).isEmpty()
+                && !schema.types().contains("string"));
   }
 
-  /** A generated client fails on a value that its {@code enum} lacks. Use {@code x-extensible-enum}. */
+  /**
+   * A generated client fails on a value that its {@code enum} lacks. Use {@code x-extensible-enum}.
+   */
   @Test
   void enumerationsInResponsesAreOpenEnded() {
     assertNone(responses, schema -> schema.node().has("enum"));

@@ -96,7 +96,7 @@ public final class OttlaReader implements AutoCloseable {
     return new PartitionEnd(
         fields.number("end_offset"),
         fields.number("last_stable_offset"),
-        !fields.has("leader") || fields.isTrue("leader"));
+        !fields.has("from_leader") || fields.isTrue("from_leader"));
   }
 
   /**

@@ -105,7 +105,7 @@ final class PageParser {
   private static Parsed readFromLeader(Response response) {
     Parsed parsed = read(response);
     if (parsed.events().isEmpty()
-        && Boolean.FALSE.equals(parsed.otherFields().members().get("leader"))) {
+        && Boolean.FALSE.equals(parsed.otherFields().members().get("from_leader"))) {
       throw OttlaException.noResponse(
           "no_leader",
           "A partition has no reachable leader, so its newest events may be missing.",

@@ -118,7 +118,7 @@ class OttlaReaderTest {
     server.stub(
         QUERY + "&partition=2&offset=7",
         200,
-        "{\"events\":[],\"next_offset\":7,\"last_stable_offset\":7,\"end_offset\":7,\"leader\":false}");
+        "{\"events\":[],\"next_offset\":7,\"last_stable_offset\":7,\"end_offset\":7,\"from_leader\":false}");
 
     assertThatThrownBy(() -> reader.read(REQUEST, 1, 7))
         .hasFieldOrPropertyWithValue("code", "bad_response");

@@ -92,7 +92,7 @@ record ExpectedState(Map<String, List<List<JsonNode>>> events, Map<Integer, Long
         String reason =
             "%s-%d ends at offset %d, expected %d"
                 .formatted(topic, partition, offset, expected.size());
-        boolean hasLeader = reply.body().path("leader").asBoolean(true);
+        boolean hasLeader = reply.body().path("from_leader").asBoolean(true);
         return hasLeader
             ? new Comparison.Mismatch(reason)
             : new Comparison.Rejected(reason + ", without a leader");

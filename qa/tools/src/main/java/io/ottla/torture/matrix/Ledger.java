@@ -106,7 +106,7 @@ final class Ledger {
   private static JsonNode readFromLeader(Api node, String path)
       throws IOException, InterruptedException {
     JsonNode page = node.get(path).expect(200);
-    if (!page.path("leader").asBoolean(true)) {
+    if (!page.path("from_leader").asBoolean(true)) {
       throw new IOException("the partition has no leader");
     }
     return page;

@@ -123,7 +123,7 @@ public final class Probes implements AutoCloseable {
               "/events?topic=%s&partition=%d&offset=%d&max_events=1"
                   .formatted(TOPIC, last.getKey(), last.getValue()));
       if (reply.status() == 200
-          && reply.body().path("leader").asBoolean(true)
+          && reply.body().path("from_leader").asBoolean(true)
           && reply.body().path("events").isEmpty()) {
         findings.add(
             Anomaly.STALE_READ,

@@ -53,7 +53,7 @@ class ProbesTest {
 
   @Test
   void responseFromNonLeaderMayOmitAckedEvent() {
-    deposedLeader.stub(READ, 200, "{\"events\":[],\"leader\":false}");
+    deposedLeader.stub(READ, 200, "{\"events\":[],\"from_leader\":false}");
 
     runProbes();
 

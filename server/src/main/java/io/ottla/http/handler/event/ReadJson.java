@@ -34,7 +34,7 @@ final class ReadJson {
     out.raw(",\"topic_id\":").string(result.topic().id().toString());
     writeScan(out, result.scan());
     out.raw(result.isBeyondEnd() ? ",\"beyond_end\":true" : "");
-    return out.raw(result.fromLeader() ? "}" : ",\"leader\":false}");
+    return out.raw(result.fromLeader() ? "}" : ",\"from_leader\":false}");
   }
 
   static JsonBuffer encodePoll(PollResult result, boolean asText) {

@@ -5826,7 +5826,8 @@ components:
         retention_hours: {description: Alias of `retention_policies`, type: number, minimum: -1, maximum: 1000000}
         retention_ms:
           description: Alternative to `retention_hours`, in milliseconds
-          type: number
+          type: integer
+          format: int64
           minimum: -1
           maximum: 3600000000000
         log_directory:
@@ -6148,7 +6149,8 @@ components:
           maximum: 1000000
         retention_ms:
           description: Alternative to `retention_hours`, in milliseconds
-          type: number
+          type: integer
+          format: int64
           minimum: -1
           maximum: 3600000000000
         retention_bytes:
@@ -6193,7 +6195,8 @@ components:
         retention_hours: {description: The retention time in hours; -1 means unlimited, type: number, minimum: -1, maximum: 1000000}
         retention_ms:
           description: Alternative to `retention_hours`, in milliseconds
-          type: number
+          type: integer
+          format: int64
           minimum: -1
           maximum: 3600000000000
         retention_bytes:
@@ -6620,7 +6623,7 @@ components:
 
     Events:
       description: |
-        A read of one partition has the fields from `topic` to `leader`, and a consumer's poll those from `consumer_id` to `skipped`.
+        A read of one partition has the fields from `topic` to `from_leader`, and a consumer's poll those from `consumer_id` to `skipped`.
         A read with `partition=all` has `topic`, `cursor` and `skipped`.
       type: object
       required: [events]
@@ -6642,7 +6645,7 @@ components:
             Present and `true` if the offset is past the end of the partition. Such an offset belongs to a different topic, or to data that
             was lost. Reset the position, or events will be skipped.
           type: boolean
-        leader:
+        from_leader:
           description: Present and `false` if no leader was reachable, so recent events may be missing
           type: boolean
         consumer_id: {type: integer, format: int64}
@@ -6682,7 +6685,7 @@ components:
               partition: {type: integer}
               first_offset: {type: integer, format: int64}
               last_offset: {description: Inclusive, type: integer, format: int64}
-        leader:
+        from_leader:
           description: Present and `false` if no leader was reachable, so recent events may be missing
           type: boolean
         next_cursor: {$ref: '#/components/schemas/NextCursor'}
