@@ -111,7 +111,7 @@ class EventIdsTest {
     assertThat(
             publish("[{'value':1},{'value':1},{'value':1}]", IDEMPOTENCY_KEY, "k")
                 .ok(201)
-                .get("repeated")
+                .get("repeated_count")
                 .asInt())
         .isEqualTo(2);
     assertThat(readEvents().findValuesAsString("ottla-id"))
