@@ -6439,6 +6439,7 @@ components:
             With either, the event must be due within 30 days and before the topic's retention ends.
           type: string
           format: date-time
+          examples: ['2026-01-31T12:00:00Z']
         partition: {description: 'Default: chosen by key', type: integer, minimum: 0, maximum: 1000000}
 
     NewEvents:
@@ -6494,6 +6495,7 @@ components:
             With either, the event must be due within 30 days and before the topic's retention ends.
           type: string
           format: date-time
+          examples: ['2026-01-31T12:00:00Z']
         partition: {description: 'Default: chosen by key', type: integer, minimum: 0, maximum: 1000000}
 
     Header:
@@ -7175,6 +7177,7 @@ components:
             With either, the event must be due within 30 days and before the topic's retention ends.
           type: string
           format: date-time
+          examples: ['2026-01-31T12:00:00Z']
         partition: {description: 'Default: chosen by key', type: integer, minimum: 0, maximum: 1000000}
 
     CommittedTransaction:
@@ -7533,7 +7536,7 @@ components:
         partition: {description: 'Required with `offset`', type: integer, minimum: 0, maximum: 1000000}
         offset: {description: 'Alternative to `id`', type: integer, format: int64, minimum: 0}
         delay_ms: {description: 'The new delay in milliseconds, or 0 to run the job now', type: integer, format: int64, minimum: 0, maximum: 2592000000}
-        due_at: {description: Alternative to `delay_ms`, type: string, format: date-time}
+        due_at: {description: Alternative to `delay_ms`, type: string, format: date-time, examples: ['2026-01-31T12:00:00Z']}
 
     JobPositions:
       type: array
