@@ -199,7 +199,9 @@ final class MultiNodeCluster implements ClusterMode {
 
   @Override
   public void start() {
-    components.network().setCanServe(() -> nodes.isServing() && leaders.hasConfirmedView());
+    components
+        .network()
+        .setCanServe(() -> nodes.isServing() && !nodes.isSafeMode() && leaders.hasConfirmedView());
     leaders.start(nodes.members().brokerStatuses());
     brokers.start();
   }

@@ -91,7 +91,7 @@ class SafeModeTest {
       nodes.createCluster("c1");
       nodes.moveControllerTo(1);
       Api api = nodes.api(1);
-      post(api, "/topic", "{'name':'good','partitions':1}");
+      post(api, "/topic", "{'name':'good','partitions':3}");
       createWebhook(api, "good");
 
       nodes.stop(3);
@@ -101,6 +101,13 @@ class SafeModeTest {
 
       await().until(() -> api.get("/health/ready").text().contains("the nodes [3] are in safe"));
       assertThat(api.get("/webhook/good").ok(200).get("state").asString()).isEqualTo("suspended");
+      await()
+          .during(Duration.ofSeconds(2))
+          .untilAsserted(
+              () ->
+                  assertThat(api.get("/topic/good").ok(200).findValuesAsString("leader"))
+                      .hasSize(3)
+                      .isSubsetOf("1", "2"));
       api.post("/webhook/good/resend", "{}").problem(503, "not_ready");
       nodes.api(3).get("/events?topic=good").problem(503, "not_ready");
       post(api, "/events", "{'topic':'good','value':1}");
@@ -127,7 +134,7 @@ class SafeModeTest {
     assertThat(api.get("/backup").text()).contains("\"failing\"", SafeMode.MESSAGE);
     assertThat(api.get("/metrics").text())
         .contains("ottla_safe_mode 1", "ottla_ready 0", "state=\"suspended\"")
-        .doesNotContain("\"segment\"");
+        .doesNotContain("\"segment\"", "ottla_scrub_age_seconds{");
   }
 
   private static MaintenanceStats statsOf(EmbeddedDeployment server) {

@@ -147,7 +147,9 @@ final class DeploymentMetrics {
     scrape.add(Metric.COMPACTIONS, stats.compactions(), cluster);
     scrape.add(Metric.COMPACTED_BYTES, stats.compactedBytes(), cluster);
     scrape.add(Metric.SCRUBBED_BYTES, stats.scrubbedBytes(), cluster);
-    scrape.add(Metric.SCRUB_AGE, stats.scrubAge().toSeconds(), cluster);
+    if (!isSafeMode) { // the scrubber has not loaded its progress
+      scrape.add(Metric.SCRUB_AGE, stats.scrubAge().toSeconds(), cluster);
+    }
     scrape.add(Metric.CORRUPT_RANGES, stats.corruptRanges(), cluster);
     scrape.add(Metric.REPAIRED_RANGES, stats.repairedRanges(), cluster);
   }
