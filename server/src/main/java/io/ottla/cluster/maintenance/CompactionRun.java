@@ -40,7 +40,7 @@ final class CompactionRun {
   CompactionRun(SegmentSummary first, CompactionPolicy policy) {
     this.segment = first;
     this.firstBaseOffset = first.baseOffset();
-    this.maxBytes = policy.partition().segmentBytes();
+    this.maxBytes = policy.maxMergedBytes();
     this.firstAppendTimeMs = first.firstAppendTimeMs();
     this.policy = policy;
     this.retainedOffsets = new RetainedOffsets.Builder(firstBaseOffset);

@@ -110,7 +110,8 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
   private final PartitionTable partitions = new PartitionTable();
 
   private final DataGroupLimits limits = new DataGroupLimits();
-  private final SegmentLimit segmentLimit = new SegmentLimit(partitions.values(), limits);
+  private final SegmentLimit segmentLimit =
+      new SegmentLimit(partitions.values(), limits, this::compactionHistory);
   private final DataGroupProducers producers;
   private final DataGroupTransactions transactions;
   private final EventIdTracker eventIds;

@@ -7,6 +7,7 @@ import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.UsageReport;
 import io.ottla.state.metadata.Names;
 import io.ottla.state.partition.PartitionConfig;
+import io.ottla.state.partition.PartitionId;
 import io.ottla.storage.log.LogConfig;
 import io.ottla.storage.log.PartitionLog;
 import io.ottla.storage.segment.Segment;
@@ -14,6 +15,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * Keeps the heap for the segments of a data group within {@link StateKind#SEGMENTS}, of which each
@@ -21,13 +23,13 @@ import java.util.Optional;
  * #reportUsage}.
  *
  * <p>A topic that nears its share gets {@linkplain PartitionConfig#withLargestSegments the largest
- * segments}, whatever its settings. Once it has used its share, a batch that would begin a segment
+ * segments}, whatever its settings. Once it has used its share, a batch that would close a segment
  * is rejected, unless it belongs to a committed transaction.
  *
  * <p>The first {@value #UNCOUNTED_SEGMENTS} closed segments of a partition are always allowed, and
  * so are those of the offsets topic, which compaction keeps short.
  *
- * <p>The usage is summed only when a segment is about to begin. It depends only on replicated
+ * <p>The usage is summed only when a segment is about to close. It depends only on replicated
  * state, so all replicas roll at the same offsets.
  */
 final class SegmentLimit {
@@ -36,26 +38,33 @@ final class SegmentLimit {
 
   private static final long UNCOUNTED_BYTES = (long) UNCOUNTED_SEGMENTS * Segment.HEAP_BYTES;
 
-  /** A topic near its share rolls no smaller segment, not even for compaction. */
-  private static final long MIN_ROLL_BYTES = 16 << 20;
-
   private final Collection<PartitionReplica> partitions;
   private final DataGroupLimits limits;
+  private final Function<PartitionId, CompactionHistory> compactions;
 
   /**
    * Creates the limit.
    *
    * @param partitions a live view of the group's partitions
    */
-  SegmentLimit(Collection<PartitionReplica> partitions, DataGroupLimits limits) {
+  SegmentLimit(
+      Collection<PartitionReplica> partitions,
+      DataGroupLimits limits,
+      Function<PartitionId, CompactionHistory> compactions) {
     this.partitions = partitions;
     this.limits = limits;
+    this.compactions = compactions;
   }
 
   /** Returns the reason for rejecting a batch, or empty if it may be appended. */
   Optional<LimitExceeded> check(PartitionReplica replica, ByteBuffer batch, Entry entry) {
-    if (isExempt(replica)
-        || !replica.log().beginsSegment(batch, entry.appendTimeMs(), largestSegments(replica))) {
+    return replica.log().needsRoll(batch, entry.appendTimeMs(), largestSegments(replica))
+        ? checkRoll(replica)
+        : Optional.empty();
+  }
+
+  private Optional<LimitExceeded> checkRoll(PartitionReplica replica) {
+    if (isExempt(replica)) {
       return Optional.empty();
     }
     Usage usage = usageOf(replica);
@@ -70,17 +79,23 @@ final class SegmentLimit {
       throws IOException {
     PartitionLog log = replica.log();
     boolean postponesRoll =
-        log.beginsSegment(batch, entry.appendTimeMs(), log.config()) && isNearShare(replica);
+        log.needsRoll(batch, entry.appendTimeMs(), log.config()) && isNearShare(replica);
     LogConfig config = postponesRoll ? largestSegments(replica) : log.config();
     return log.append(batch, leaderEpoch, entry.appendTimeMs(), config);
   }
 
-  /** Returns whether a command may roll the active segment. */
+  /**
+   * Returns whether a command may roll the active segment. Near its share, a compacted partition
+   * rolls only once its previous segment is clean, and so has been merged with those before it.
+   */
   boolean allowsRoll(PartitionReplica replica) {
-    long activeBaseOffset = replica.log().activeSegmentBaseOffset();
-    return !isNearShare(replica)
-        || replica.log().segments(activeBaseOffset, activeBaseOffset).getFirst().sizeBytes()
-            >= MIN_ROLL_BYTES;
+    return !isNearShare(replica) || (checkRoll(replica).isEmpty() && !awaitsCompaction(replica));
+  }
+
+  private boolean awaitsCompaction(PartitionReplica replica) {
+    var id = new PartitionId(replica.topicId(), replica.partition());
+    return replica.config().compacted()
+        && compactions.apply(id).cleanOffset() < replica.log().activeSegmentBaseOffset();
   }
 
   /** A topic on its own is near its share at 7/9 of the limit, just after the alert has fired. */

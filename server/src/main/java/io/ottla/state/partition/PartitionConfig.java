@@ -78,7 +78,7 @@ public record PartitionConfig(
 
   private PartitionConfig withSegmentsUpTo(long maxBytes, long maxMs) {
     long ageMs =
-        retentionMs < 0
+        !retentionEnabled || retentionMs < 0
             ? maxMs
             : Math.min(
                 maxMs, Math.max(retentionMs / SEGMENTS_PER_RETENTION, MIN_RETENTION_SEGMENT_MS));

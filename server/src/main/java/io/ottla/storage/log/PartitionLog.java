@@ -170,7 +170,7 @@ public final class PartitionLog implements AutoCloseable {
     LeaderEpochCache updatedEpochs = epochs.withAppend(leaderEpoch, baseOffset);
     long nextOffset = nextOffsetAfter(batch);
     failed = true;
-    if (beginsSegment(batch, appendTimeMs, limits)) {
+    if (needsRoll(batch, appendTimeMs, limits)) {
       rollIfNotEmpty();
     }
     ByteBuffer patched = BatchPatch.withOffsetAndEpoch(batch, sizeBytes, baseOffset, leaderEpoch);
@@ -182,14 +182,16 @@ public final class PartitionLog implements AutoCloseable {
   }
 
   /**
-   * Returns whether a batch would be the first of its segment, because the active segment is empty,
-   * or has reached one of the given limits.
+   * Returns whether a batch would close the active segment, because that has reached one of the
+   * given limits.
    */
-  public boolean beginsSegment(ByteBuffer batch, long appendTimeMs, LogConfig limits) {
+  public boolean needsRoll(ByteBuffer batch, long appendTimeMs, LogConfig limits) {
     SegmentSummary active = segments.getLast().summary();
     long sizeBytes = active.sizeBytes() + batch.remaining();
-    return active.sizeBytes() == 0
-        || sizeBytes > limits.segmentBytes()
+    if (active.sizeBytes() == 0) {
+      return false;
+    }
+    return sizeBytes > limits.segmentBytes()
         || sizeBytes > Integer.MAX_VALUE
         || nextOffsetAfter(batch) - active.baseOffset() > Integer.MAX_VALUE
         || appendTimeMs - active.firstAppendTimeMs() >= limits.segmentMs();

@@ -663,6 +663,7 @@ class CompactionPassTest {
   private CompactionPolicy policy() {
     return new CompactionPolicy(
         replica.config(),
+        replica.config().segmentBytes(),
         Compression.NONE,
         minLagMs,
         maxLagMs,

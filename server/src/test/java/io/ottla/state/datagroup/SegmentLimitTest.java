@@ -24,6 +24,9 @@ class SegmentLimitTest {
   private static final UUID OTHER_TOPIC = new UUID(5, 6);
   private static final PartitionConfig ONE_BATCH_PER_SEGMENT =
       new PartitionConfig(1024, Long.MAX_VALUE, -1, -1, false);
+  private static final PartitionConfig COMPACTED =
+      new PartitionConfig(
+          1024, 1000, 4000, -1, /* compacted= */ true, /* retentionEnabled= */ false);
   private static final ByteBuffer BATCH = Logs.batch(500, "x".repeat(1000));
   private static final int MAX_SEGMENTS = 36;
 
@@ -52,6 +55,7 @@ class SegmentLimitTest {
 
   @Test
   void rollsForCompactionDoNotUseUpTheShare() throws IOException {
+    apply(new DataCommand.AlterPartition(TOPIC, 0, COMPACTED));
     for (int offset = 0; offset < 3 * MAX_SEGMENTS; offset++) {
       assertThat(append(TOPIC)).isEqualTo(new CommandResult.Appended(offset));
       apply(
@@ -59,6 +63,42 @@ class SegmentLimitTest {
     }
 
     assertThat(usedBytes()).isEqualTo(MAX_SEGMENTS * 7L / 9 * Segment.HEAP_BYTES);
+  }
+
+  @Test
+  void topicNearItsShareRollsForCompactionOnceItsClosedSegmentsAreClean() throws IOException {
+    apply(new DataCommand.AlterPartition(TOPIC, 0, COMPACTED));
+    for (int i = 0; i < 2 * MAX_SEGMENTS; i++) {
+      append(TOPIC);
+    }
+    long baseOffset = partition(TOPIC).log().activeSegmentBaseOffset();
+    var pass = new CompactionHistory.Pass(baseOffset, nowMs);
+    apply(new DataCommand.CompleteCompaction(TOPIC, 0, pass, Long.MAX_VALUE));
+
+    apply(new DataCommand.RollSegment(TOPIC, 0, baseOffset));
+
+    assertThat(partition(TOPIC).log().activeSegmentBaseOffset()).isEqualTo(2L * MAX_SEGMENTS);
+  }
+
+  @Test
+  void retentionTimeOfATopicWithoutRetentionDoesNotUseUpTheShare() throws IOException {
+    apply(new DataCommand.AlterPartition(TOPIC, 0, COMPACTED));
+
+    for (int offset = 0; offset < 3 * MAX_SEGMENTS; offset++) {
+      nowMs += 1000;
+      assertThat(append(TOPIC)).isEqualTo(new CommandResult.Appended(offset));
+    }
+  }
+
+  @Test
+  void atTheLimitAnEmptySegmentIsFilledButNotRolled() throws IOException {
+    long endOffset = fillTheShare();
+    partition(TOPIC).log().rollIfNotEmpty();
+
+    assertThat(append(TOPIC)).isEqualTo(new CommandResult.Appended(endOffset));
+    apply(new DataCommand.RollSegment(TOPIC, 0, endOffset));
+
+    assertThat(partition(TOPIC).log().activeSegmentBaseOffset()).isEqualTo(endOffset);
   }
 
   @Test
@@ -123,7 +163,11 @@ class SegmentLimitTest {
     apply(
         new DataCommand.CreatePartition(
             OTHER_TOPIC, Names.CONSUMER_OFFSETS, 0, ONE_BATCH_PER_SEGMENT));
-    var limit = new SegmentLimit(replica.stateMachine.partitions(), limitsOfReplica());
+    var limit =
+        new SegmentLimit(
+            replica.stateMachine.partitions(),
+            limitsOfReplica(),
+            replica.stateMachine::compactionHistory);
 
     for (int i = 0; i < 10; i++) {
       limit.append(partition(OTHER_TOPIC), BATCH, 1, journal.getLast());
@@ -141,12 +185,17 @@ class SegmentLimitTest {
     return limits;
   }
 
-  /** Rolls after each batch, as if all were large. Returns the end offset. */
+  /**
+   * Begins a segment with each batch, as retention requires, and lets the last one expire too.
+   * Returns the end offset.
+   */
   private long fillTheShare() throws IOException {
-    int segments = SegmentLimit.UNCOUNTED_SEGMENTS + MAX_SEGMENTS * 8 / 9;
+    apply(
+        new DataCommand.AlterPartition(TOPIC, 0, new PartitionConfig(1024, 1000, 4000, -1, false)));
+    int segments = SegmentLimit.UNCOUNTED_SEGMENTS + MAX_SEGMENTS * 8 / 9 + 1;
     for (int offset = 0; offset < segments; offset++) {
       assertThat(append(TOPIC)).isEqualTo(new CommandResult.Appended(offset));
-      partition(TOPIC).log().rollIfNotEmpty();
+      nowMs += 1000;
     }
     return segments;
   }
