@@ -1,7 +1,6 @@
 package io.ottla.platform.memory;
 
 import java.time.Duration;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -10,9 +9,6 @@ import org.jspecify.annotations.Nullable;
  * no closing. Thread-safe.
  */
 public final class FairShare extends MemoryPool {
-  private static final long MIN_RETRY_NANOS = Duration.ofMillis(1).toNanos();
-  private static final long MAX_RETRY_NANOS = Duration.ofMillis(100).toNanos();
-
   /** The part of its owner's limit that {@link #admit} leaves to requests in progress. */
   private static final int SPARE_DIVISOR = 8;
 
@@ -73,11 +69,6 @@ public final class FairShare extends MemoryPool {
     return accounts.tryReserve(this, limit, bytes);
   }
 
-  /** Like {@link #tryReserve}, but waits for the memory of clients that {@link #evictFor} finds. */
-  public boolean reserveByEvicting(long bytes, Duration timeout) {
-    return tryReserve(bytes) || (evictFor(bytes) && reserve(bytes, timeout));
-  }
-
   /**
    * Evicts stalled clients to make room for a reservation. Does not block.
    *
@@ -104,19 +95,7 @@ public final class FairShare extends MemoryPool {
   }
 
   private boolean reserve(Claimant limit, long bytes, Duration timeout) {
-    long startNanos = System.nanoTime();
-    while (!tryReserve(limit, bytes)) {
-      long waitedNanos = System.nanoTime() - startNanos;
-      if (waitedNanos >= timeout.toNanos()
-          || bytes > limit.partOf(accounts.capacityBytes())
-          || evicted
-          || Thread.currentThread().isInterrupted()) {
-        return false;
-      }
-      accounts.evictIfDue(this, limit, bytes);
-      LockSupport.parkNanos(Math.clamp(waitedNanos / 4, MIN_RETRY_NANOS, MAX_RETRY_NANOS));
-    }
-    return true;
+    return tryReserve(limit, bytes) || accounts.await(this, limit, bytes, timeout);
   }
 
   @Override
@@ -161,6 +140,7 @@ public final class FairShare extends MemoryPool {
 
   void evict() {
     evicted = true;
+    accounts.wakeAll(this);
     if (client != null) {
       client.evict();
     }

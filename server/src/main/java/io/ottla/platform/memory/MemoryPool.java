@@ -2,7 +2,6 @@ package io.ottla.platform.memory;
 
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -10,12 +9,10 @@ import org.jspecify.annotations.Nullable;
  * nothing; reservations are estimates that never understate actual usage. Thread-safe.
  */
 public sealed class MemoryPool permits FairShare {
-  private static final long RETRY_INTERVAL_NANOS = Duration.ofMillis(10).toNanos();
-
   private final long limitBytes;
   private final AtomicLong reservedBytes = new AtomicLong();
 
-  /** Null until the first {@link FairShare} is created, which most pools never have. */
+  /** Null until the first {@link FairShare} is created, or a reservation waits. */
   private volatile @Nullable OwnerAccounts accounts;
 
   /** Creates a pool with the given capacity. */
@@ -49,11 +46,10 @@ public sealed class MemoryPool permits FairShare {
 
   /** Reserves memory without blocking. Returns false and reserves nothing if not enough is free. */
   public boolean tryReserve(long bytes) {
-    if (reservedBytes.addAndGet(bytes) <= limitBytes) {
-      return true;
-    }
-    reservedBytes.addAndGet(-bytes);
-    return false;
+    // A failed attempt must not change the count, or a waiting one could fail and not be woken.
+    long before =
+        reservedBytes.getAndUpdate(held -> bytes <= limitBytes - held ? held + bytes : held);
+    return bytes <= limitBytes - before;
   }
 
   /**
@@ -63,28 +59,16 @@ public sealed class MemoryPool permits FairShare {
    *     interrupted. The interrupt status is preserved
    */
   public boolean reserve(long bytes, Duration timeout) {
-    if (tryReserve(bytes)) {
-      return true;
-    }
-    long startNanos = System.nanoTime();
-    while (bytes <= limitBytes
-        && System.nanoTime() - startNanos < timeout.toNanos()
-        && !Thread.currentThread().isInterrupted()) {
-      OwnerAccounts owners = accounts;
-      if (owners != null) {
-        owners.evictIfDue(null, Claimant.UNRESTRICTED, bytes);
-      }
-      LockSupport.parkNanos(RETRY_INTERVAL_NANOS);
-      if (tryReserve(bytes)) {
-        return true;
-      }
-    }
-    return false;
+    return tryReserve(bytes) || accounts().await(null, Claimant.UNRESTRICTED, bytes, timeout);
   }
 
   /** Releases previously reserved memory. */
   public void release(long bytes) {
     reservedBytes.addAndGet(-bytes);
+    OwnerAccounts current = accounts;
+    if (current != null) {
+      current.wakeThoseThatFit();
+    }
   }
 
   /** Returns the number of bytes currently reserved. */

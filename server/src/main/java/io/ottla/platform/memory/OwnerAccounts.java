@@ -6,6 +6,11 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,8 +42,17 @@ final class OwnerAccounts {
   /** Keeps many waiting requests of one owner from examining all clients again and again. */
   private static final long SCAN_INTERVAL_NANOS = Duration.ofMillis(10).toNanos();
 
+  private static final Comparator<Waiter> BY_SIZE =
+      Comparator.comparingLong(Waiter::bytes)
+          .thenComparingLong(waiter -> waiter.thread().threadId());
+
   private final MemoryPool pool;
   private final Map<String, Account> accounts = new HashMap<>();
+
+  /** Has no empty set. Changed only under the monitor, which a release avoids if none waits. */
+  private final Map<Claimant, NavigableSet<Waiter>> waiters = new ConcurrentHashMap<>();
+
+  private record Waiter(long bytes, Thread thread, @Nullable FairShare share) {}
 
   private static final class Account {
     final Map<FairShare, Long> bytesByShare = new HashMap<>();
@@ -83,6 +97,7 @@ final class OwnerAccounts {
     remove(share, bytes);
     share.setClaimant(owner);
     add(share, bytes);
+    wakeThoseThatFit();
     return true;
   }
 
@@ -143,20 +158,93 @@ final class OwnerAccounts {
     return accounts.size();
   }
 
-  /** Calls {@link #evict}, unless that has just found too few for the same owner. */
-  void evictIfDue(@Nullable FairShare waiting, Claimant claimant, long bytes) {
+  /**
+   * Waits for a reservation, and evicts stalled clients meanwhile. It is woken when the reservation
+   * fits, when its share is evicted, or when another client may have stalled for long enough.
+   *
+   * @param share null to reserve directly from the pool
+   */
+  boolean await(@Nullable FairShare share, Claimant claimant, long bytes, Duration timeout) {
+    long startNanos = System.nanoTime();
+    var waiter = new Waiter(bytes, Thread.currentThread(), share);
+    setWaiting(claimant, waiter, true);
+    try {
+      while (!(share == null ? pool.tryReserve(bytes) : tryReserve(share, claimant, bytes))) {
+        long remainingNanos = timeout.toNanos() - (System.nanoTime() - startNanos);
+        if (remainingNanos <= 0
+            || bytes > claimant.partOf(capacityBytes())
+            || (share != null && share.isEvicted())
+            || Thread.currentThread().isInterrupted()) {
+          return false;
+        }
+        long untilStallNanos = evictIfDue(share, claimant, bytes);
+        wakeThoseThatFit(); // A client that was called may have used up this thread's permit.
+        LockSupport.parkNanos(Math.min(remainingNanos, untilStallNanos));
+      }
+      return true;
+    } finally {
+      setWaiting(claimant, waiter, false);
+      wakeThoseThatFit();
+    }
+  }
+
+  private synchronized void setWaiting(Claimant claimant, Waiter waiter, boolean isWaiting) {
+    NavigableSet<Waiter> queue = waiters.computeIfAbsent(claimant, _ -> new TreeSet<>(BY_SIZE));
+    if (isWaiting) {
+      queue.add(waiter);
+    } else if (queue.remove(waiter) && queue.isEmpty()) {
+      waiters.remove(claimant);
+    }
+  }
+
+  /** Wakes the smallest reservation of each claimant if it fits. That one then wakes the next. */
+  void wakeThoseThatFit() {
+    if (!waiters.isEmpty()) {
+      synchronized (this) {
+        waiters.forEach(
+            (claimant, queue) -> {
+              if (heldBy(claimant) + queue.first().bytes() <= currentLimitOf(claimant)) {
+                LockSupport.unpark(queue.first().thread());
+              }
+            });
+      }
+    }
+  }
+
+  /** Wakes the reservations of a share that has been evicted. */
+  synchronized void wakeAll(FairShare share) {
+    waiters.values().stream()
+        .flatMap(Set::stream)
+        .filter(waiter -> share.equals(waiter.share()))
+        .forEach(waiter -> LockSupport.unpark(waiter.thread()));
+  }
+
+  /**
+   * Calls {@link #evict}, unless that has just found too few for the same owner. Returns the
+   * nanoseconds until another call can find more.
+   */
+  private long evictIfDue(@Nullable FairShare waiting, Claimant claimant, long bytes) {
     Account account;
+    List<Holder> holders;
     synchronized (this) {
       account = accounts.get(claimant.owner());
       if (account != null && System.nanoTime() - account.nextScanNanos < 0) {
-        return;
+        return SCAN_INTERVAL_NANOS;
       }
+      holders = evictableBy(claimant, heldBy(claimant));
     }
+    long longestNanos =
+        holders.stream()
+            .mapToLong(holder -> holder.share().stalledTime().toNanos())
+            .filter(nanos -> nanos < GRACE_PERIOD.toNanos())
+            .max()
+            .orElse(0);
     if (!evict(waiting, claimant, bytes) && account != null) {
       synchronized (this) {
         account.nextScanNanos = System.nanoTime() + SCAN_INTERVAL_NANOS;
       }
     }
+    return Math.max(SCAN_INTERVAL_NANOS, GRACE_PERIOD.toNanos() - longestNanos);
   }
 
   /**

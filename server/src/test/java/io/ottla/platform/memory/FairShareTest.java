@@ -9,7 +9,12 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Tests the invariants of {@link OwnerAccounts}. */
@@ -82,6 +87,33 @@ class FairShareTest {
 
       assertThat(stalled.share.reserve(6_000, Duration.ofHours(1))).as("once evicted").isFalse();
       waiting.release(5_000);
+    }
+  }
+
+  @Test
+  void waitersDoNotPollAndOneReleaseServesThemAll() throws Exception {
+    var examinations = new AtomicInteger();
+    Supplier<Duration> neverStalled =
+        () -> {
+          examinations.incrementAndGet();
+          return Duration.ZERO;
+        };
+    FairShare holder = pool.shareOf(FIRST, EvictableClient.of(neverStalled, () -> {}));
+    assertThat(holder.tryReserve(6_000)).isTrue();
+    assertThat(pool.tryReserve(CAPACITY - 6_000)).isTrue();
+
+    assertThat(pool.shareOf(SECOND).reserve(100, Duration.ofMillis(100))).isFalse();
+    assertThat(examinations).hasValueLessThan(5);
+
+    try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      List<Future<Boolean>> results =
+          Stream.of(pool, pool.shareOf(SECOND), pool.shareOf(SECOND))
+              .map(waiting -> threads.submit(() -> waiting.reserve(100, HangTimeout.DURATION)))
+              .toList();
+      holder.release(6_000);
+      for (Future<Boolean> result : results) {
+        assertThat(result.get()).isTrue();
+      }
     }
   }
 

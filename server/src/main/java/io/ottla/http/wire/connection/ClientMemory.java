@@ -96,7 +96,8 @@ public final class ClientMemory implements AutoCloseable {
    */
   public boolean reserveBody(long bytes) {
     return isAuthenticated()
-        ? requestShare.reserveByEvicting(bytes, EVICTION_TIMEOUT)
+        ? requestShare.tryReserve(bytes)
+            || (requestShare.evictFor(bytes) && requestShare.reserve(bytes, EVICTION_TIMEOUT))
         : requestShare.reserve(bytes, UNAUTHENTICATED_TIMEOUT);
   }
 
