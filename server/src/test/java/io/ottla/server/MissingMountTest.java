@@ -63,7 +63,7 @@ class MissingMountTest {
 
     try (var server = InProcessServer.start(data, "--bucket=" + bucket)) {
       assertThat(server.post("/backup/init", "{}").expect(503).toString())
-          .contains("Mount the volume", "--force");
+          .contains("Mount the volume", "use force");
       assertThat(bucket).isEmptyDirectory();
 
       server.post("/backup/init", "{'force':true}").expect(200);

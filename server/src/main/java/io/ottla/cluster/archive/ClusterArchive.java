@@ -3,6 +3,7 @@ package io.ottla.cluster.archive;
 import io.ottla.platform.concurrent.ParallelIo;
 import io.ottla.replication.api.Checkpoint;
 import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.storage.bucket.BucketException;
 import io.ottla.storage.bucket.Content;
 import io.ottla.storage.bucket.NoSuchObjectException;
 import io.ottla.storage.bucket.ObjectInfo;
@@ -21,6 +22,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.concurrent.atomic.LongAccumulator;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
@@ -46,6 +48,9 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
 
   private static final int PAGE_KEYS = 1_000;
 
+  /** Renewals leave that many objects within two months, if the store refuses to delete them. */
+  private static final int MAX_RENEWED_KEYS = 100_000;
+
   /** The limit for a checkpoint, which briefly takes twice its size. */
   private static final int MAX_READ_BYTES =
       (int) Math.min(Runtime.getRuntime().maxMemory() / 3, 1 << 30);
@@ -53,8 +58,7 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
   /** Several times as many files as the largest readable snapshot can list. */
   private static final long MAX_CHECKPOINT_FILES = Runtime.getRuntime().maxMemory() / 1024;
 
-  private static final Pattern DIRECTORY =
-      Pattern.compile("(.{1,255})-([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})");
+  private static final Pattern DIRECTORY = Pattern.compile("(.{1,255})-" + ObjectKeys.ID);
 
   /** Returns the archive of a cluster, without a request. */
   public static ClusterArchive of(ObjectStore store, ClusterIdentity identity) {
@@ -500,6 +504,48 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
     }
   }
 
+  /** Returns the keys of the heartbeats or of the leases. */
+  List<String> listKeys(String prefix) throws IOException {
+    List<ObjectInfo> objects = store.list(absolute(prefix), "", MAX_RENEWED_KEYS);
+    if (objects.size() == MAX_RENEWED_KEYS) {
+      throw new BucketException(absolute(prefix) + " has too many objects");
+    }
+    return objects.stream().map(this::relative).toList();
+  }
+
+  /** Lists twice, because one listing can miss both the old and the new key of a renewal. */
+  Set<String> listRenewed(String prefix) throws IOException {
+    Set<String> keys = new LinkedHashSet<>(listKeys(prefix));
+    keys.addAll(listKeys(prefix));
+    return keys;
+  }
+
+  /** Creates the empty object of a heartbeat or a lease, and tries to delete those it replaces. */
+  public void renew(String key, List<String> replaced) throws IOException {
+    var _ = store.create(absolute(key), new byte[0]);
+    try {
+      for (String old : replaced) {
+        if (!old.equals(key)) {
+          delete(old);
+        }
+      }
+    } catch (IOException e) {
+      // A store that refuses deletions still gets restore points. The collection reports it.
+    }
+  }
+
+  /**
+   * Returns a generation that no segment exceeds. It lists them all, because the objects of a copy
+   * can have generations above the numbers of its restore points.
+   */
+  public long highestGeneration() throws IOException {
+    var highest = new LongAccumulator(Math::max, newestNumber());
+    forEachPage(
+        ObjectKeys.SEGMENTS,
+        page -> page.forEach(o -> ObjectKeys.generation(o.key()).ifPresent(highest::accumulate)));
+    return highest.get();
+  }
+
   /** Deletes an object, if it exists. */
   public void delete(String key) throws IOException {
     store.delete(absolute(key));
@@ -525,8 +571,9 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
                     onDeleted.accept(object.sizeBytes());
                   }
                 }));
-    var leases = new BackupLeases(this);
-    leases.delete(leases.list());
+    for (String prefix : List.of(ObjectKeys.LEASES, ObjectKeys.HEARTBEATS)) {
+      ParallelIo.forEach(listKeys(prefix), PARALLEL_REQUESTS, this::delete);
+    }
     delete(SpaceReserve.KEY);
     delete(newest);
   }

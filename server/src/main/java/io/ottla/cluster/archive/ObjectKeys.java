@@ -11,11 +11,12 @@ import java.util.regex.Pattern;
  * Formats and parses the keys within a cluster's directory. Thread-safe.
  *
  * <pre>{@code
- * restore-point/<999999999999 - number>.json               inverted, so that the newest is listed first
+ * restore-point/<999999999999 - number>.json          inverted, so that the newest is listed first
  * wal/<generation>-<random>
  * snapshot/<group>/<index>.json-<generation>-<random>
  * snapshot/<group>/<index>.checkpoint-<generation>-<random>
  * segment/<topic id>/<partition>/<file name>-<generation>-<random>
+ * heartbeat/...                                       see Heartbeat
  * lease/...                                           see BackupLease
  * reserve                                             see SpaceReserve
  * }</pre>
@@ -27,6 +28,11 @@ import java.util.regex.Pattern;
 public final class ObjectKeys {
   static final String RESTORE_POINTS = "restore-point/";
   static final String SEGMENTS = "segment/";
+  static final String HEARTBEATS = "heartbeat/";
+  static final String LEASES = "lease/";
+
+  /** A regular expression with one group, which matches a UUID. */
+  static final String ID = "([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})";
 
   static final long MAX_RESTORE_POINT = 999_999_999_999L;
   private static final Pattern RESTORE_POINT = Pattern.compile("restore-point/(\\d{12})\\.json");

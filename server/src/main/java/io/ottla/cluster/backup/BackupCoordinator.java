@@ -40,12 +40,17 @@ final class BackupCoordinator {
   /** A round that takes longer counts as lag, even if it has not found new entries. */
   private static final Duration SLOW_ROUND = Duration.ofSeconds(10);
 
+  private static final int HEARTBEATS_PER_VALIDITY = 3;
+
   private final BackupHost host;
   private final Participants participants;
   private final BucketSettings settings;
   private final long term;
   private final Executor executor;
   private final LeaseRenewer lease;
+
+  /** For how long a heartbeat or a lease shows that the cluster runs. */
+  private final long validityMs;
 
   /** The time between garbage collections, and between the snapshots of a group that changes. */
   private final Duration period;
@@ -94,7 +99,15 @@ final class BackupCoordinator {
     this.settings = settings;
     this.term = term;
     this.executor = executor;
-    this.lease = new LeaseRenewer(host, settings, term);
+    // Heartbeats are part of rounds, so rounds that are further apart need longer ones.
+    this.validityMs =
+        HEARTBEATS_PER_VALIDITY
+            * Math.max(
+                RestorePointWriter.HEARTBEAT_INTERVAL.toMillis(),
+                settings.backupInterval().toMillis());
+    this.lease =
+        new LeaseRenewer(
+            host, ClusterArchive.of(settings.bucket(), host.identity()), term, validityMs);
     this.period = Collections.min(List.of(MAX_PERIOD, settings.backupRetention()));
     this.announcementInterval = Collections.min(List.of(SLOW_ROUND, settings.backupInterval()));
     this.status =
@@ -123,8 +136,15 @@ final class BackupCoordinator {
   }
 
   /** Lets another server restore the cluster without force. No round may run or follow. */
-  void releaseLease() {
-    lease.release();
+  void release() {
+    try {
+      lease.release();
+      if (session != null) {
+        session.writer().writeHeartbeat(0);
+      }
+    } catch (IOException e) {
+      LOG.debug("failed to end the heartbeat or the lease: cluster={}", host.identity().name(), e);
+    }
   }
 
   /**
@@ -165,6 +185,10 @@ final class BackupCoordinator {
   }
 
   private BackupSession openSession(boolean takesOver) throws IOException {
+    if (!host.awaitCurrentView()) {
+      throw BackupException.noLeader(0); // Stale metadata would fence the cluster.
+    }
+    lease.reset(); // First, because a fenced cluster renews its lease too.
     RestorePointWriter writer = RestorePointWriter.open(host, settings.bucket(), term, takesOver);
     if (takesOver) {
       lease.onTakeOver();
@@ -204,8 +228,12 @@ final class BackupCoordinator {
     if (current.hasOnlyRaisedMark()) {
       startCollectionIfDue(current); // The rest of the round may need the space.
     }
-    lease.renewIfDue(current.writer());
+    current.writer().writeHeartbeatIfDue(validityMs);
+    lease.renew(current.writer(), false);
     current.prepare(period, isForced);
+    if (current.isOffloadWanted()) {
+      lease.becomeHolder();
+    }
     isBehind = current.hasNewEntries();
     if (!current.isReady()) {
       current.uploadWalAhead();
@@ -215,9 +243,7 @@ final class BackupCoordinator {
     if (newMark.isPresent()) {
       recollectAtMs = 0; // Set first, because the restore point may be committed by a later round.
     }
-    if (current.hasNewSnapshot()) {
-      lease.coverUploads(current.writer());
-    }
+    lease.renew(current.writer(), current.hasNewSnapshot());
     Optional<RestorePoint> restorePoint = Optional.empty();
     if (isForced || isBehind || current.hasNewSnapshot() || newMark.isPresent()) {
       restorePoint = Optional.of(current.commit(newMark));
@@ -375,6 +401,7 @@ final class BackupCoordinator {
         current
             .filter(_ -> state == BackupStatus.State.ACTIVE)
             .flatMap(open -> open.writer().own())
+            .filter(lease::covers)
             .map(RestorePoint::groups)
             .orElse(List.of());
     participants.announce(

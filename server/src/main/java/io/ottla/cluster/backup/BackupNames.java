@@ -1,6 +1,6 @@
 package io.ottla.cluster.backup;
 
-import io.ottla.cluster.archive.BackupLeases;
+import io.ottla.cluster.archive.BackupLease;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.UnsupportedArchiveException;
@@ -149,9 +149,11 @@ public final class BackupNames {
           do { // The last coordinator may still have had a restore point in flight.
             own = archive.newest().filter(newest -> newest.writer().equals(writer));
             if (own.isPresent()) {
-              var leases = new BackupLeases(archive);
-              leases.delete(
-                  leases.list().stream().filter(lease -> lease.isOfWriter(holderId)).toList());
+              for (BackupLease lease : BackupLease.list(archive)) {
+                if (lease.isOfWriter(holderId)) {
+                  archive.delete(lease.key());
+                }
+              }
             }
           } while (own.isPresent() && !archive.commitFirst(own.get().deleted(nowMs)));
           return true;

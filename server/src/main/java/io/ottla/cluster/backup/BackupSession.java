@@ -253,6 +253,11 @@ final class BackupSession {
         .anyMatch(leader -> groups.get(leader.group()).hasNewEntries(leader));
   }
 
+  /** Returns whether a node has asked for a snapshot in order to offload segments. */
+  boolean isOffloadWanted() {
+    return leaders.stream().anyMatch(Participants.Leader::isSnapshotWanted);
+  }
+
   boolean hasNewSnapshot() {
     return groups.stream().anyMatch(GroupBackup::hasNewSnapshot);
   }

@@ -2,7 +2,6 @@ package io.ottla.cluster.backup;
 
 import io.ottla.cluster.archive.ArchiveMemory;
 import io.ottla.cluster.archive.BackupLease;
-import io.ottla.cluster.archive.BackupLeases;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.DamagedArchiveException;
 import io.ottla.cluster.archive.GroupCut;
@@ -36,8 +35,8 @@ import org.slf4j.LoggerFactory;
  * those restore points, or of a generation at or above the mark. A deletion is therefore safe
  * however late it arrives, even from a writer that has been fenced.
  *
- * <p>An earlier holder of the backup may still read segments that no such restore point needs, so
- * those that its {@link BackupLease} protects are kept too.
+ * <p>Another cluster may still read segments that no such restore point needs, so those that its
+ * {@link BackupLease} protects are kept too.
  */
 final class GarbageCollection {
   private static final Logger LOG = LoggerFactory.getLogger(GarbageCollection.class);
@@ -119,11 +118,10 @@ final class GarbageCollection {
 
   private List<BackupLease> findOtherHolders() throws IOException {
     List<BackupLease> others =
-        new BackupLeases(archive)
-            .list().stream().filter(lease -> !lease.isOfWriter(holderId)).toList();
+        BackupLease.list(archive).stream().filter(lease -> !lease.isOfWriter(holderId)).toList();
     if (!others.isEmpty()) {
       LOG.warn(
-          "keeping the segments of earlier holders of the backup, including deleted events, until"
+          "keeping the segments of other lease holders, including deleted events, until"
               + " they are retired with 'ottla backup retire': cluster={} holders={}",
           archive.name(),
           others.stream().map(BackupLease::holder).distinct().toList());

@@ -1,78 +1,107 @@
 package io.ottla.cluster.backup;
 
 import io.ottla.cluster.archive.BackupLease;
-import io.ottla.cluster.archive.BackupLeases;
 import io.ottla.cluster.archive.ClusterArchive;
-import io.ottla.storage.bucket.BucketSettings;
+import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.cluster.backup.BackupRequest.QueryLocations;
+import io.ottla.state.metadata.BackupWriters.LeaseHolder;
 import java.io.IOException;
-import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Renews a cluster's {@link BackupLease}. A renewal takes three requests: it checks that the newest
- * restore point is still the writer's, creates the next lease, and deletes the previous one.
- * Confined to the coordinator's thread.
+ * Takes and renews the {@link BackupLease} of a cluster that offloads segments (decision 115). For
+ * any other cluster, it does nothing. Confined to the coordinator's thread.
  *
- * <p>Invariants: a writer has a lease with its id from before its first restore point on, and the
- * lease covers the generations of a snapshot before a restore point references it.
+ * <p>Invariant: a segment is offloaded only from a restore point that the lease {@link #covers}. A
+ * later writer reads that restore point first, so its garbage collection finds the lease.
  */
 final class LeaseRenewer {
   private static final Logger LOG = LoggerFactory.getLogger(LeaseRenewer.class);
-  private static final Duration RENEWAL_INTERVAL = Duration.ofMinutes(1);
-  private static final int RENEWALS_PER_LEASE = 3;
 
   private final BackupHost host;
-  private final HolderIdentity identity;
-  private final BackupLeases leases;
-  private final long durationMs;
+  private final ClusterArchive archive;
+  private final long term;
+  private final long validityMs;
 
   private Optional<BackupLease> current = Optional.empty();
+  private long dueAtMs;
 
-  /** Whether {@link #current} is known to be the only lease that the next renewal must delete. */
-  private boolean isOnlyLease;
+  /** The first restore point that the current writer has created after a lease. */
+  private long firstCovered = Long.MAX_VALUE;
 
-  private long renewedAtMs;
-
-  LeaseRenewer(BackupHost host, BucketSettings settings, long term) {
+  /** Creates a renewer for one term of the local metadata leader. */
+  LeaseRenewer(BackupHost host, ClusterArchive archive, long term, long validityMs) {
     this.host = host;
-    this.identity = new HolderIdentity(host, term);
-    this.leases = new BackupLeases(ClusterArchive.of(settings.bucket(), host.identity()));
-    // A renewal is part of a round, so rounds that are further apart need a longer lease.
-    this.durationMs =
-        RENEWALS_PER_LEASE
-            * Math.max(RENEWAL_INTERVAL.toMillis(), settings.backupInterval().toMillis());
+    this.archive = archive;
+    this.term = term;
+    this.validityMs = validityMs;
   }
 
-  private boolean isDue(Optional<UUID> writer) {
-    return current.filter(lease -> lease.writer().equals(writer)).isEmpty()
-        || host.clock().millis() - renewedAtMs >= RENEWAL_INTERVAL.toMillis();
+  private Optional<LeaseHolder> holder() {
+    return host.view().backupWriters().holder();
   }
 
   /**
-   * Renews the lease and the brokers' locations if that is due. Ends the writer instead if the
-   * backup is no longer its own.
+   * Prepares for a new writer. A cluster that may be a copy becomes a new holder, so that the lease
+   * of the previous one keeps the segments that the original may need. Needs a current view.
    */
-  void renewIfDue(RestorePointWriter writer) throws IOException {
-    boolean isDue = isDue(Optional.of(writer.id()));
-    if (isDue || identity.lacksLocations()) {
-      identity.refresh();
+  void reset() throws BackupException {
+    firstCovered = Long.MAX_VALUE;
+    LeaseHolder previous = holder().orElse(null);
+    if (previous == null) {
+      return;
     }
-    if (isDue) {
-      writer.requireNoOtherWriter();
-      replace(writer.newestNumber(), Optional.of(writer.id()), durationMs);
+    Map<Integer, UUID> locations = findLocations();
+    if (previous.isAt(locations)) {
+      commit(previous.movedTo(locations));
+      return;
+    }
+    commit(new LeaseHolder(UUID.randomUUID(), locations));
+    LOG.warn(
+        "the cluster has another machine, directory or address than before, and may be a copy. The"
+            + " bucket keeps the segments of the original, including deleted events. If the"
+            + " cluster has only moved, run 'ottla backup retire {} {}'",
+        archive.name(),
+        previous.id());
+  }
+
+  /** Makes the cluster a lease holder, unless it is one. The next renewal creates its lease. */
+  void becomeHolder() throws BackupException {
+    if (holder().isEmpty()) {
+      commit(new LeaseHolder(UUID.randomUUID(), findLocations()));
     }
   }
 
-  /** Extends the lease to all objects that the writer's next restore point can reference. */
-  void coverUploads(RestorePointWriter writer) throws IOException {
-    if (current.filter(lease -> lease.generation() >= writer.newestNumber()).isEmpty()) {
+  /**
+   * Renews the lease if that is due, or if a new snapshot may have objects that it does not
+   * protect. Ends the writer instead if the backup is no longer its own.
+   */
+  void renew(RestorePointWriter writer, boolean hasNewSnapshot) throws IOException {
+    LeaseHolder holder = holder().orElse(null);
+    long newest = writer.newestNumber();
+    boolean isBehind = current.filter(lease -> lease.generation() >= newest).isEmpty();
+    boolean isFirst = firstCovered == Long.MAX_VALUE;
+    if (holder != null && (isFirst || isDue() || (hasNewSnapshot && isBehind))) {
+      commit(holder.movedTo(findLocations())); // A move while the coordinator runs is no copy.
       writer.requireNoOtherWriter();
-      replace(writer.newestNumber(), Optional.of(writer.id()), durationMs);
+      replace(newest, false, validityMs);
+      firstCovered = Math.min(firstCovered, newest + 1);
     }
+  }
+
+  private boolean isDue() {
+    return host.clock().millis() >= dueAtMs;
+  }
+
+  /** Returns whether segments may be offloaded to the objects of the writer's own restore point. */
+  boolean covers(RestorePoint own) {
+    return own.number() >= firstCovered;
   }
 
   /**
@@ -80,66 +109,70 @@ final class LeaseRenewer {
    * is its only protection from a clone with the same holder id. Never fails.
    */
   void renewWhileFenced() {
-    long knownRestorePoint = host.view().backupWriters().knownRestorePoint();
+    long known = host.view().backupWriters().knownRestorePoint();
+    boolean isRenewed = current.filter(BackupLease::isFenced).isPresent() && !isDue();
     try {
-      if (isDue(Optional.empty())
-          && knownRestorePoint > 0
-          && leases.archive().newestNumber() >= knownRestorePoint) {
-        replace(knownRestorePoint, Optional.empty(), durationMs);
+      if (holder().isPresent() && !isRenewed && known > 0 && archive.newestNumber() >= known) {
+        replace(known, true, validityMs);
       }
     } catch (IOException e) {
-      LOG.debug("failed to renew the lease: cluster={}", host.identity().name(), e);
+      LOG.debug("failed to renew the lease: cluster={}", archive.name(), e);
     }
   }
 
-  /**
-   * Deletes the leases from the time before a take-over, when this cluster was fenced. Makes a
-   * renewal due, because the bucket may have lost the current lease.
-   */
+  /** Deletes the leases from the time before a take-over, when this cluster was fenced. */
   void onTakeOver() throws IOException {
-    renewedAtMs = host.clock().millis() - RENEWAL_INTERVAL.toMillis();
-    leases.delete(listOwn(true));
-  }
-
-  /** Lets the lease expire at once, because the cluster is stopping. Never fails. */
-  void release() {
-    BackupLease lease = current.orElse(null);
-    try {
-      if (lease != null && leases.archive().newestNumber() > 0) {
-        replace(lease.generation(), lease.writer(), 0);
-      }
-    } catch (IOException e) {
-      LOG.debug("failed to release the lease: cluster={}", host.identity().name(), e);
+    for (BackupLease lease : listOwn(true)) {
+      archive.delete(lease.key());
     }
   }
 
-  private void replace(long generation, Optional<UUID> writer, long validityMs) throws IOException {
-    boolean isFenced = writer.isEmpty();
-    Optional<BackupLease> known =
-        current.filter(lease -> isOnlyLease && lease.isFenced() == isFenced);
-    List<BackupLease> previous = known.isPresent() ? List.of(known.get()) : listOwn(isFenced);
+  /** Lets the lease expire at once, because the cluster is stopping. */
+  void release() throws IOException {
+    if (current.isPresent() && archive.newestNumber() > 0) {
+      replace(current.get().generation(), current.get().isFenced(), 0);
+    }
+  }
+
+  private void replace(long generation, boolean isFenced, long durationMs) throws IOException {
+    List<BackupLease> previous = listOwn(isFenced);
+    long lowest = previous.isEmpty() && !isFenced ? archive.highestGeneration() : 0;
     var next =
         new BackupLease(
             host.holderId(),
-            previous.stream().mapToLong(BackupLease::generation).reduce(generation, Math::max),
-            host.clock().wallMs() + validityMs,
-            writer);
-    isOnlyLease = false;
-    leases.create(next);
+            previous.stream()
+                .mapToLong(BackupLease::generation)
+                .reduce(Math.max(generation, lowest), Math::max),
+            host.clock().wallMs() + durationMs,
+            isFenced);
+    archive.renew(next.key(), previous.stream().map(BackupLease::key).toList());
     current = Optional.of(next);
-    renewedAtMs = host.clock().millis();
-    try {
-      leases.delete(previous.stream().filter(lease -> !lease.equals(next)).toList());
-      isOnlyLease = true;
-    } catch (IOException e) {
-      // A store that refuses deletions still gets restore points. The collection reports it.
-      LOG.debug("failed to delete a replaced lease: cluster={}", host.identity().name(), e);
-    }
+    dueAtMs = host.clock().millis() + RestorePointWriter.HEARTBEAT_INTERVAL.toMillis();
   }
 
   private List<BackupLease> listOwn(boolean isFenced) throws IOException {
-    return leases.list().stream()
+    return BackupLease.list(archive).stream()
         .filter(lease -> lease.holder().equals(host.holderId()) && lease.isFenced() == isFenced)
         .toList();
+  }
+
+  private Map<Integer, UUID> findLocations() {
+    Map<Integer, UUID> locations = new HashMap<>();
+    host.peers()
+        .queryAll(new QueryLocations(host.identity().clusterId()))
+        .values()
+        .forEach(response -> locations.putAll(response.byBroker()));
+    locations.putAll(host.brokerLocations());
+    return locations;
+  }
+
+  /** The command replaces the writers too, so the view must be current before and after it. */
+  private void commit(LeaseHolder next) throws BackupException {
+    if (!holder().equals(Optional.of(next))
+        && !(host.awaitCurrentView()
+            && host.setWriters(term, host.view().backupWriters().with(next))
+            && host.awaitCurrentView())) {
+      throw BackupException.noLeader(0);
+    }
   }
 }

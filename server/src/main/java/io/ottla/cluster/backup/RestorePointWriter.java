@@ -1,9 +1,11 @@
 package io.ottla.cluster.backup;
 
-import io.ottla.cluster.archive.BackupLeases;
+import static com.google.common.base.Preconditions.checkState;
+
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.DamagedArchiveException;
 import io.ottla.cluster.archive.GroupCut;
+import io.ottla.cluster.archive.Heartbeat;
 import io.ottla.cluster.archive.ObjectKeys;
 import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.SnapshotRef;
@@ -21,14 +23,26 @@ import java.util.OptionalLong;
 import java.util.UUID;
 
 /**
- * The right to append restore points to a backup under one writer id. It ends when another writer
- * has taken a number. Confined to the coordinator's thread.
+ * The right to append restore points to a backup under one writer id. Confined to the coordinator's
+ * thread.
  *
  * <h2>Fencing</h2>
  *
  * A writer id is committed to the metadata before it is used, and a cluster continues only a backup
  * whose newest writer it knows. A restore or a clone uses an id that this cluster has never seen.
- * If the newest restore point is corrupt, the leases say who has written it.
+ * If the newest restore point is corrupt, the {@link Heartbeat} says who has written it.
+ *
+ * <h2>Transitions</h2>
+ *
+ * <pre>
+ * open       -> Continuing  if the cluster wrote the newest intact restore point, or there is none
+ *            -> Rebasing    if it wrote only the corrupt one that follows
+ *            -> TakingOver  if it is fenced, and an operator overrides that
+ * Continuing, Rebasing, TakingOver
+ *            -> InDoubt     before a restore point is created
+ * InDoubt    -> Continuing  once that exists
+ * any state  -> Ended       if the bucket or the journals contradict the newest restore point
+ * </pre>
  */
 final class RestorePointWriter {
   /** Bounds the metadata if many writers in a row fail before their first restore point. */
@@ -39,6 +53,25 @@ final class RestorePointWriter {
   /** A smaller difference between the wall clock and the guarded clock is ignored. */
   private static final long MIN_CLOCK_SKEW_MS = 1_000;
 
+  static final Duration HEARTBEAT_INTERVAL = Duration.ofMinutes(1);
+
+  private sealed interface State {}
+
+  /** The next restore point continues the history of {@link #newest}, and reuses its objects. */
+  private record Continuing() implements State {}
+
+  /** The next restore point has no parent, because {@link #newest} is of an unknown writer. */
+  private record Rebasing() implements State {}
+
+  /** Like {@link Rebasing}, but the other writer may still add restore points. */
+  private record TakingOver() implements State {}
+
+  /** A restore point may or may not have been created. It is repeated before any other. */
+  private record InDoubt(RestorePoint next, State before) implements State {}
+
+  /** Nothing more is written. Only a new writer can tell whether the cluster is fenced. */
+  private record Ended() implements State {}
+
   private final BackupHost host;
   private final ClusterArchive archive;
   private final UUID id = UUID.randomUUID();
@@ -46,23 +79,13 @@ final class RestorePointWriter {
   /** The term of the metadata leader, or empty for a one-off backup, which is not registered. */
   private final OptionalLong term;
 
+  private State state = new Continuing();
   private long newestNumber;
 
   /** The newest intact restore point. It has its WAL only if this writer wrote it. */
   private Optional<RestorePoint> newest;
 
-  /**
-   * Whether an operator has taken over, so that {@link #newest} is not of this cluster's history.
-   */
-  private boolean isForeign;
-
-  /** Whether {@link #newest} precedes a corrupt restore point, and its own writer is unknown. */
-  private boolean hasUnknownBase;
-
-  /** A restore point that may or may not have been created. It is repeated before any other. */
-  private Optional<RestorePoint> inDoubt = Optional.empty();
-
-  private boolean hasEnded;
+  private long heartbeatDueAtMs;
 
   private RestorePointWriter(
       BackupHost host,
@@ -75,6 +98,34 @@ final class RestorePointWriter {
     this.term = term;
     this.newestNumber = newestNumber;
     this.newest = newest;
+  }
+
+  private void transitionTo(State next) {
+    long intactNumber = newest.map(RestorePoint::number).orElse(0L);
+    boolean isLegal =
+        switch (next) {
+          case Continuing _ -> state instanceof InDoubt && own().isPresent() && !isNewestCorrupt();
+          case Rebasing _ -> state instanceof Continuing && own().isEmpty() && isNewestCorrupt();
+          case TakingOver _ -> state instanceof Continuing && own().isEmpty();
+          case InDoubt(RestorePoint point, _) ->
+              !(state instanceof InDoubt || state instanceof Ended)
+                  && point.writer().equals(id)
+                  && point.number() == newestNumber + 1
+                  && point.parent() == (state instanceof Continuing ? intactNumber : 0);
+          case Ended _ -> true;
+        };
+    checkState(isLegal && intactNumber <= newestNumber, "from %s to %s", state, next);
+    state = next;
+  }
+
+  /** Returns the state apart from a restore point that is in doubt. */
+  private State settledState() {
+    return state instanceof InDoubt(_, State before) ? before : state;
+  }
+
+  private BackupException end(String reason) {
+    transitionTo(new Ended());
+    return BackupException.retriable(reason);
   }
 
   private static RestorePointWriter read(BackupHost host, ClusterArchive archive, OptionalLong term)
@@ -102,29 +153,28 @@ final class RestorePointWriter {
   }
 
   /**
-   * Registers a new writer of the continuous backup.
+   * Registers a new writer of the continuous backup. Needs a current view.
    *
    * @param takesOver whether to proceed even if the cluster is fenced
    */
   static RestorePointWriter open(BackupHost host, Bucket bucket, long term, boolean takesOver)
       throws IOException {
-    if (!host.awaitCurrentView()) {
-      throw BackupException.noLeader(0); // Stale metadata would fence the cluster.
-    }
     BackupWriters known = host.view().backupWriters();
     if (known.knownRestorePoint() == 0 || takesOver) {
       bucket.probe(); // Otherwise a missing directory is unmounted, and must not be created.
     }
     RestorePointWriter writer =
         read(host, ClusterArchive.of(bucket, host.identity()), OptionalLong.of(term));
-    new HolderIdentity(host, term).establish(); // A fenced cluster has a lease too.
     Optional<String> objection = writer.findObjection(known);
     if (objection.isPresent() && !takesOver) {
       requireLeadership(host, term); // A deposed coordinator does not know its successor either.
       throw writer.fenced(objection.get());
     }
-    writer.isForeign = objection.isPresent();
-    writer.hasUnknownBase = writer.hasUnknownWriter(known);
+    if (objection.isPresent()) {
+      writer.transitionTo(new TakingOver());
+    } else if (writer.hasUnknownWriter(known)) {
+      writer.transitionTo(new Rebasing());
+    }
     writer.register(known);
     return writer;
   }
@@ -164,7 +214,7 @@ final class RestorePointWriter {
    * Decides without reading the restore point. No writer leaves a gap, so a key after one is stray.
    */
   private boolean hasWrittenNewest(BackupWriters known) throws IOException {
-    List<UUID> writers = new BackupLeases(archive).lastWriters();
+    List<UUID> writers = Heartbeat.list(archive).stream().map(Heartbeat::writer).toList();
     return !writers.isEmpty()
         && known.ids().containsAll(writers)
         && archive.lastNumberUpTo(newestNumber - 1) == newestNumber - 1;
@@ -187,11 +237,11 @@ final class RestorePointWriter {
     int first = newest.map(restorePoint -> known.ids().indexOf(restorePoint.writer())).orElse(0);
     List<UUID> ids = new ArrayList<>(known.ids().subList(Math.max(0, first), known.ids().size()));
     if (ids.size() >= MAX_KNOWN_WRITERS) {
-      ids.remove(1);
+      ids.remove(1); // The oldest writer without a restore point. The first one has the newest.
     }
     ids.add(id);
     // A take-over has no effect on later writers until it has a restore point.
-    setWriters(ids, isForeign ? known.knownRestorePoint() : newestNumber);
+    setWriters(ids, state instanceof TakingOver ? known.knownRestorePoint() : newestNumber);
   }
 
   private void setWriters(List<UUID> ids, long knownRestorePoint) throws IOException {
@@ -214,7 +264,7 @@ final class RestorePointWriter {
    * point. The cluster thus remains fenced after that part of the journal has been purged.
    */
   void renounce() throws IOException {
-    hasEnded = true;
+    transitionTo(new Ended());
     if (term.isPresent()) {
       setWriters(List.of(), newestNumber);
     }
@@ -225,7 +275,7 @@ final class RestorePointWriter {
   }
 
   boolean hasEnded() {
-    return hasEnded;
+    return state instanceof Ended;
   }
 
   ClusterArchive archive() {
@@ -248,7 +298,7 @@ final class RestorePointWriter {
 
   /** Returns the newest restore point if it is an earlier state of this cluster. */
   Optional<RestorePoint> base() {
-    return isForeign || hasUnknownBase ? Optional.empty() : newest;
+    return settledState() instanceof Continuing ? newest : Optional.empty();
   }
 
   /** Returns the newest restore point if this writer wrote it. */
@@ -261,17 +311,29 @@ final class RestorePointWriter {
    */
   void requireNewestIntact() throws IOException {
     if (base().isPresent() && archive.intactRestorePoint(base().get().number()).isEmpty()) {
-      hasEnded = true;
-      throw BackupException.retriable("the newest restore point is missing or corrupt");
+      throw end("the newest restore point is missing or corrupt");
     }
   }
 
   /** Ends this writer if a restore point has appeared or disappeared, except during a take-over. */
   void requireNoOtherWriter() throws IOException {
-    if (!isForeign && archive.newestNumber() != newestNumber) {
-      hasEnded = true;
-      throw BackupException.retriable("another writer has changed the newest restore point");
+    if (!(settledState() instanceof TakingOver) && archive.newestNumber() != newestNumber) {
+      throw end("another writer has changed the newest restore point");
     }
+  }
+
+  /** Writes a heartbeat if the last one is older than {@link #HEARTBEAT_INTERVAL}. */
+  void writeHeartbeatIfDue(long validityMs) throws IOException {
+    if (host.clock().millis() >= heartbeatDueAtMs) {
+      writeHeartbeat(validityMs);
+    }
+  }
+
+  /** Shows that this writer runs, or ends it if the backup is no longer its own. */
+  void writeHeartbeat(long validityMs) throws IOException {
+    requireNoOtherWriter();
+    new Heartbeat(id, host.clock().wallMs() + validityMs).write(archive);
+    heartbeatDueAtMs = host.clock().millis() + HEARTBEAT_INTERVAL.toMillis();
   }
 
   /**
@@ -284,7 +346,7 @@ final class RestorePointWriter {
   RestorePoint append(
       long timeMs, List<GroupCut> groups, List<WalObject> wal, OptionalLong newLowWaterMark)
       throws IOException {
-    if (isForeign) {
+    if (state instanceof TakingOver) {
       skipForeignRestorePoints();
     }
     ClusterView view = host.view();
@@ -312,15 +374,16 @@ final class RestorePointWriter {
             newest.map(last -> last.counters().max(counters)).orElse(counters),
             groups,
             wal);
-    inDoubt = Optional.of(restorePoint);
+    transitionTo(new InDoubt(restorePoint, state));
     settle();
     return restorePoint;
   }
 
   /** Like {@link #append}, but repeats the cut of the {@link #base}, which must be present. */
   void raiseMark(long newLowWaterMark) throws IOException {
-    inDoubt =
-        Optional.of(base().orElseThrow().raisingMark(id, newLowWaterMark, host.clock().millis()));
+    RestorePoint next =
+        base().orElseThrow().raisingMark(id, newLowWaterMark, host.clock().millis());
+    transitionTo(new InDoubt(next, state));
     settle();
   }
 
@@ -341,24 +404,19 @@ final class RestorePointWriter {
    * Completes an append whose outcome is unknown, and returns its restore point if there was one.
    */
   Optional<RestorePoint> settle() throws IOException {
-    RestorePoint restorePoint = inDoubt.orElse(null);
-    if (restorePoint == null) {
+    if (!(state instanceof InDoubt(RestorePoint restorePoint, _))) {
       return Optional.empty();
     }
     if (!commit(restorePoint)) {
-      hasEnded = true;
-      throw BackupException.retriable(
-          "another writer has created restore point " + restorePoint.number());
+      throw end("another writer has created restore point " + restorePoint.number());
     }
     if (term.isPresent() && hasNewDataSnapshot(restorePoint)) {
       // Segments may now be offloaded to objects that an earlier copy of the bucket lacks.
       setWriters(List.of(id), restorePoint.number());
     }
     newestNumber = restorePoint.number();
-    newest = inDoubt;
-    isForeign = false;
-    hasUnknownBase = false;
-    inDoubt = Optional.empty();
+    newest = Optional.of(restorePoint);
+    transitionTo(new Continuing());
     return newest;
   }
 

@@ -136,7 +136,7 @@ public final class BackupCopier {
                 copy.store(),
                 Optional.of(copy.directory()),
                 Optional.empty(),
-                backup -> RestoreScope.ALL.acceptingLoss(backup, progress).lost())
+                backup -> backup.findDamage(RestoreScope.ALL, progress).lost())
             .toOptional()
             .filter(ranges -> !ranges.isEmpty())
             .map(ranges -> "It lacks " + EventRange.describe(ranges) + ". ")

@@ -24,6 +24,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -73,7 +74,7 @@ final class ReplicaWriter {
             request.counters().term(),
             ReplayMemory.of(freeStateBytes, replicasPerGroup))) {
       requireSpace(groups);
-      var scope = RestoreScope.ofDamagedBits(request.damagedBits(), chain);
+      var scope = new RestoreScope(Optional.empty(), Set.copyOf(request.damagedKeys()), List.of());
       replay.load(
           groups.stream().map(GroupSpec::number).collect(Collectors.toSet()), scope, progress);
       giveUpLostJobs(replay);

@@ -2,24 +2,30 @@ package io.ottla.cluster.restore;
 
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.DamagedArchiveException;
+import io.ottla.cluster.archive.EventRange;
 import io.ottla.cluster.archive.GroupCut;
 import io.ottla.cluster.archive.ObjectKeys;
 import io.ottla.cluster.archive.ObjectRef;
 import io.ottla.cluster.archive.RestoreChain;
 import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.cluster.archive.Snapshot;
+import io.ottla.cluster.restore.SnapshotFiles.StoredSegment;
 import io.ottla.platform.concurrent.ParallelIo;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.state.datagroup.CheckpointedLog;
 import io.ottla.state.metadata.BackupDamage.DamagedObject;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.storage.bucket.ObjectStore;
 import io.ottla.storage.bucket.RetryingStore;
+import io.ottla.storage.segment.SegmentSalvage;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -226,7 +232,8 @@ public record SelectedBackup(RestoreChain chain, RestorePoint newest, List<Objec
     return readMetadata(chain);
   }
 
-  static ClusterView readMetadata(RestoreChain chain) throws IOException {
+  /** Replays the metadata of a restore point. */
+  public static ClusterView readMetadata(RestoreChain chain) throws IOException {
     var metadata = new MetadataReplay(chain);
     metadata.loadSnapshot();
     chain.replay(Set.of(0), (_, entry) -> metadata.apply(entry));
@@ -364,5 +371,50 @@ public record SelectedBackup(RestoreChain chain, RestorePoint newest, List<Objec
         ErrorCode.BACKUP_RUNNING,
         "another server writes restore points too quickly to be fenced: stop that server, and"
             + " repeat the restore");
+  }
+
+  /**
+   * Downloads the segments in a scope, and returns a scope that does without their damaged batches.
+   */
+  public RestoreScope findDamage(RestoreScope scope, RestoreProgress progress) throws IOException {
+    ClusterArchive archive = chain.archive();
+    var examined = new ProgressCounter(progress, "looking for damage", summary().sizeBytes());
+    Set<String> keys = new HashSet<>();
+    List<EventRange> ranges = new ArrayList<>();
+    for (GroupCut group : chain.restorePoint().groups().stream().skip(1).toList()) {
+      Snapshot snapshot = archive.snapshot(group);
+      var files = new SnapshotFiles(archive, snapshot, scope);
+      for (CheckpointedLog log :
+          CheckpointedLog.listOf(group.group(), archive.checkpoint(snapshot))) {
+        for (StoredSegment segment :
+            scope.includes(log.metadata().topicId())
+                ? files.segmentsOf(log)
+                : List.<StoredSegment>of()) {
+          ObjectRef object = segment.object();
+          Optional<SegmentSalvage.DamagedObject> damaged = archive.findDamaged(object);
+          if (damaged.isPresent()) {
+            keys.add(object.key());
+            ranges.addAll(findLost(log, segment.salvage(damaged.get())));
+          }
+          examined.add(object.sizeBytes());
+        }
+      }
+    }
+    return new RestoreScope(scope.topics(), keys, EventRange.merge(ranges));
+  }
+
+  private static List<EventRange> findLost(CheckpointedLog log, SegmentSalvage salvage)
+      throws IOException {
+    long startOffset = log.log().startOffset();
+    return salvage.findParts().stream()
+        .filter(part -> part.isLost() && part.nextOffset() > startOffset)
+        .map(
+            part ->
+                new EventRange(
+                    log.metadata().topicName(),
+                    log.metadata().partition(),
+                    Math.max(part.firstOffset(), startOffset),
+                    part.nextOffset() - 1))
+        .toList();
   }
 }

@@ -2,6 +2,7 @@ package io.ottla.state.metadata;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.google.common.collect.ImmutableSortedMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -15,7 +16,7 @@ import java.util.UUID;
  *     registered since
  * @param knownRestorePoint the bucket has a restore point with at least this number; 0 if none is
  *     known
- * @param holder empty until the cluster has first read its bucket
+ * @param holder empty until the cluster is about to offload its first segment
  */
 public record BackupWriters(
     @JsonProperty("ids") List<UUID> ids,
@@ -35,6 +36,23 @@ public record BackupWriters(
     public LeaseHolder {
       locations = ImmutableSortedMap.copyOf(locations);
     }
+
+    /**
+     * Returns false if the brokers at these locations may be a copy. A copy needs a majority of the
+     * brokers, whereas maintenance moves one node at a time.
+     */
+    public boolean isAt(Map<Integer, UUID> current) {
+      long compared = current.keySet().stream().filter(locations::containsKey).count();
+      long unchanged = current.entrySet().stream().filter(locations.entrySet()::contains).count();
+      return locations.isEmpty() || (unchanged > 0 && 2 * unchanged >= compared);
+    }
+
+    /** Returns this holder with new locations for some of its brokers. */
+    public LeaseHolder movedTo(Map<Integer, UUID> current) {
+      Map<Integer, UUID> merged = new HashMap<>(locations);
+      merged.putAll(current);
+      return new LeaseHolder(id, merged);
+    }
   }
 
   public BackupWriters {
@@ -42,9 +60,10 @@ public record BackupWriters(
   }
 
   /** Returns the state of a cluster that a restore has created, which knows only one writer. */
-  public static BackupWriters ofRestore(UUID writer, long knownRestorePoint, UUID holderId) {
+  public static BackupWriters ofRestore(
+      UUID writer, long knownRestorePoint, Optional<UUID> holderId) {
     return new BackupWriters(
-        List.of(writer), knownRestorePoint, Optional.of(new LeaseHolder(holderId, Map.of())));
+        List.of(writer), knownRestorePoint, holderId.map(id -> new LeaseHolder(id, Map.of())));
   }
 
   public BackupWriters with(List<UUID> newIds, long newKnownRestorePoint) {

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.archive.BackupLease;
-import io.ottla.cluster.archive.BackupLeases;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.GroupCut;
+import io.ottla.cluster.archive.Heartbeat;
 import io.ottla.cluster.archive.ObjectKeys;
 import io.ottla.cluster.archive.ObjectRef;
 import io.ottla.cluster.archive.RestoreChain;
@@ -97,26 +97,75 @@ class BackupCoordinatorTest {
   }
 
   @Test
-  void idleClusterMakesThreeRequestsAMinute() throws IOException {
+  void idleClusterMakesFourRequestsAMinute() throws IOException {
     int requests = store.requests().size();
 
     for (int round = 0; round < 120; round++) {
       assertThat(cluster.round()).isEmpty();
     }
 
-    assertThat(store.requests()).hasSize(requests + 3 * 10);
-    assertThat(leases()).singleElement().matches(lease -> lease.isValidAt(cluster.nowMs.get()));
+    assertThat(store.requests()).hasSize(requests + 4 * 10);
+    assertThat(Heartbeat.list(archive))
+        .singleElement()
+        .matches(heartbeat -> heartbeat.expiresAtMs() > cluster.nowMs.get());
     assertThat(cluster.coordinator().status().lagMs()).isZero();
     assertBackedUp(cluster);
   }
 
   private List<BackupLease> leases() throws IOException {
-    return new BackupLeases(archive).list();
+    return BackupLease.list(archive);
+  }
+
+  @Test
+  void clusterThatOffloadsNothingHasNoLeaseEvenIfItIsCopiedOrFenced() throws IOException {
+    ObjectRef segment =
+        archive.upload(ObjectKeys.newFile(new UUID(0, 0), 0, "a", 0), Content.of(new byte[1]));
+    SimulatedCluster clone = cluster.copy(store);
+    clone.locations.replaceAll((_, _) -> UUID.randomUUID());
+
+    clone.writeAndBackUp();
+    assertFenced(cluster);
+    runForDays(clone, 5);
+
+    assertThat(leases()).isEmpty();
+    assertThat(clone.view().backupWriters().holder()).isEmpty();
+    assertThat(clone.participant(1).committedSnapshot(1)).isEmpty();
+    assertThat(archive.contains(segment)).isFalse();
+  }
+
+  @Test
+  void nothingMayBeOffloadedUntilALeaseProtectsIt() throws IOException {
+    // The objects of a copied backup can have any generation.
+    ObjectRef copied =
+        archive.upload(ObjectKeys.newFile(new UUID(0, 0), 0, "a", 99), Content.of(new byte[1]));
+    cluster.participant(1).requestSnapshot(1);
+    store.inject(
+        Fault.UNAVAILABLE,
+        request -> request.operation() == Operation.CREATE && request.key().contains("/lease/"));
+
+    IntStream.range(0, 3).forEach(_ -> cluster.tryRound());
+    assertThat(cluster.participant(1).committedSnapshot(1)).isEmpty();
+
+    store.heal();
+    cluster.writeAndBackUp();
+    assertThat(cluster.participant(1).committedSnapshot(1)).isPresent();
+    assertThat(leases()).singleElement().matches(lease -> lease.protects(copied.key()));
+  }
+
+  @Test
+  void clusterThatHasNotNoticedATakeOverCannotBeginToOffload() throws IOException {
+    cluster.copy(store).writeAndBackUp();
+
+    cluster.participant(1).requestSnapshot(1);
+
+    assertThat(cluster.tryRound()).isEmpty();
+    assertThat(cluster.participant(1).committedSnapshot(1)).isEmpty();
+    assertFenced(cluster);
   }
 
   @Test
   void idleClusterNoticesATakeOverAndShowsThatItStillRuns() throws IOException {
-    RestorePoint newest = archive.restorePoint(2);
+    RestorePoint newest = cluster.beginToOffload();
     archive.commitFirst(newest.takeOver(newest, UUID.randomUUID(), 0, newest.counters()));
 
     IntStream.range(0, 60).forEach(_ -> cluster.tryRound());
@@ -130,18 +179,19 @@ class BackupCoordinatorTest {
 
   @Test
   void cloneKeepsTheSegmentsOfItsOriginalUntilThatIsRetired() throws IOException {
+    long generation = cluster.beginToOffload().number() + 1;
     Content content = Content.of(new byte[1]);
     ObjectRef inherited = archive.upload(ObjectKeys.newFile(new UUID(0, 0), 0, "a", 0), content);
     SimulatedCluster clone = cluster.copy(store);
     clone.writeAndBackUp();
     assertFenced(cluster);
-    ObjectRef own = archive.upload(ObjectKeys.newFile(new UUID(0, 0), 0, "b", 3), content);
+    ObjectRef own = archive.upload(ObjectKeys.newFile(new UUID(0, 0), 0, "b", generation), content);
 
     runForDays(clone, 5);
     assertThat(archive.contains(inherited)).isTrue();
     assertThat(archive.contains(own)).isFalse();
 
-    new BackupLeases(archive).delete(leases().stream().filter(BackupLease::isFenced).toList());
+    archive.delete(leases().stream().filter(BackupLease::isFenced).findAny().orElseThrow().key());
     runForDays(clone, 1);
     assertThat(archive.contains(inherited)).isFalse();
   }
@@ -299,7 +349,7 @@ class BackupCoordinatorTest {
 
     assertThat(store.requests().stream().skip(before))
         .filteredOn(request -> request.operation() == Operation.CREATE)
-        .filteredOn(request -> !request.key().contains("/lease/"))
+        .filteredOn(request -> !request.key().matches(".*/(heartbeat|lease)/.*"))
         .extracting(Request::key)
         .satisfies(keys -> assertThat(Set.copyOf(keys)).hasSize(2));
     assertThat(cluster.coordinator().status().state()).isEqualTo(State.FAILING);
@@ -711,7 +761,9 @@ class BackupCoordinatorTest {
         archive.directory() + "/" + ObjectKeys.restorePoint(archive.newestNumber() - 1),
         new byte[3]);
     List<ObjectInfo> before =
-        objects.list("").stream().filter(object -> !object.key().contains("/lease/")).toList();
+        objects.list("").stream()
+            .filter(object -> !object.key().matches(".*/(heartbeat|lease)/.*"))
+            .toList();
 
     runForDays(cluster, 1);
     assertThat(objects.list("")).containsAll(before);

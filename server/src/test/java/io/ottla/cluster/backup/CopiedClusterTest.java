@@ -2,7 +2,7 @@ package io.ottla.cluster.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.cluster.archive.BackupLeases;
+import io.ottla.cluster.archive.BackupLease;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.ObjectKeys;
 import io.ottla.cluster.archive.ObjectRef;
@@ -30,7 +30,7 @@ class CopiedClusterTest {
 
   @BeforeEach
   void backUp() throws IOException {
-    original.writeAndBackUp();
+    original.beginToOffload();
     original.advance(Duration.ofMinutes(1));
     original.writeAndBackUp();
     segment =
@@ -60,7 +60,7 @@ class CopiedClusterTest {
     runForDays(startCopy(movedNodes));
 
     assertThat(archive.contains(segment)).isEqualTo(holders > 1);
-    assertThat(new BackupLeases(archive).list()).hasSize(holders);
+    assertThat(BackupLease.list(archive)).hasSize(holders);
   }
 
   @Test

@@ -250,6 +250,12 @@ final class SimulatedCluster {
     return round().orElseThrow();
   }
 
+  /** Does what the offloader does first, which takes a lease. Returns the next restore point. */
+  RestorePoint beginToOffload() throws IOException {
+    participant(1).requestSnapshot(1);
+    return writeAndBackUp();
+  }
+
   /** Returns the sorted numbers in a restore point. */
   static List<Long> restore(ClusterArchive archive, RestorePoint restorePoint) throws IOException {
     List<Long> values = new ArrayList<>();

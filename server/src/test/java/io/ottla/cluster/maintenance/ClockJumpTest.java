@@ -15,6 +15,7 @@ import io.ottla.service.admin.TopicRequest;
 import io.ottla.service.admin.Topics;
 import io.ottla.service.admin.backup.BackupSelector;
 import io.ottla.service.admin.backup.Backups;
+import io.ottla.service.admin.backup.CreateBackup;
 import io.ottla.service.admin.backup.RestoreBackup;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.produce.AppendBatches;
@@ -183,7 +184,7 @@ class ClockJumpTest {
 
   private void restoreAfterHalfAYear(Deployment deployment, Path directory) {
     var location = new BucketUrl.Directory(directory);
-    value(new Backups(deployment, time).backUpTo("c1", location));
+    value(new CreateBackup(deployment, new Backups(deployment)).backUpTo("c1", location));
     value(deployment.deleteCluster("c1"));
     elapsedMs.addAndGet(YEAR_MS / 2);
     var selector = new BackupSelector(Optional.of(location), Optional.empty(), Optional.empty());

@@ -129,10 +129,31 @@ class SecondServerTest {
         var staging = open("staging", store)) {
       createHistory(production.api());
 
-      assertThat(staging.api().post("/restore", "{}").text()).contains("lease", "--take-over");
+      assertThat(staging.api().post("/restore", "{}").text()).contains("heartbeat", "--take-over");
 
       production.api().post("/cluster/c/backup", "{}").ok(200);
       staging.api().post("/restore?take_over=true", "{}").ok(201);
+    }
+  }
+
+  @Test
+  void plainBackupIsRestoredAndDeletedWithoutALease() throws IOException {
+    try (var replacement = open(directory.resolve("replacement"), store, Duration.ofDays(1))) {
+      Api api = replacement.api();
+      try (var production = open(directory.resolve("production"), store, Duration.ofDays(1))) {
+        production.api().post("/cluster", "{\"name\":\"c\",\"num_brokers\":1}").ok(201);
+        production.api().post("/cluster/c/backup", "{}").ok(200);
+        api.post("/restore", "{}").problem(409, "backup_running");
+      }
+
+      api.post("/restore", "{}").ok(201);
+      api.post("/cluster/c/backup", "{}").ok(200);
+
+      assertThat(objects("/lease/")).isEmpty();
+      api.delete("/cluster/c").ok(204);
+      eventually(() -> assertThat(api.get("/backup").text()).contains("deleted"));
+      api.delete("/backup/c").ok(204);
+      assertThat(store.list("")).isEmpty();
     }
   }
 
@@ -160,7 +181,8 @@ class SecondServerTest {
       }
 
       api.delete("/backup/c/leases/" + lease(api).get("holder").asString()).ok(204);
-      api.delete("/backup/c").ok(204);
+      assertThat(api.get("/backup/c/leases").ok(200).get("leases")).isEmpty();
+      api.delete("/backup/c?force=true").ok(204);
       assertThat(store.list("")).isEmpty();
     }
   }

@@ -6,6 +6,7 @@ import static io.ottla.security.authorization.Action.OPERATE;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.ottla.cluster.archive.EventRange;
 import io.ottla.cluster.restore.RestorePointSummary;
+import io.ottla.cluster.restore.RestoreProgress;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.IsoTime;
@@ -21,7 +22,7 @@ import io.ottla.service.Services;
 import io.ottla.service.admin.backup.BackupListing;
 import io.ottla.service.admin.backup.BackupProgress;
 import io.ottla.service.admin.backup.BackupSelector;
-import io.ottla.service.admin.backup.Backups;
+import io.ottla.service.admin.backup.CreateBackup;
 import io.ottla.service.admin.backup.LeaseStatus;
 import io.ottla.service.admin.backup.RestoreBackup;
 import io.ottla.service.admin.backup.RestoreStatus;
@@ -166,7 +167,7 @@ public final class BackupRoutes {
   /** {@code DELETE /backup/{name}}: deletes the backup of a cluster that no longer exists. */
   private Reply delete(Request request) throws InvalidJsonException, ProblemException {
     boolean isForced = request.fields(Set.of("force")).bool("force").orElse(false);
-    orProblem(services.backups().delete(request.pathParameter(0), isForced));
+    orProblem(services.deleteBackup().delete(request.pathParameter(0), isForced));
     return Reply.noContent();
   }
 
@@ -185,14 +186,14 @@ public final class BackupRoutes {
   /** {@code GET /backup/{name}/leases}: lists the clusters that may need a backup. */
   private Reply leases(Request request) throws InvalidJsonException, ProblemException {
     request.fields(Set.of());
-    List<LeaseStatus> leases = orProblem(services.backups().leases(request.pathParameter(0)));
+    List<LeaseStatus> leases = orProblem(services.deleteBackup().leases(request.pathParameter(0)));
     return Reply.json(200, new LeasesJson(leases.stream().map(LeaseJson::of).toList()));
   }
 
   /** {@code DELETE /backup/{name}/leases/{holder}}: retires a holder that will never run again. */
   private Reply retire(Request request) throws InvalidJsonException, ProblemException {
     request.fields(Set.of());
-    orProblem(services.backups().retire(request.pathParameter(0), request.pathParameter(1)));
+    orProblem(services.deleteBackup().retire(request.pathParameter(0), request.pathParameter(1)));
     return Reply.noContent();
   }
 
@@ -226,13 +227,11 @@ public final class BackupRoutes {
           takesOver ? "take_over" : "accept_loss", "cannot be combined with \"to\"");
     }
     String cluster = request.pathParameter(0);
-    Backups.CompletedBackup backup =
+    CreateBackup.CompletedBackup backup =
         orProblem(
             to.isPresent()
-                ? services.backups().backUpTo(cluster, to.get())
-                : acceptsLoss
-                    ? services.backups().backUpAcceptingLoss(cluster, takesOver)
-                    : services.backups().backUp(cluster, takesOver));
+                ? services.createBackup().backUpTo(cluster, to.get())
+                : services.createBackup().backUp(cluster, takesOver, acceptsLoss));
     return Reply.json(
         200,
         new RestorePointJson(
@@ -245,7 +244,7 @@ public final class BackupRoutes {
   /** {@code GET /restore}: returns the progress or outcome of the latest restore. */
   private Reply restoreStatus(Request request) throws InvalidJsonException {
     request.fields(Set.of());
-    RestoreStatus status = services.backups().restoreStatus();
+    RestoreStatus status = services.restoreBackup().status();
     return Reply.json(
         200,
         new RestoreStatusJson(
@@ -284,12 +283,8 @@ public final class BackupRoutes {
     RestorePointSummary point =
         orProblem(
             services
-                .backups()
-                .runRestore(
-                    progress ->
-                        services
-                            .restoreBackup()
-                            .restoreCluster(selector, takesOver, isDrill, progress)));
+                .restoreBackup()
+                .restoreCluster(selector, takesOver, isDrill, RestoreProgress.NONE));
     return Reply.json(
         201,
         new RestorePointJson(point.cluster(), point.restorePoint(), point.time(), point.lost()));
@@ -323,12 +318,7 @@ public final class BackupRoutes {
             fields.bool("commits"),
             parseReplaysQueues(fields));
     RestoreBackup.RestoreResult restored =
-        orProblem(
-            services
-                .backups()
-                .runRestore(
-                    progress ->
-                        services.restoreBackup().restoreTopics(selector, request, progress)));
+        orProblem(services.restoreBackup().restoreTopics(selector, request, RestoreProgress.NONE));
     return Reply.json(
         201,
         new RestoredJson(

@@ -1,13 +1,11 @@
 package io.ottla.service.admin.backup;
 
 import io.ottla.cluster.archive.BackupLease;
-import io.ottla.cluster.archive.BackupLeases;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 
@@ -29,31 +27,24 @@ public record LeaseStatus(UUID holder, State state, boolean isLocal, Instant exp
     EXPIRED
   }
 
-  private record Key(UUID id, boolean isLastWriter) {}
-
   /**
-   * Returns one entry for each holder, and two if the last writer has a fenced clone.
+   * Returns the latest lease of each holder, and also that of a local cluster's fenced clone.
    *
-   * @param localIds the ids of this deployment's clusters
+   * @param localIds the ids of this deployment's clusters that are not fenced
    */
   static List<LeaseStatus> of(List<BackupLease> leases, Set<UUID> localIds, long nowMs) {
-    Optional<UUID> lastWriter =
-        BackupLeases.ofLastWriter(leases)
-            .filter(last -> last.isValidAt(nowMs) || localIds.contains(last.holder()))
-            .map(BackupLease::holder);
-    Map<Key, LeaseStatus> statuses = new LinkedHashMap<>();
+    record Key(UUID holder, boolean isLocal) {}
+    Map<Key, LeaseStatus> latest = new LinkedHashMap<>();
     for (BackupLease lease :
         leases.stream().sorted(Comparator.comparingLong(BackupLease::expiresAtMs)).toList()) {
-      boolean isLastWriter = lastWriter.filter(lease::isOfWriter).isPresent();
+      boolean isLocal = localIds.stream().anyMatch(lease::isOfWriter);
       State running = lease.isFenced() ? State.FENCED : State.ACTIVE;
-      statuses.put(
-          new Key(lease.holder(), isLastWriter),
-          new LeaseStatus(
-              lease.holder(),
-              lease.isValidAt(nowMs) ? running : State.EXPIRED,
-              isLastWriter && localIds.contains(lease.holder()),
-              Instant.ofEpochMilli(lease.expiresAtMs())));
+      State state = lease.isValidAt(nowMs) ? running : State.EXPIRED;
+      Instant expiresAt = Instant.ofEpochMilli(lease.expiresAtMs());
+      latest.put(
+          new Key(lease.holder(), isLocal),
+          new LeaseStatus(lease.holder(), state, isLocal, expiresAt));
     }
-    return List.copyOf(statuses.values());
+    return List.copyOf(latest.values());
   }
 }

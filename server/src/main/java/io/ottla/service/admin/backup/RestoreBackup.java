@@ -41,6 +41,8 @@ import java.util.OptionalDouble;
 import java.util.OptionalInt;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
@@ -55,6 +57,10 @@ public final class RestoreBackup {
   private final InstantSource clock;
   private final LeaderEpochFence fence;
   private final AtomicBoolean running = new AtomicBoolean();
+  private volatile RestoreStatus status = RestoreStatus.NONE;
+
+  /** The {@link #controllerTerm} in which the latest restore ended. Written before its outcome. */
+  private volatile long endTerm;
 
   public RestoreBackup(Deployment deployment, GroupCoordinators coordinators, InstantSource clock) {
     this.deployment = deployment;
@@ -124,7 +130,7 @@ public final class RestoreBackup {
    * @param isDrill whether the cluster never writes to the bucket, and starts with paused webhooks
    */
   public ServiceResult<RestorePointSummary> restoreCluster(
-      BackupSelector selector, boolean takesOver, boolean isDrill, RestoreProgress progress) {
+      BackupSelector selector, boolean takesOver, boolean isDrill, RestoreProgress listener) {
     var audit =
         beginAudit(OperationType.CLUSTER_RESTORE, selector)
             .with("take_over", takesOver)
@@ -141,16 +147,19 @@ public final class RestoreBackup {
         new ClusterRestorer.RestoreOptions(
             selector.from(), takesOver, isDrill, selector.acceptsLoss());
     return audit.end(
-        run(
-            selector,
-            point -> {
-              RestorePointSummary summary = point.summary();
-              audit
-                  .as(OperationType.CLUSTER_RESTORE, summary.cluster())
-                  .in(summary.cluster())
-                  .with("restore_point", summary.restorePoint());
-              return deployment.restorer().restore(point, options, progress);
-            }));
+        track(
+            listener,
+            progress ->
+                run(
+                    selector,
+                    point -> {
+                      RestorePointSummary summary = point.summary();
+                      audit
+                          .as(OperationType.CLUSTER_RESTORE, summary.cluster())
+                          .in(summary.cluster())
+                          .with("restore_point", summary.restorePoint());
+                      return deployment.restorer().restore(point, options, progress);
+                    })));
   }
 
   private static AuditedOperation beginAudit(OperationType type, BackupSelector selector) {
@@ -166,7 +175,7 @@ public final class RestoreBackup {
    * named topics come from the last restore point that had them.
    */
   public ServiceResult<RestoreResult> restoreTopics(
-      BackupSelector selector, RestoreRequest request, RestoreProgress progress) {
+      BackupSelector selector, RestoreRequest request, RestoreProgress listener) {
     var audit =
         beginAudit(OperationType.TOPIC_RESTORE, selector)
             .in(request.cluster())
@@ -174,6 +183,15 @@ public final class RestoreBackup {
             .with("as", request.newName())
             .with("commits", request.includeCommits())
             .with("queues", request.replaysQueues() ? "replay" : "continue");
+    return audit.end(
+        track(listener, progress -> restoreTopics(selector, request, audit, progress)));
+  }
+
+  private ServiceResult<RestoreResult> restoreTopics(
+      BackupSelector selector,
+      RestoreRequest request,
+      AuditedOperation audit,
+      RestoreProgress progress) {
     SelectedBackup.Operation<RestoreResult> restore =
         point -> {
           audit
@@ -191,7 +209,7 @@ public final class RestoreBackup {
     result
         .toOptional()
         .ifPresent(restored -> audit.in(restored.cluster()).with("topics", restored.topics()));
-    return audit.end(result);
+    return result;
   }
 
   /** Returns the backup of the only local cluster that a request for named topics can mean. */
@@ -300,9 +318,7 @@ public final class RestoreBackup {
     return deployment
         .restorer()
         .replay(
-            backup,
-            selector.acceptsLoss() ? scope.acceptingLoss(backup, progress) : scope,
-            progress);
+            backup, selector.acceptsLoss() ? backup.findDamage(scope, progress) : scope, progress);
   }
 
   /** Rejects the usual mistakes before the replay, which can take hours. */
@@ -337,14 +353,68 @@ public final class RestoreBackup {
     }
   }
 
+  /** Runs a restore, and records its progress and outcome for {@link #status}. */
+  private <T> ServiceResult<T> track(
+      RestoreProgress listener, Function<RestoreProgress, ServiceResult<T>> restore) {
+    RestoreProgress progress =
+        (phase, done, total) -> {
+          status = RestoreStatus.running(phase, done, total);
+          listener.report(phase, done, total);
+        };
+    return runExclusively(
+        () -> {
+          status = RestoreStatus.running("reading the backup", 0, 0);
+          Optional<String> failure =
+              Optional.of("an internal error occurred; see the server's log");
+          try {
+            ServiceResult<T> result = restore.apply(progress);
+            failure =
+                result instanceof ServiceResult.Rejected<T>(ServiceError error)
+                    ? Optional.of(error.detail())
+                    : Optional.empty();
+            return result;
+          } finally {
+            endTerm = controllerTerm();
+            RestoreStatus last = status;
+            status = last.finished(failure);
+          }
+        });
+  }
+
+  /**
+   * Returns the progress or outcome of the latest restore. An outcome is forgotten at the next
+   * controller election, because another node may have run a later restore.
+   */
+  public RestoreStatus status() {
+    RestoreStatus latest = status;
+    return latest.state() == RestoreStatus.State.RUNNING || endTerm == controllerTerm()
+        ? latest
+        : RestoreStatus.NONE;
+  }
+
+  /** Returns 0 on a single server, and on a node that is not the controller. */
+  private long controllerTerm() {
+    return deployment.nodes().map(nodes -> nodes.quorum().controllerTerm()).orElse(0L);
+  }
+
+  /** Also serves deletions, so that a backup is not deleted while this deployment restores it. */
+  <T> ServiceResult<T> runExclusively(Supplier<ServiceResult<T>> operation) {
+    if (!running.compareAndSet(false, true)) {
+      return ServiceResult.rejected(
+          ErrorCode.BACKUP_RUNNING,
+          "a backup is being restored or deleted; only one such operation can run at a time");
+    }
+    try {
+      return operation.get();
+    } finally {
+      running.set(false);
+    }
+  }
+
   private <T> ServiceResult<T> run(BackupSelector selector, SelectedBackup.Operation<T> operation) {
     Optional<ServiceError> invalid = RestoreTime.check(selector.at(), clock.instant());
     if (invalid.isPresent()) {
       return ServiceResult.rejected(invalid.get());
-    }
-    if (!running.compareAndSet(false, true)) {
-      return ServiceResult.rejected(
-          ErrorCode.BACKUP_RUNNING, "a restore is already running; only one can run at a time");
     }
     try (ObjectStore external = selector.from().map(BucketUrl::open).orElse(null)) {
       ObjectStore store = external == null ? deployment.restorer().bucket() : external;
@@ -355,8 +425,6 @@ public final class RestoreBackup {
           external == null ? reportingDamage(operation) : operation);
     } catch (RestoreRejectedException e) {
       return ServiceResult.rejected(RestoreRejectedException.errorOf(e));
-    } finally {
-      running.set(false);
     }
   }
 

@@ -1,0 +1,157 @@
+package io.ottla.service.admin.backup;
+
+import io.ottla.cluster.archive.ClusterArchive;
+import io.ottla.cluster.archive.EventRange;
+import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.cluster.backup.ClusterArchiver;
+import io.ottla.cluster.restore.BackupCopier;
+import io.ottla.cluster.runtime.Cluster;
+import io.ottla.cluster.runtime.Deployment;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.audit.AuditedOperation;
+import io.ottla.security.audit.OperationType;
+import io.ottla.storage.bucket.Bucket;
+import io.ottla.storage.bucket.BucketUrl;
+import io.ottla.storage.bucket.ObjectStore;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+
+/** Writes restore points on request. Runs on the controller. Thread-safe. */
+public record CreateBackup(Deployment deployment, Backups backups) {
+  /**
+   * A restore point that contains everything acknowledged before it was requested.
+   *
+   * @param lost the events that the request has given up
+   */
+  public record CompletedBackup(
+      String cluster, long restorePoint, Instant time, List<EventRange> lost) {
+    CompletedBackup withLost(List<EventRange> ranges) {
+      return new CompletedBackup(cluster, restorePoint, time, ranges);
+    }
+  }
+
+  /**
+   * Blocks until the configured bucket has everything that the cluster has acknowledged.
+   *
+   * @param takesOver whether a fenced cluster replaces the backup's current writer
+   * @param acceptsLoss whether to give up the offloaded events whose only copy is damaged
+   */
+  public ServiceResult<CompletedBackup> backUp(
+      String name, boolean takesOver, boolean acceptsLoss) {
+    var audit =
+        AuditedOperation.begin(OperationType.BACKUP_CREATE, name)
+            .in(name)
+            .with("take_over", takesOver)
+            .with("accept_loss", Optional.of(true).filter(_ -> acceptsLoss));
+    Function<ClusterArchiver, ServiceResult<RestorePoint>> backUp =
+        archiver -> archiver.backUpNow(takesOver);
+    return audit.end(
+        deployment
+            .resolveCluster(Optional.of(name))
+            .then(
+                cluster ->
+                    acceptsLoss
+                        ? acceptLoss(cluster, backUp, takesOver)
+                        : upload(cluster, backUp)));
+  }
+
+  /** Only a restore point or a take-over shows that an object is not merely in another bucket. */
+  private ServiceResult<CompletedBackup> acceptLoss(
+      Cluster cluster,
+      Function<ClusterArchiver, ServiceResult<RestorePoint>> backUp,
+      boolean takesOver) {
+    ServiceResult<CompletedBackup> first = upload(cluster, backUp);
+    if (!(first instanceof ServiceResult.Rejected<CompletedBackup>(ServiceError error))
+        || !(error.code() == ErrorCode.DAMAGED_BACKUP
+            || (takesOver && error.code() == ErrorCode.BUCKET_UNAVAILABLE))) {
+      return first;
+    }
+    return cluster
+        .backup()
+        .giveUpUnavailable()
+        .then(lost -> withLost(upload(cluster, backUp), lost));
+  }
+
+  /** A repeated request would not list the events again, so an error lists them too. */
+  private static ServiceResult<CompletedBackup> withLost(
+      ServiceResult<CompletedBackup> result, List<EventRange> lost) {
+    return result instanceof ServiceResult.Rejected<CompletedBackup>(ServiceError error)
+            && !lost.isEmpty()
+        ? ServiceResult.rejected(
+            error.withContext(
+                "gave up " + EventRange.describe(lost) + ", but the backup then failed"))
+        : result.map(backup -> backup.withLost(lost));
+  }
+
+  /** Blocks until a self-contained backup of the cluster is at the given location. */
+  public ServiceResult<CompletedBackup> backUpTo(String name, BucketUrl to) {
+    var audit = AuditedOperation.begin(OperationType.BACKUP_CREATE, name).in(name).with("to", to);
+    return audit.end(writeTo(name, to));
+  }
+
+  private ServiceResult<CompletedBackup> writeTo(String name, BucketUrl to) {
+    if (to instanceof BucketUrl.Directory(Path path)
+        && deployment.restorer().isDeletedBeforeRestore(path)) {
+      return ServiceResult.rejected(
+          ServiceError.invalid(
+              "to",
+              "the server may delete the files in " + path + "; use a directory on another disk"));
+    }
+    return deployment
+        .resolveCluster(Optional.of(name))
+        .then(
+            cluster -> {
+              Optional<Bucket> bucket = backups.bucket();
+              if (bucket.isEmpty()) {
+                return upload(cluster, archiver -> archiver.backUpTo(to.toString()));
+              }
+              // Offloaded segments exist only in the bucket, so the backup is copied from there.
+              ServiceResult<CompletedBackup> uploaded =
+                  upload(cluster, archiver -> archiver.backUpNow(false));
+              // Damage does not prevent the restore point, and the copy reports it too.
+              return uploaded instanceof ServiceResult.Rejected<?>(ServiceError error)
+                      && error.code() != ErrorCode.DAMAGED_BACKUP
+                  ? uploaded
+                  : copy(cluster, bucket.get(), to);
+            });
+  }
+
+  private ServiceResult<CompletedBackup> upload(
+      Cluster cluster, Function<ClusterArchiver, ServiceResult<RestorePoint>> backUp) {
+    ClusterArchiver archiver = cluster.backup();
+    try (var _ =
+        backups.track(cluster.name(), () -> BackupProgress.of(archiver.snapshotProgress()))) {
+      return backUp.apply(archiver).map(restorePoint -> completed(cluster.name(), restorePoint));
+    }
+  }
+
+  private ServiceResult<CompletedBackup> copy(Cluster cluster, Bucket bucket, BucketUrl to) {
+    ClusterArchive source = ClusterArchive.of(bucket, cluster.identity());
+    var step = new AtomicReference<>(new BackupProgress("reading the backup"));
+    try (ObjectStore target = to.open();
+        var _ = backups.track(source.name(), step::get)) {
+      return BackupCopier.copy(
+              source.store(),
+              target,
+              Optional.of(source.directory()),
+              Optional.empty(),
+              (phase, done, total) -> step.set(new BackupProgress(phase, done, total)),
+              cluster.backup()::reportDamage)
+          .map(
+              copied ->
+                  new CompletedBackup(
+                      copied.cluster(), copied.restorePoint(), copied.time(), List.of()));
+    }
+  }
+
+  private static CompletedBackup completed(String cluster, RestorePoint restorePoint) {
+    return new CompletedBackup(
+        cluster, restorePoint.number(), Instant.ofEpochMilli(restorePoint.timeMs()), List.of());
+  }
+}

@@ -1,0 +1,204 @@
+package io.ottla.service.admin.backup;
+
+import io.ottla.cluster.archive.BackupLease;
+import io.ottla.cluster.archive.ClusterArchive;
+import io.ottla.cluster.archive.DamagedArchiveException;
+import io.ottla.cluster.archive.RestoreChain;
+import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.cluster.archive.UnsupportedArchiveException;
+import io.ottla.cluster.backup.BackupStatus;
+import io.ottla.cluster.backup.ClusterArchiver;
+import io.ottla.cluster.restore.SelectedBackup;
+import io.ottla.cluster.runtime.Deployment;
+import io.ottla.platform.concurrent.ParallelIo;
+import io.ottla.platform.result.Done;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.audit.AuditedOperation;
+import io.ottla.security.audit.OperationType;
+import io.ottla.storage.bucket.Bucket;
+import java.io.IOException;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/**
+ * Deletes a backup from the configured bucket, or the leases that keep its segments. A name is that
+ * of a cluster, or {@code NAME-ID} if several backups have it. Runs on the controller. Thread-safe.
+ */
+public record DeleteBackup(
+    Deployment deployment, Backups backups, RestoreBackup restores, InstantSource clock) {
+  /**
+   * Deletes a backup, unless a cluster of this deployment uses it. An interrupted deletion can be
+   * repeated.
+   *
+   * @param isForced whether to delete it even though another deployment may be using it
+   */
+  public ServiceResult<Done> delete(String name, boolean isForced) {
+    var audit = AuditedOperation.begin(OperationType.BACKUP_DELETE, name).with("force", isForced);
+    return audit.end(
+        restores.runExclusively(
+            () ->
+                deployment
+                    .confirmClusters(Optional.empty())
+                    .then(_ -> withBackup(name, archive -> delete(name, archive, isForced)))));
+  }
+
+  private ServiceResult<Done> delete(String name, ClusterArchive archive, boolean isForced)
+      throws IOException {
+    if (isInUse(archive)) {
+      return ServiceResult.rejected(
+          ErrorCode.BACKUP_IN_USE,
+          "cluster %s uses this backup; delete the cluster first".formatted(archive.name()));
+    }
+    if (!isForced && mayBeInUseElsewhere(archive)) {
+      return ServiceResult.rejected(
+          ErrorCode.BACKUP_IN_USE,
+          "cluster %s is not known to be deleted, and may run elsewhere; use force to delete its backup anyway"
+              .formatted(archive.name()));
+    }
+    if (!isForced && (!BackupLease.list(archive).isEmpty() || hasHadLease(archive))) {
+      return ServiceResult.rejected(
+          ErrorCode.BACKUP_IN_USE,
+          "this backup may have the only copy of offloaded events, which another server or a copy"
+              + " of the cluster's disks would still need; use force to delete it anyway");
+    }
+    LongAdder doneBytes = new LongAdder();
+    LongAdder totalBytes = new LongAdder();
+    try (var _ =
+        backups.track(
+            name,
+            () -> new BackupProgress("deleting objects", doneBytes.sum(), totalBytes.sum()))) {
+      archive.forEachPage(page -> page.forEach(object -> totalBytes.add(object.sizeBytes())));
+      archive.deleteAll(doneBytes::add);
+    }
+    return ServiceResult.ok(Done.DONE);
+  }
+
+  private boolean isInUse(ClusterArchive archive) {
+    // The id of an offline cluster is unknown, and sometimes its name too.
+    return deployment.onlineClusters().stream()
+            .anyMatch(cluster -> cluster.identity().backupId().equals(archive.id()))
+        || deployment.offlineClusters().stream()
+            .anyMatch(cluster -> cluster.name().map(archive.name()::equals).orElse(true));
+  }
+
+  private static boolean mayBeInUseElsewhere(ClusterArchive archive) throws IOException {
+    long newest = archive.newestNumber();
+    try {
+      return newest == 0
+          || archive.intactRestorePoint(newest).map(RestorePoint::isLive).orElse(true);
+    } catch (UnsupportedArchiveException e) {
+      return true; // Another build may still write it.
+    }
+  }
+
+  /** A copy that was not recognized shares the lease that was deleted with its cluster. */
+  private static boolean hasHadLease(ClusterArchive archive) throws IOException {
+    RestorePoint newest = archive.newest().orElseThrow();
+    try (RestoreChain chain = RestoreChain.load(archive, newest)) {
+      return newest.kind() != RestorePoint.Kind.STANDALONE
+          && SelectedBackup.readMetadata(chain).backupWriters().holder().isPresent();
+    } catch (DamagedArchiveException e) {
+      return false; // An interrupted deletion leaves the restore point unreadable.
+    }
+  }
+
+  /** Lists the leases on a backup. */
+  public ServiceResult<List<LeaseStatus>> leases(String name) {
+    Set<UUID> writers =
+        localIds(archiver -> archiver.status().state() != BackupStatus.State.FENCED);
+    return withBackup(
+        name,
+        archive ->
+            ServiceResult.ok(LeaseStatus.of(BackupLease.list(archive), writers, clock.millis())));
+  }
+
+  /**
+   * Declares that a lease holder will never run again, so that the objects that only it needs may
+   * be deleted. Fails while its lease is valid.
+   *
+   * @param holder see {@link LeaseStatus#holder}. That of a local cluster retires its fenced clones
+   */
+  public ServiceResult<Done> retire(String name, String holder) {
+    var audit = AuditedOperation.begin(OperationType.BACKUP_RETIRE, name).with("holder", holder);
+    return audit.end(withBackup(name, archive -> retire(archive, holder)));
+  }
+
+  private ServiceResult<Done> retire(ClusterArchive archive, String holder) throws IOException {
+    Set<UUID> localIds = localIds(_ -> true);
+    List<BackupLease> named =
+        BackupLease.list(archive).stream()
+            .filter(lease -> lease.holder().toString().equals(holder))
+            .filter(lease -> localIds.stream().noneMatch(lease::isOfWriter))
+            .toList();
+    if (named.isEmpty()) {
+      return ServiceResult.rejected(
+          ErrorCode.BACKUP_NOT_FOUND,
+          "the backup has no lease holder %s outside this deployment"
+              .formatted(ServiceError.abbreviate(holder)));
+    }
+    long untilMs = named.stream().mapToLong(BackupLease::expiresAtMs).max().orElseThrow();
+    if (clock.millis() < untilMs) {
+      return ServiceResult.rejected(
+          ErrorCode.BACKUP_IN_USE,
+          "holder %s may still run, because its lease lasts until %s: stop its server, or wait"
+              .formatted(holder, Instant.ofEpochMilli(untilMs)));
+    }
+    for (BackupLease lease : named) {
+      archive.delete(lease.key());
+    }
+    return ServiceResult.ok(Done.DONE);
+  }
+
+  private Set<UUID> localIds(Predicate<ClusterArchiver> filter) {
+    return backups.archivers().values().stream()
+        .filter(filter)
+        .map(ClusterArchiver::holderId)
+        .collect(Collectors.toSet());
+  }
+
+  private <T> ServiceResult<T> withBackup(
+      String name, ParallelIo.IoFunction<ClusterArchive, ServiceResult<T>> operation) {
+    return backups
+        .requireBucket()
+        .then(
+            bucket -> {
+              try {
+                return withBackup(bucket, name, operation);
+              } catch (IOException e) {
+                return Backups.unavailable(e);
+              }
+            });
+  }
+
+  private static <T> ServiceResult<T> withBackup(
+      Bucket bucket, String name, ParallelIo.IoFunction<ClusterArchive, ServiceResult<T>> operation)
+      throws IOException {
+    List<ClusterArchive> matches =
+        ClusterArchive.list(bucket).stream()
+            .filter(archive -> archive.name().equals(name) || archive.directory().equals(name))
+            .toList();
+    return switch (matches.size()) {
+      case 0 ->
+          ServiceResult.rejected(
+              ErrorCode.BACKUP_NOT_FOUND,
+              "the bucket has no backup named " + ServiceError.abbreviate(name));
+      case 1 -> operation.apply(matches.getFirst());
+      default ->
+          ServiceResult.rejected(
+              ServiceError.invalid(
+                  "name",
+                  "several backups have that name; specify one of "
+                      + String.join(
+                          ", ", matches.stream().map(ClusterArchive::directory).toList())));
+    };
+  }
+}
