@@ -47,7 +47,7 @@ public final class RestoreCommand extends BackupSubcommand {
   @Option(
       names = "--take-over",
       description =
-          "Proceed although another server holds the lease on this backup, and fence that server's"
+          "Proceed although another server may still write this backup, and fence that server's"
               + " backup.")
   private @Nullable Boolean takesOver;
 

@@ -158,11 +158,14 @@ public final class BackupNames {
           } while (own.isPresent() && !archive.commitFirst(own.get().deleted(nowMs)));
           return true;
         };
-    if (!isTrueInTime(markDeleted)) {
+    try {
+      start(markDeleted, TIMEOUT).join();
+    } catch (CompletionException e) {
       LOG.warn(
           "the bucket did not record the deletion, so the name stays reserved until its backup is"
-              + " deleted: cluster={}",
-          archive.name());
+              + " deleted: cluster={} reason={}",
+          archive.name(),
+          String.valueOf(e.getCause()));
     }
   }
 
@@ -170,15 +173,5 @@ public final class BackupNames {
     CompletableFuture<Boolean> result = new CompletableFuture<>();
     PolledTasks.run(Thread::startVirtualThread, result, task);
     return result.orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS);
-  }
-
-  private static boolean isTrueInTime(Callable<Boolean> task) {
-    return start(task, TIMEOUT)
-        .exceptionally(
-            failure -> {
-              LOG.debug("the bucket is unavailable", failure);
-              return false;
-            })
-        .join();
   }
 }

@@ -46,10 +46,7 @@ public final class LastRestorePoint {
   public static <T> T use(
       SelectedBackup newest, List<String> topics, SelectedBackup.Operation<T> operation)
       throws IOException {
-    long number = new LastRestorePoint(newest, topics).find();
-    return number == newest.chain().restorePoint().number()
-        ? operation.run(newest)
-        : newest.useOther(number, operation);
+    return newest.useOther(new LastRestorePoint(newest, topics).find(), operation);
   }
 
   private long find() throws IOException {

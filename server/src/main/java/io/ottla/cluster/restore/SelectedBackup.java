@@ -30,7 +30,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
@@ -240,29 +239,22 @@ public record SelectedBackup(RestoreChain chain, RestorePoint newest, List<Objec
     return metadata.stateMachine().view();
   }
 
-  /** Runs an operation on another restore point of this backup. */
+  /** Runs an operation on any restore point of this backup. */
   <T> T useOther(long number, Operation<T> operation) throws IOException {
+    if (number == chain.restorePoint().number()) {
+      return operation.run(this);
+    }
     ClusterArchive archive = chain.archive();
     try (RestoreChain other = RestoreChain.load(archive, originalOf(archive, number, newest))) {
       return operation.run(new SelectedBackup(other, newest, other.objects()));
     }
   }
 
-  /** Reads the cluster's identity. Needs the WAL only if the snapshot precedes its last change. */
-  public ClusterIdentity readIdentity() throws IOException {
-    var metadata = new MetadataReplay(chain);
-    metadata.loadSnapshot();
-    List<GroupCut> groups = chain.restorePoint().groups();
-    Predicate<ClusterIdentity> matchesCut =
-        identity -> identity.dataGroupCount() == groups.size() - 1;
-    if (metadata.stateMachine().view().identity().filter(matchesCut).isEmpty()) {
-      chain.replay(Set.of(0), (_, entry) -> metadata.apply(entry));
-    }
+  /** Returns the cluster's identity from the result of {@link #readMetadata()}. */
+  public ClusterIdentity identityIn(ClusterView metadata) throws RestoreRejectedException {
     return metadata
-        .stateMachine()
-        .view()
         .identity()
-        .filter(matchesCut)
+        .filter(identity -> identity.dataGroupCount() == chain.restorePoint().groups().size() - 1)
         .orElseThrow(
             () ->
                 new RestoreRejectedException(

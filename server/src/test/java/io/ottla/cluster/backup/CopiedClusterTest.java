@@ -18,7 +18,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests when three nodes that start from the same data are the same holder of their backup. */
+/**
+ * Tests when three nodes that start from the same data are the same lease holder of their backup.
+ */
 class CopiedClusterTest {
   private final MemoryStore store = new MemoryStore();
   private final SimulatedCluster original =

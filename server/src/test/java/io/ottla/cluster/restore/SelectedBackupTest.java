@@ -115,7 +115,7 @@ class SelectedBackupTest {
                         backup.store,
                         Optional.of(other.archive.directory()),
                         NEWEST,
-                        SelectedBackup::readIdentity))
+                        selected -> selected.identityIn(selected.readMetadata())))
                 .backupId())
         .isEqualTo(other.archive.id());
   }

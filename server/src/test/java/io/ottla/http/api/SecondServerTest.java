@@ -143,7 +143,7 @@ class SecondServerTest {
       try (var production = open(directory.resolve("production"), store, Duration.ofDays(1))) {
         production.api().post("/cluster", "{\"name\":\"c\",\"num_brokers\":1}").ok(201);
         production.api().post("/cluster/c/backup", "{}").ok(200);
-        api.post("/restore", "{}").problem(409, "backup_running");
+        api.post("/restore", "{}").problem(429, "backup_running");
       }
 
       api.post("/restore", "{}").ok(201);

@@ -45,6 +45,13 @@ public final class Backups {
   private final Deployment deployment;
   private final Queue<RunningRequest> running = new ConcurrentLinkedQueue<>();
 
+  private record RunningRequest(String name, Supplier<BackupProgress> progress) {}
+
+  interface Registration extends AutoCloseable {
+    @Override
+    void close();
+  }
+
   public Backups(Deployment deployment) {
     this.deployment = deployment;
   }
@@ -149,8 +156,8 @@ public final class Backups {
    */
   public ServiceResult<BackupProgress> progress(String name) {
     for (RunningRequest request : running) {
-      if (request.name.equals(name)) {
-        return ServiceResult.ok(request.progress.get());
+      if (request.name().equals(name)) {
+        return ServiceResult.ok(request.progress().get());
       }
     }
     return ServiceResult.rejected(
@@ -158,10 +165,11 @@ public final class Backups {
         "no request is writing or deleting a backup named " + ServiceError.abbreviate(name));
   }
 
-  RunningRequest track(String name, Supplier<BackupProgress> progress) {
+  /** Makes a request's progress available until the result is closed. */
+  Registration track(String name, Supplier<BackupProgress> progress) {
     var request = new RunningRequest(name, progress);
     running.add(request);
-    return request;
+    return () -> running.remove(request);
   }
 
   ServiceResult<Bucket> requireBucket() {
@@ -176,21 +184,5 @@ public final class Backups {
 
   static <T> ServiceResult<T> unavailable(IOException e) {
     return ServiceResult.rejected(ErrorCode.BUCKET_UNAVAILABLE, String.valueOf(e.getMessage()));
-  }
-
-  /** A request whose progress can be queried until it is closed. */
-  final class RunningRequest implements AutoCloseable {
-    final String name;
-    final Supplier<BackupProgress> progress;
-
-    RunningRequest(String name, Supplier<BackupProgress> progress) {
-      this.name = name;
-      this.progress = progress;
-    }
-
-    @Override
-    public void close() {
-      running.remove(this);
-    }
   }
 }

@@ -167,16 +167,14 @@ public record DeleteBackup(
 
   private <T> ServiceResult<T> withBackup(
       String name, ParallelIo.IoFunction<ClusterArchive, ServiceResult<T>> operation) {
-    return backups
-        .requireBucket()
-        .then(
-            bucket -> {
-              try {
-                return withBackup(bucket, name, operation);
-              } catch (IOException e) {
-                return Backups.unavailable(e);
-              }
-            });
+    try {
+      return switch (backups.requireBucket()) {
+        case ServiceResult.Ok<Bucket>(Bucket bucket) -> withBackup(bucket, name, operation);
+        case ServiceResult.Rejected<Bucket>(ServiceError error) -> ServiceResult.rejected(error);
+      };
+    } catch (IOException e) {
+      return Backups.unavailable(e);
+    }
   }
 
   private static <T> ServiceResult<T> withBackup(

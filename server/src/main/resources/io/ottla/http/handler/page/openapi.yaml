@@ -392,7 +392,7 @@ paths:
         '409':
           description: |
             - `no_bucket`: the server has no `bucket` setting.
-            - `backup_in_use`: the cluster exists or is not known to be deleted, or the backup has offloaded segments or a lease.
+            - `backup_in_use`: the cluster exists or is not known to be deleted, or the backup may have offloaded segments.
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
@@ -673,7 +673,7 @@ paths:
           schema: {type: string}
         - name: take_over
           in: query
-          description: 'Whether to restore a cluster although another server holds the lease on its backup, or the backup is a one-off backup or a copy'
+          description: 'Whether to restore a cluster although another server may still write its backup, or the backup is a one-off backup or a copy'
           schema: {type: boolean, default: false}
         - name: drill
           in: query
@@ -758,7 +758,7 @@ paths:
               x-codes: [compression_unavailable, damaged_backup, not_enough_nodes, topic_compacted]
         '429':
           description: |
-            - `backup_running`: a backup is being restored or deleted, or another server holds the lease on this one.
+            - `backup_running`: a backup is being restored or deleted, or another server may still write this one.
           headers: {Retry-After: {$ref: '#/components/headers/Retry-After'}}
           content:
             application/problem+json:
