@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  * Starts a broker's replicas from their files, and removes and restarts those that are rebuilt.
  * Only this class adds and removes the broker's {@link HostedReplica}s. Thread-safe.
  */
-final class ReplicaLoader implements ReplicaRebuilds.ReplicaOwner {
+final class ReplicaLoader implements ReplicaRebuilds.ReplicaHost {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaLoader.class);
 
   private final RaftBroker broker;

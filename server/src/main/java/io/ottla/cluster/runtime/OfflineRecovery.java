@@ -305,7 +305,7 @@ public final class OfflineRecovery implements AutoCloseable {
         file,
         groups,
         groups.get(group),
-        broker -> PartitionDirectories.readOwners(disk, broker));
+        broker -> PartitionDirectories.readGroups(disk, broker));
   }
 
   private static String title(ClusterFile file, int group) {

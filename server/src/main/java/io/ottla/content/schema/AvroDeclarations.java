@@ -222,15 +222,15 @@ final class AvroDeclarations {
     }
   }
 
-  private void visitAttribute(ObjectNode owner, String attribute, String namespace) {
-    if (owner.has(attribute)) {
-      owner.set(attribute, visit(owner.get(attribute), namespace));
+  private void visitAttribute(ObjectNode container, String attribute, String namespace) {
+    if (container.has(attribute)) {
+      container.set(attribute, visit(container.get(attribute), namespace));
     }
   }
 
-  private static Set<String> aliases(ObjectNode owner, String namespace) {
+  private static Set<String> aliases(ObjectNode container, String namespace) {
     Set<String> aliases = new TreeSet<>();
-    owner.path("aliases").forEach(alias -> aliases.add(fullName(text(alias, ""), namespace)));
+    container.path("aliases").forEach(alias -> aliases.add(fullName(text(alias, ""), namespace)));
     if (aliases.size() > MAX_ALIASES) {
       throw new LimitExceededException("a type or field has more than " + MAX_ALIASES + " aliases");
     }

@@ -96,7 +96,7 @@ final class JsonSchemaCompiler {
   private Optional<String> obstacle = Optional.empty();
   private boolean isComplete;
 
-  private record Reference(Subschema owner, String keyword, String address, SchemaRef target) {}
+  private record Reference(Subschema container, String keyword, String address, SchemaRef target) {}
 
   JsonSchemaCompiler(Map<String, String> references) {
     this.references = references;
@@ -176,7 +176,7 @@ final class JsonSchemaCompiler {
         throw new IllegalArgumentException(
             "the reference " + reference.address() + " cannot be resolved");
       }
-      reference.owner().put(reference.keyword(), target.getSchemaNode());
+      reference.container().put(reference.keyword(), target.getSchemaNode());
       targets.add(subschema(target.getSchemaNode()));
     }
     isComplete = true;
@@ -377,12 +377,12 @@ final class JsonSchemaCompiler {
       if (parent.hasKeyword("$ref") && !keyword.equals("$ref") && isBefore2019(draft(parent))) {
         return null;
       }
-      Subschema owner = register(parent);
-      owner.put(keyword, argument);
+      Subschema container = register(parent);
+      container.put(keyword, argument);
       if (keyword.equals("$ref") || keyword.equals("$dynamicRef")) {
         // Resolving a dynamic reference as a static one loads the document that it names.
         SchemaRef target = new RefValidator(location, argument, parent, context).getSchemaRef();
-        unresolved.add(new Reference(owner, keyword, argument.asString(), target));
+        unresolved.add(new Reference(container, keyword, argument.asString(), target));
         budget.charge(argument.asString().length() / TEXT_BYTES_PER_ELEMENT);
       }
       MeteredValidator.Check check =

@@ -61,7 +61,7 @@ public final class ReplicaRebuilds {
       "; start the other brokers of the group, or reattach their disks";
 
   private final RaftBrokerConfig config;
-  private final ReplicaOwner owner;
+  private final ReplicaHost host;
   private final RebuildThreads threads = new RebuildThreads();
   private final AtomicLong startedCount = new AtomicLong();
   private final AtomicInteger inProgressCount = new AtomicInteger();
@@ -73,7 +73,7 @@ public final class ReplicaRebuilds {
   private final Map<Integer, String> spaceErrors = new ConcurrentHashMap<>();
 
   /** The broker that owns the replicas. */
-  public interface ReplicaOwner {
+  public interface ReplicaHost {
     /** Stops a replica and removes it from the Ratis server. */
     RemovedReplica removeReplica(GroupSpec spec) throws IOException;
 
@@ -115,9 +115,9 @@ public final class ReplicaRebuilds {
     }
   }
 
-  public ReplicaRebuilds(RaftBrokerConfig config, ReplicaOwner owner) {
+  public ReplicaRebuilds(RaftBrokerConfig config, ReplicaHost host) {
     this.config = config;
-    this.owner = owner;
+    this.host = host;
   }
 
   /**
@@ -158,7 +158,7 @@ public final class ReplicaRebuilds {
   public void onCatchUpStarted(GroupSpec spec) {
     catchingUp.put(
         spec.number(),
-        ReplaySpaceGuard.start(config, spec, owner.status(spec.number()).appliedIndex()));
+        ReplaySpaceGuard.start(config, spec, host.status(spec.number()).appliedIndex()));
   }
 
   /**
@@ -184,7 +184,7 @@ public final class ReplicaRebuilds {
         // The group's rebuild thread has exclusive access to the directory.
         threads.start(config.brokerId(), group, () -> discardCopy(spec));
       }
-    } else if (guard.shouldRebuild(owner.status(group).appliedIndex())) {
+    } else if (guard.shouldRebuild(host.status(group).appliedIndex())) {
       LOG.info(
           "journal replay may not fit on the disk, rebuilding instead: {} group={}",
           config.logField(),
@@ -208,7 +208,7 @@ public final class ReplicaRebuilds {
         new ReplicaFiles(config.directory(), spec),
         config.copies(),
         checkpoint -> {
-          owner.watermarks().recordRebuild(spec.id(), checkpoint);
+          host.watermarks().recordRebuild(spec.id(), checkpoint);
           config
               .network()
               .voteGuard()
@@ -242,7 +242,7 @@ public final class ReplicaRebuilds {
   }
 
   private void start(int group, Cause cause, Optional<TermIndex> validatedEnd) {
-    if (!owner.isTerminated()) {
+    if (!host.isTerminated()) {
       GroupSpec spec = config.network().spec(group);
       threads.start(config.brokerId(), group, () -> rebuild(spec, cause, validatedEnd));
     }
@@ -274,7 +274,7 @@ public final class ReplicaRebuilds {
     try {
       new RebuildTask(spec, cause, validatedEnd).run();
     } catch (Throwable e) {
-      owner.fail("rebuild of group " + spec.number() + " failed", e);
+      host.fail("rebuild of group " + spec.number() + " failed", e);
       if (e instanceof Error error) {
         throw error;
       }
@@ -311,29 +311,29 @@ public final class ReplicaRebuilds {
       this.spec = spec;
       this.cause = cause;
       this.rebuild = newRebuild(spec);
-      ReplicaStatus status = owner.status(spec.number());
+      ReplicaStatus status = host.status(spec.number());
       this.appliedAtStart = status.appliedIndex();
       this.isReplicaIntact = status.running() && (cause == Cause.LAG || cause == Cause.LOW_SPACE);
       if (cause != Cause.LAG || !status.running()) {
-        RemovedReplica removed = owner.removeReplica(spec);
+        RemovedReplica removed = host.removeReplica(spec);
         removedReplica = Optional.of(validatedEnd.map(removed::withValidatedEnd).orElse(removed));
       }
     }
 
     void run() throws IOException {
       boolean done = false;
-      while (!done && !owner.isTerminated() && !hasCaughtUp()) {
+      while (!done && !host.isTerminated() && !hasCaughtUp()) {
         Optional<ReplicaSource> source = findSource();
         if (source.isEmpty()) {
           maybeLogError(
               "no running member is known to have every entry that the replica may have acked"
                   + START_BROKERS_HINT);
-          sourceBackoff.sleep(owner::isTerminated);
+          sourceBackoff.sleep(host::isTerminated);
         } else {
           done = tryRebuildFrom(source.get());
         }
       }
-      if (removedReplica.isEmpty() && !owner.isTerminated()) {
+      if (removedReplica.isEmpty() && !host.isTerminated()) {
         onCatchUpStarted(spec);
       }
     }
@@ -343,8 +343,7 @@ public final class ReplicaRebuilds {
      * copy unnecessary.
      */
     private boolean hasCaughtUp() {
-      return removedReplica.isEmpty()
-          && owner.status(spec.number()).appliedIndex() > appliedAtStart;
+      return removedReplica.isEmpty() && host.status(spec.number()).appliedIndex() > appliedAtStart;
     }
 
     private boolean tryRebuildFrom(ReplicaSource openedSource) throws IOException {
@@ -355,7 +354,7 @@ public final class ReplicaRebuilds {
           Optional<String> dataLoss = installAndRestart();
           if (dataLoss.isEmpty()) {
             threads.awaitCatchUp(
-                () -> owner.isTerminated() || owner.status(spec.number()).upToDate());
+                () -> host.isTerminated() || host.status(spec.number()).upToDate());
             return true;
           }
           isReplicaIntact = false;
@@ -402,12 +401,12 @@ public final class ReplicaRebuilds {
      */
     private Optional<String> installAndRestart() throws IOException {
       return rebuild.finish()
-          ? owner.restartReplica(spec)
+          ? host.restartReplica(spec)
           : Optional.of("the copy was damaged before it was installed");
     }
 
     private boolean isCancelled() {
-      return owner.isTerminated() || hasCaughtUp();
+      return host.isTerminated() || hasCaughtUp();
     }
 
     private void onChunk(long doneBytes, long totalBytes, int fetchedBytes) throws IOException {
@@ -441,7 +440,7 @@ public final class ReplicaRebuilds {
 
     private boolean tryCopy(ReplicaSource source) throws IOException {
       try {
-        FileCheck check = owner.fileCheck(spec, source.checkpoint().stateBytes());
+        FileCheck check = host.fileCheck(spec, source.checkpoint().stateBytes());
         rebuild.copy(source, check, isReplicaIntact, this::onChunk);
         spaceErrors.remove(spec.number());
         return true;
@@ -469,7 +468,7 @@ public final class ReplicaRebuilds {
       if (hasCaughtUp()) {
         return false;
       }
-      RemovedReplica removed = owner.removeReplica(spec);
+      RemovedReplica removed = host.removeReplica(spec);
       removedReplica = Optional.of(removed);
       if (!requirement().isMetBy(source.checkpoint().termIndex())) {
         LOG.info("replica advanced past the copied checkpoint, retrying: group={}", spec.logName());
@@ -484,13 +483,13 @@ public final class ReplicaRebuilds {
               removed ->
                   new Requirement(
                       removed.journalEnd(), removed.mayHaveAckedMore() || cause == Cause.LOST_ACKS))
-          .orElseGet(() -> new Requirement(owner.journalEnd(spec.number()), false));
+          .orElseGet(() -> new Requirement(host.journalEnd(spec.number()), false));
     }
 
     private Optional<ReplicaSource> findSource() throws IOException {
       for (BrokerLink broker : candidates()) {
         TimeLimitedSource source =
-            new TimeLimitedSource(broker.brokerId(), sourceTimeoutNanos, owner::isTerminated);
+            new TimeLimitedSource(broker.brokerId(), sourceTimeoutNanos, host::isTerminated);
         lastSources.put(broker.brokerId(), source);
         try {
           Requirement requirement = requirement();

@@ -28,7 +28,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * topics/liked-0.<topic uuid>.deleted/   dropped; deleted after a checkpoint that omits it
  * }</pre>
  *
- * A name is reserved in memory before its directory is created. A directory's owner is determined
+ * A name is reserved in memory before its directory is created. A directory's group is determined
  * by its {@link PartitionMetadata}, not by its name.
  *
  * <p>Until all groups have been restored, a directory with missing or corrupt metadata could belong
@@ -41,20 +41,20 @@ public final class PartitionDirectories {
   private static final Path TOPICS = Path.of("topics");
   private static final int MAX_NAME_BYTES = 255;
 
-  /** The placeholder owner of a directory that could belong to any group. */
-  private static final int UNKNOWN_OWNER = -1;
+  /** The placeholder group of a directory that could belong to any group. */
+  private static final int UNKNOWN_GROUP = -1;
 
-  /** The placeholder owner of a directory that is being quarantined. */
+  /** The placeholder group of a directory that is being quarantined. */
   private static final int QUARANTINING = -2;
 
   private final Disk disk;
   private final Path brokerDirectory;
 
   /**
-   * Maps each reserved directory name to its data group, or to {@link #UNKNOWN_OWNER} or {@link
+   * Maps each reserved directory name to its data group, or to {@link #UNKNOWN_GROUP} or {@link
    * #QUARANTINING}.
    */
-  private final Map<String, Integer> ownerByName;
+  private final Map<String, Integer> groupByName;
 
   /** A directory with intact metadata, which identifies its partition and group. */
   record OwnedDirectory(String name, PartitionMetadata metadata) {
@@ -75,10 +75,10 @@ public final class PartitionDirectories {
     void move(List<Path> directories) throws IOException;
   }
 
-  private PartitionDirectories(Disk disk, Path brokerDirectory, Map<String, Integer> ownerByName) {
+  private PartitionDirectories(Disk disk, Path brokerDirectory, Map<String, Integer> groupByName) {
     this.disk = disk;
     this.brokerDirectory = brokerDirectory;
-    this.ownerByName = ownerByName;
+    this.groupByName = groupByName;
   }
 
   /**
@@ -94,8 +94,8 @@ public final class PartitionDirectories {
         new PartitionDirectories(disk, brokerDirectory, new ConcurrentHashMap<>());
     for (Path path : disk.list(brokerDirectory.resolve(TOPICS))) {
       int group =
-          PartitionMetadata.read(disk, path).map(PartitionMetadata::group).orElse(UNKNOWN_OWNER);
-      directories.ownerByName.put(path.getFileName().toString(), group);
+          PartitionMetadata.read(disk, path).map(PartitionMetadata::group).orElse(UNKNOWN_GROUP);
+      directories.groupByName.put(path.getFileName().toString(), group);
     }
     return directories;
   }
@@ -104,12 +104,12 @@ public final class PartitionDirectories {
    * Returns the owning data group of each directory, keyed by path relative to the broker
    * directory. Omits directories with missing or corrupt metadata. Does not modify the disk.
    */
-  public static Map<Path, Integer> readOwners(Disk disk, Path brokerDirectory) throws IOException {
-    Map<Path, Integer> owners = new HashMap<>();
+  public static Map<Path, Integer> readGroups(Disk disk, Path brokerDirectory) throws IOException {
+    Map<Path, Integer> groups = new HashMap<>();
     for (OwnedDirectory directory : scan(disk, brokerDirectory)) {
-      owners.put(TOPICS.resolve(directory.name()), directory.metadata().group());
+      groups.put(TOPICS.resolve(directory.name()), directory.metadata().group());
     }
-    return owners;
+    return groups;
   }
 
   private List<OwnedDirectory> scan() throws IOException {
@@ -134,12 +134,12 @@ public final class PartitionDirectories {
     List<OwnedDirectory> directories = ownedBy(group);
     Set<String> names = new HashSet<>();
     for (OwnedDirectory directory : directories) {
-      ownerByName.put(directory.name(), group);
+      groupByName.put(directory.name(), group);
       names.add(directory.name());
     }
     // Release only the stale names, so that no other group can reserve a live one during the
     // rescan.
-    ownerByName
+    groupByName
         .entrySet()
         .removeIf(entry -> entry.getValue() == group && !names.contains(entry.getKey()));
     return directories;
@@ -185,7 +185,7 @@ public final class PartitionDirectories {
 
   /**
    * Reserves a name for a directory that is being copied from another broker. The original name is
-   * kept, unless it belongs to another group or to an unknown owner, in which case a qualified name
+   * kept, unless it belongs to another group or to an unknown one, in which case a qualified name
    * is used. The copy may replace a directory of the same group.
    *
    * @return the path relative to the broker directory
@@ -198,16 +198,16 @@ public final class PartitionDirectories {
   }
 
   private boolean tryReserveOrReuse(String name, int group) throws IOException {
-    return tryReserve(name, group) || Objects.equals(ownerByName.get(name), group);
+    return tryReserve(name, group) || Objects.equals(groupByName.get(name), group);
   }
 
   /** Reserves a name, or returns false if it is already reserved or exists on disk. */
   private boolean tryReserve(String name, int group) throws IOException {
-    if (ownerByName.putIfAbsent(name, group) != null) {
+    if (groupByName.putIfAbsent(name, group) != null) {
       return false;
     }
     if (disk.exists(path(name))) {
-      ownerByName.replace(name, group, UNKNOWN_OWNER);
+      groupByName.replace(name, group, UNKNOWN_GROUP);
       return false;
     }
     return true;
@@ -231,8 +231,8 @@ public final class PartitionDirectories {
     }
     candidates.addAll(incomplete);
     for (String name : candidates) {
-      if (ownerByName.replace(name, UNKNOWN_OWNER, metadata.group())
-          || ownerByName.putIfAbsent(name, metadata.group()) == null) {
+      if (groupByName.replace(name, UNKNOWN_GROUP, metadata.group())
+          || groupByName.putIfAbsent(name, metadata.group()) == null) {
         return Optional.of(name.endsWith(DELETED_SUFFIX) ? unmarkDeleted(name, metadata) : name);
       }
     }
@@ -255,8 +255,8 @@ public final class PartitionDirectories {
    */
   public void quarantineUnowned(Mover mover) throws IOException {
     List<String> unowned = new ArrayList<>();
-    for (String name : List.copyOf(ownerByName.keySet())) {
-      if (disk.isDirectory(path(name)) && ownerByName.replace(name, UNKNOWN_OWNER, QUARANTINING)) {
+    for (String name : List.copyOf(groupByName.keySet())) {
+      if (disk.isDirectory(path(name)) && groupByName.replace(name, UNKNOWN_GROUP, QUARANTINING)) {
         unowned.add(name);
       }
     }
@@ -266,9 +266,9 @@ public final class PartitionDirectories {
     unowned.sort(Comparator.naturalOrder());
     try {
       mover.move(unowned.stream().map(this::relativePath).toList());
-      unowned.forEach(ownerByName::remove);
+      unowned.forEach(groupByName::remove);
     } finally {
-      unowned.forEach(name -> ownerByName.replace(name, QUARANTINING, UNKNOWN_OWNER));
+      unowned.forEach(name -> groupByName.replace(name, QUARANTINING, UNKNOWN_GROUP));
     }
   }
 
@@ -288,7 +288,7 @@ public final class PartitionDirectories {
   String markDeleted(String name, PartitionMetadata metadata) throws IOException {
     String deletedName = reserveQualifiedName(metadata, DELETED_SUFFIX, this::tryReserve);
     disk.rename(path(name), path(deletedName));
-    ownerByName.remove(name);
+    groupByName.remove(name);
     return deletedName;
   }
 
@@ -300,14 +300,14 @@ public final class PartitionDirectories {
   String unmarkDeleted(String deletedName, PartitionMetadata metadata) throws IOException {
     String name = reserveName(metadata);
     disk.rename(path(deletedName), path(name));
-    ownerByName.remove(deletedName);
+    groupByName.remove(deletedName);
     return name;
   }
 
   /** Deletes a directory recursively and releases its name. */
   void remove(String name) throws IOException {
     disk.deleteTree(path(name));
-    ownerByName.remove(name);
+    groupByName.remove(name);
   }
 
   Path path(String name) {

@@ -49,7 +49,7 @@ class RebuildDirectoryConflictTest {
       await()
           .until(
               () ->
-                  PartitionDirectories.readOwners(DISK, template.resolve("c1/broker-3"))
+                  PartitionDirectories.readGroups(DISK, template.resolve("c1/broker-3"))
                       .keySet()
                       .containsAll(PARTITION_DIRECTORIES));
     }
@@ -73,8 +73,8 @@ class RebuildDirectoryConflictTest {
       }
     }
     Map<Path, Integer> sourceGroups =
-        PartitionDirectories.readOwners(DISK, data.resolve("c1/broker-1"));
-    Map<Path, Integer> rebuiltGroups = PartitionDirectories.readOwners(DISK, brokerDirectory);
+        PartitionDirectories.readGroups(DISK, data.resolve("c1/broker-1"));
+    Map<Path, Integer> rebuiltGroups = PartitionDirectories.readGroups(DISK, brokerDirectory);
     assertThat(rebuiltGroups.values()).containsExactlyInAnyOrderElementsOf(sourceGroups.values());
   }
 
@@ -82,14 +82,14 @@ class RebuildDirectoryConflictTest {
   void rebuildDoesNotOverwriteDirectoryOfAnotherGroup() throws IOException {
     DISK.deleteTree(topics.resolve("t-0"));
     int otherGroup =
-        PartitionDirectories.readOwners(DISK, brokerDirectory).get(Path.of("topics/t-1"));
+        PartitionDirectories.readGroups(DISK, brokerDirectory).get(Path.of("topics/t-1"));
     Files.move(topics.resolve("t-1"), topics.resolve("t-0"));
     Files.writeString(topics.resolve("t-0/mark"), "the other group's");
 
     assertInSyncAfterRestart();
 
     assertThat(topics.resolve("t-0/mark")).hasContent("the other group's");
-    assertThat(PartitionDirectories.readOwners(DISK, brokerDirectory))
+    assertThat(PartitionDirectories.readGroups(DISK, brokerDirectory))
         .containsEntry(Path.of("topics/t-0"), otherGroup);
   }
 

@@ -9,7 +9,7 @@ import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicaStatus;
 import io.ottla.replication.api.TestReplicationSettings;
 import io.ottla.replication.copy.CopyContext;
-import io.ottla.replication.rebuild.ReplicaRebuilds.ReplicaOwner;
+import io.ottla.replication.rebuild.ReplicaRebuilds.ReplicaHost;
 import io.ottla.replication.transport.ClusterNetwork;
 import io.ottla.replication.transport.RaftBrokerConfig;
 import java.io.IOException;
@@ -89,11 +89,11 @@ class ReplaySpaceGuardTest {
   }
 
   /** Returns an owner that reports the link's status, and fails a rebuild at its first step. */
-  private static ReplicaOwner ownerOf(FakeLink local) {
-    return (ReplicaOwner)
+  private static ReplicaHost ownerOf(FakeLink local) {
+    return (ReplicaHost)
         Proxy.newProxyInstance(
-            ReplicaOwner.class.getClassLoader(),
-            new Class<?>[] {ReplicaOwner.class},
+            ReplicaHost.class.getClassLoader(),
+            new Class<?>[] {ReplicaHost.class},
             (_, method, _) ->
                 switch (method.getName()) {
                   case "status" -> local.status;

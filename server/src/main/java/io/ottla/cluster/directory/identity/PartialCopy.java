@@ -56,7 +56,7 @@ public final class PartialCopy {
     }
     // No replica could reuse a partition whose metadata has not arrived, so it would be
     // quarantined.
-    Set<Path> owned = PartitionDirectories.readOwners(disk, copy).keySet();
+    Set<Path> owned = PartitionDirectories.readGroups(disk, copy).keySet();
     for (Path partition : disk.list(copy.resolve("topics"))) {
       if (!owned.contains(copy.relativize(partition))) {
         disk.deleteTree(partition);
