@@ -43,7 +43,8 @@ class ClustersTest {
                 () -> api.get("/cluster/c1/check?topic=compared").ok(200),
                 response -> response.get("complete").asBoolean());
 
-    assertThat(check.propertyNames()).containsExactly("cluster", "equal", "complete", "partitions");
+    assertThat(check.propertyNames())
+        .containsExactly("cluster", "equal", "complete", "next_cursor", "partitions");
     assertThat(check.get("equal").asBoolean()).isTrue();
     assertThat(check.get("partitions")).hasSize(2);
     assertThat(check.get("partitions").get(0).propertyNames())

@@ -48,7 +48,14 @@ class FiltersTest {
     publish(0, "b6");
     publish(0, "b7", "a8", "b9");
 
-    assertThat(valuesOf(readAll(route + "max_events=2&topic=" + topic + KEY_A)))
+    assertThat(
+            valuesOf(
+                readAll(
+                    route
+                        + (route.startsWith("/search") ? "limit" : "max_events")
+                        + "=2&topic="
+                        + topic
+                        + KEY_A)))
         .containsExactlyInAnyOrder("a1", "a3", "a4", "a8");
   }
 
@@ -262,16 +269,17 @@ class FiltersTest {
     while (true) {
       JsonNode page = api.get(path + position).ok(200);
       pages.add(page);
+      JsonNode cursor = page.path(path.startsWith("/search") ? "next_cursor" : "cursor");
       boolean isLast =
           path.startsWith("/search")
-              ? !page.has("cursor")
+              ? cursor.isNull()
               : page.required("events").isEmpty() && !page.has("scan_limit_reached");
       if (isLast) {
         return pages;
       }
       position =
-          page.has("cursor")
-              ? "&cursor=" + page.required("cursor").asString()
+          cursor.isString()
+              ? "&cursor=" + cursor.asString()
               : "&offset=" + page.required("next_offset");
     }
   }

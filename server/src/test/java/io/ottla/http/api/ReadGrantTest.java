@@ -158,7 +158,9 @@ class ReadGrantTest {
       JsonNode page = api.get(route + query).ok(200);
       names.addAll(page.findValuesAsString("name"));
       while (page.has("scan_limit_reached") || page.path("remaining_events").asInt(0) > 0) {
-        page = api.get(route + query + "&cursor=" + page.required("cursor").asString()).ok(200);
+        String cursor =
+            page.required(route.equals("/search?") ? "next_cursor" : "cursor").asString();
+        page = api.get(route + query + "&cursor=" + cursor).ok(200);
         names.addAll(page.findValuesAsString("name"));
       }
       assertThat(names).as(route).containsExactlyInAnyOrder(expected.split(" "));

@@ -86,7 +86,7 @@ class SearchTest {
         "since   | 4000             | 6 5 4",
         "until   | 2000             | 2 1",
         "until   | 1970-01-01T00:00:03Z | 3 2 1",
-        "max_events | 1             | 6 5 4 3 2 1",
+        "limit | 1             | 6 5 4 3 2 1",
         "partition | 2&key=u1&since=5000 | 5",
       })
   void returnsMatchingEventsNewestFirst(String parameter, String value, String seconds) {
@@ -123,7 +123,7 @@ class SearchTest {
     assertThat(first.get("scanned_events").asInt() + first.get("remaining_events").asInt())
         .isEqualTo(6);
     assertThat(empty.propertyNames())
-        .containsExactly("topic", "events", "scanned_events", "remaining_events");
+        .containsExactly("topic", "events", "scanned_events", "remaining_events", "next_cursor");
     assertThat(empty.get("remaining_events").asInt()).isZero();
   }
 
@@ -134,8 +134,8 @@ class SearchTest {
     "since=2000&until=1000, since",
     "equals=1, equals",
     "pointer=/user, pointer",
-    "max_events=0, max_events",
-    "max_events=1001, max_events",
+    "limit=0, limit",
+    "limit=1001, limit",
     "cursor=abc, cursor",
     "cursor=, cursor",
     "offset=1, offset",

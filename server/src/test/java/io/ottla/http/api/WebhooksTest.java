@@ -514,6 +514,7 @@ class WebhooksTest {
 
     assertThat(field("ready")).isEqualTo("2500");
     send("POST", "/webhook/$/resend", "{'since':0,'cursor':'1-1'}").invalid("cursor");
+    send("POST", "/webhook/$/resend", "{'since':0,'until':null}").invalid("until");
   }
 
   @Test
@@ -585,10 +586,7 @@ class WebhooksTest {
     String cursor = "null";
     do {
       JsonNode page =
-          send(
-                  "POST",
-                  "/webhook/$/resend",
-                  "{%s,'limit':1000,'cursor':%s}".formatted(selection, cursor))
+          send("POST", "/webhook/$/resend", "{%s,'cursor':%s}".formatted(selection, cursor))
               .ok(200);
       totals[0] += page.get("count").asInt();
       totals[1] += page.get("pending").asInt();

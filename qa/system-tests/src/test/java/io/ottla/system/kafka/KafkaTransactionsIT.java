@@ -102,8 +102,8 @@ class KafkaTransactionsIT {
     String path = "/search?topic=" + name;
     JsonNode page = api.get(path).expect(200);
     List<String> values = new ArrayList<>(page.findValuesAsString("value"));
-    while (page.has("cursor")) {
-      page = api.get(path + "&cursor=" + page.get("cursor").asString()).expect(200);
+    while (page.hasNonNull("next_cursor")) {
+      page = api.get(path + "&cursor=" + page.get("next_cursor").asString()).expect(200);
       values.addAll(page.findValuesAsString("value"));
     }
     return values;

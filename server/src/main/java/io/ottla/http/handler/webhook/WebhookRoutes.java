@@ -377,6 +377,7 @@ public final class WebhookRoutes {
     Fields fields =
         request.fields(
             Set.of("cluster", "topic", "partition", "offset", "since", "until", "limit", "cursor"));
+    fields.rejectNull("topic", "partition", "offset", "since", "until");
     ServedQueue queue = selectPartitions(find(request, fields, MANAGE_WEBHOOK), fields);
     ResendEvents.Resent resent =
         orProblem(fields.has("offset") ? resendOne(queue, fields) : resendRange(queue, fields));

@@ -12,8 +12,6 @@ import java.util.stream.Stream;
  * Immutable.
  */
 public record RestorableTopic(String cluster, String name, Instant deletedAt) {
-  private static final int MAX_LISTED = 100;
-
   /** Returns the latest such topics of the clusters that a listing covers, newest first. */
   static List<RestorableTopic> list(BackupListing listing, List<Cluster> clusters) {
     return clusters.stream()
@@ -24,7 +22,6 @@ public record RestorableTopic(String cluster, String name, Instant deletedAt) {
                     .flatMap(entry -> entry.oldestRestorePoint().stream())
                     .flatMap(oldest -> deletedAfter(oldest, cluster)))
         .sorted(Comparator.comparing(RestorableTopic::deletedAt).reversed())
-        .limit(MAX_LISTED)
         .toList();
   }
 

@@ -1175,6 +1175,7 @@ paths:
                   count: {description: The number of rejected requests and Kafka record batches, type: integer, format: int64}
                   rejections:
                     description: The latest ten, newest first
+                    maxItems: 10
                     type: array
                     items:
                       type: object
@@ -2672,6 +2673,7 @@ paths:
                         remedy: {description: How to free space, type: string}
                         largest_holders:
                           description: Up to five owners, topics or queues, the largest first
+                          maxItems: 5
                           type: array
                           items:
                             type: object
@@ -5668,7 +5670,7 @@ components:
         bucket: {type: string}
         deleted_topics:
           description: |
-            The latest 100 topics of this deployment's clusters that were deleted after their oldest restore point, and have not been
+            The topics of this deployment's clusters that were deleted after their oldest restore point, and have not been
             recreated, newest first; absent if there are none. A topic that existed only between two restore points is listed, but cannot be restored.
           type: array
           items:
@@ -5703,7 +5705,8 @@ components:
               damage:
                 description: |
                   Up to 1,000 objects that this deployment knows to be damaged. Those that held the only copy of events name their offsets.
-                  Null if it does not write the backup, and so has not looked.
+                  Null if it does not write the backup, and so has not looked. The cluster's `backup.damaged_objects` counts all of them.
+                maxItems: 1000
                 type: [array, 'null']
                 items:
                   type: object
@@ -7101,6 +7104,7 @@ components:
         last_accepted_at: {description: The time of the latest successful request, type: [string, 'null'], format: date-time}
         recent_rejections:
           description: The latest rejection for each of up to ten reasons, newest first
+          maxItems: 10
           type: array
           items:
             type: object
@@ -7376,8 +7380,9 @@ components:
       x-extensible-enum: [none, partition, key]
 
     BlockedKeys:
-      description: The five keys with the most blocked events. A key is omitted above 1 KiB, or if the caller may not consume its topic.
+      description: The five keys with the most of the queue's `blocked` events. A key is omitted above 1 KiB, or if the caller may not consume its topic.
       type: array
+      maxItems: 5
       items:
         type: object
         required: [topic, partition, offset, blocked]
@@ -7416,6 +7421,7 @@ components:
     RecentFailures:
       description: The latest failed delivery for each of the last five distinct reasons, newest first
       type: array
+      maxItems: 5
       items:
         type: object
         required: [topic, partition, offset, delivery, at, reason]
