@@ -7,6 +7,7 @@ import io.ottla.benchmarks.load.Median;
 import io.ottla.benchmarks.load.PositiveCount;
 import io.ottla.benchmarks.load.RequestRing;
 import io.ottla.benchmarks.load.Scenario;
+import io.ottla.platform.quantity.Units;
 import io.ottla.testkit.Api;
 import io.ottla.testkit.BucketDirectories;
 import io.ottla.testkit.DirectoryTrees;
@@ -35,7 +36,9 @@ import java.util.regex.Pattern;
 import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.TypeConversionException;
 
 /**
  * {@code ./ottla bench backup}: measures the cost of continuous backup. Two deployments, with and
@@ -108,11 +111,32 @@ final class BackupBench implements Callable<Integer> {
 
   @Option(
       names = "--idle",
-      paramLabel = "SECONDS",
-      defaultValue = "600",
-      converter = PositiveCount.class,
+      paramLabel = "DURATION",
+      defaultValue = "10m",
+      converter = SecondsConverter.class,
       description = "Length of the idle period. Default: ${DEFAULT-VALUE}.")
   private int idleSeconds;
+
+  /** Converts a duration with a unit to a positive number of seconds. */
+  static final class SecondsConverter implements ITypeConverter<Integer> {
+    @Override
+    public Integer convert(String text) {
+      try {
+        long millis = Units.DURATIONS.parse(text);
+        if (millis > 0 && millis % 1000 == 0) {
+          return Math.toIntExact(millis / 1000);
+        }
+      } catch (IllegalArgumentException | ArithmeticException e) {
+        throw invalid(text);
+      }
+      throw invalid(text);
+    }
+
+    private static TypeConversionException invalid(String text) {
+      return new TypeConversionException(
+          "'" + text + "' is not a duration in whole seconds, such as 30s or 10m");
+    }
+  }
 
   /** Fails the run only at its end, so that one election does not discard all measurements. */
   private volatile boolean hasFailedPublishes;
