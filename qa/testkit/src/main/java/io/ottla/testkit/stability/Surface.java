@@ -66,8 +66,8 @@ public final class Surface {
   void rejectUsesOf(String library, Collection<String> unstableTypes) {
     for (String type : unstableTypes) {
       Pattern use = Pattern.compile("(?<![\\w.])" + Pattern.quote(type) + "\\b");
-      lines.stream()
-          .filter(line -> line.startsWith(library + " ") && use.matcher(line).find())
+      lines.subSet(library, library + Character.MAX_VALUE).stream()
+          .filter(line -> line.contains(type) && use.matcher(line).find())
           .forEach(line -> addError(type + " is not stable, but " + line));
     }
   }
