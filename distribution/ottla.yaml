@@ -3,6 +3,9 @@
 
 data_dir: /var/lib/ottla/data
 
+# Creates the cluster main at the first start, so that Kafka clients can connect.
+create_cluster: true
+
 # Continuous backup and tiered storage. See docs/backup.md for credentials, and for using a directory instead.
 #bucket: s3://example-backups/ottla?region=eu-west-1
 

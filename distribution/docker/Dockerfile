@@ -22,7 +22,7 @@ RUN export JAVA_TOOL_OPTIONS='-XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCach
 RUN umask 077 && echo '{"version":2,"tokens":[]}' >tokens.json
 
 VOLUME /var/lib/ottla
-ENV OTTLA_HOST=0.0.0.0 OTTLA_DATA_DIR=/var/lib/ottla/data
+ENV OTTLA_HOST=0.0.0.0 OTTLA_DATA_DIR=/var/lib/ottla/data OTTLA_CREATE_CLUSTER=true
 EXPOSE 8080 8443 9092 29092
 ENTRYPOINT ["ottla"]
 CMD ["serve"]

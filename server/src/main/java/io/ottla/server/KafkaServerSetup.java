@@ -7,11 +7,8 @@ import io.ottla.cluster.membership.NodeConfig;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.http.server.HttpServer;
-import io.ottla.kafka.server.BootstrapPorts;
 import io.ottla.kafka.server.BrokerPorts;
 import io.ottla.kafka.server.KafkaServer;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.tls.TlsIdentity;
 import io.ottla.server.config.Configuration;
 import io.ottla.server.config.Settings;
@@ -37,18 +34,15 @@ final class KafkaServerSetup implements AutoCloseable {
 
   private final Deployment deployment;
   private final Supplier<KafkaServer> serverFactory;
-  private final BootstrapPorts bootstrapPorts;
   private final BrokerPorts ports;
 
   /** The Kafka server; null until the first port is opened. */
   private volatile @Nullable KafkaServer server;
 
-  private KafkaServerSetup(
-      Deployment deployment, KafkaAddress address, Supplier<KafkaServer> serverFactory) {
+  private KafkaServerSetup(Deployment deployment, Supplier<KafkaServer> serverFactory) {
     this.deployment = deployment;
     this.serverFactory = serverFactory;
-    this.bootstrapPorts = new BootstrapPorts(deployment, address, this::server);
-    this.ports = BrokerPorts.start(deployment, bootstrapPorts);
+    this.ports = BrokerPorts.start(deployment, (broker, port) -> server().listen(broker, port));
   }
 
   /** Returns the server, which the first call starts. Never called concurrently. */
@@ -66,12 +60,11 @@ final class KafkaServerSetup implements AutoCloseable {
    */
   static KafkaServerSetup start(
       KafkaServer.Config config,
-      KafkaAddress address,
       Deployment deployment,
       Services services,
       boolean autoCreateTopics) {
     return new KafkaServerSetup(
-        deployment, address, () -> KafkaServer.start(config, services, autoCreateTopics));
+        deployment, () -> KafkaServer.start(config, services, autoCreateTopics));
   }
 
   /**
@@ -132,27 +125,13 @@ final class KafkaServerSetup implements AutoCloseable {
     return new KafkaAddress(host, advertised, defaultPort, extraListeners);
   }
 
-  /**
-   * Creates the default cluster unless a cluster exists or awaits a restore, and opens its ports.
-   */
-  void createDefaultCluster() throws IOException {
-    Optional<ServiceError> obstacle = deployment.defaultCluster().checkNothingToRestore();
-    if (obstacle.isPresent()) {
-      LOG.warn("not creating the default cluster: {}", obstacle.get().detail());
-      return;
-    }
-    if (deployment.defaultCluster().requestProvisional()
-        instanceof ServiceResult.Rejected<?>(ServiceError error)) {
-      throw new IOException("cannot create the default cluster: " + error.detail());
-    }
-    ports.reconcile();
-  }
-
   /** Describes where Kafka clients can connect, or why they cannot. Never empty. */
   List<String> describeEndpoints() {
+    if (deployment.onlineClusters().isEmpty()) {
+      return List.of("Kafka: no cluster yet");
+    }
     ports.reconcile();
     List<String> endpoints = new ArrayList<>();
-    bootstrapPorts.addressOrBindError().ifPresent(text -> endpoints.add("Kafka: " + text));
     for (Cluster cluster : deployment.onlineClusters()) {
       cluster
           .locator()
@@ -165,7 +144,6 @@ final class KafkaServerSetup implements AutoCloseable {
   @Override
   public void close() {
     ports.close();
-    bootstrapPorts.close();
     KafkaServer current = server;
     if (current != null) {
       current.close();

@@ -69,7 +69,7 @@ public final class StartUpTraining {
       throws IOException, InterruptedException, InvalidConfigurationException {
     Path directory = Files.createTempDirectory("ottla-training-");
     try {
-      Configuration configuration = configure(directory, "server", "dev: true\n");
+      Configuration configuration = configure(directory, "server", "dev: true\ncreate_cluster: false\n");
       Logging.install(configuration);
       runOnce(configuration, true);
       runOnce(configuration, false); // restart to exercise recovery
@@ -121,7 +121,6 @@ public final class StartUpTraining {
       awaitReady(wiring);
       URI url = urlOf(wiring);
       if (isFirstRun) {
-        // Replaces the development cluster with one that has three brokers.
         post(client, url, "cluster", "{\"name\":\"c\"}");
         post(client, url, "topic", "{\"name\":\"t\"}");
       }

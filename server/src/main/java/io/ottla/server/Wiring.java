@@ -16,6 +16,8 @@ import io.ottla.kafka.server.KafkaServer;
 import io.ottla.platform.disk.Descriptors;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.memory.MemoryBudget;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.tls.HostNames;
 import io.ottla.server.config.Configuration;
 import io.ottla.server.config.Settings;
@@ -275,17 +277,18 @@ final class Wiring {
                 securitySetup.replicateTokens(nodes, configuration.get(Settings.MAX_VIEW_AGE)));
 
     preloadCodecs();
+    if (configuration.get(Settings.CREATE_CLUSTER)
+        && deployment.creator().createAtStartup()
+            instanceof ServiceResult.Rejected<?>(ServiceError error)) {
+      LOG.warn("cannot create the cluster main at startup: {}", error.detail());
+    }
     KafkaServerSetup kafka =
         KafkaServerSetup.start(
             kafkaConfig,
-            kafkaAddress,
             deployment,
             services,
             configuration.get(Settings.KAFKA_AUTO_CREATE_TOPICS));
 
-    if (configuration.get(Settings.DEV)) {
-      kafka.createDefaultCluster();
-    }
     // Only now, so that the server never reports that it is ready before its Kafka port is open.
     http.serve(services);
     deployment.nodes().ifPresent(nodes -> nodes.setServing(true));

@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.testkit.BucketDirectories;
 import io.ottla.testkit.FreePorts;
+import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -92,51 +94,35 @@ class NewServerTest {
   }
 
   @Test
-  void requestedClusterReplacesDevClusterAtSameAddressForConnectedProducer() throws Exception {
-    try (var server = InProcessServer.start(directory, "--dev");
-        var early = server.producer(Map.of())) {
-      String bootstrap = server.bootstrap();
-      assertThat(brokersAt(bootstrap)).containsExactly(bootstrap);
-      server.post("/cluster", "{'name':'c1','log_directory':'../outside'}").expect(400);
-      assertThat(clusters(server)).hasSize(1);
+  void kafkaConnectionCreatesNothingAndTheFiveRequestsWork() throws Exception {
+    int port = FreePorts.find(3).getFirst();
+    try (var server = InProcessServer.start(directory, "--kafka-port=" + port)) {
+      assertThatThrownBy(() -> new Socket(InetAddress.getLoopbackAddress(), port).close())
+          .isInstanceOf(ConnectException.class);
+      assertThat(server.wiring().describeKafkaEndpoints()).containsExactly("Kafka: no cluster yet");
 
-      sendFiveRequests(server, "main");
+      sendFiveRequests(server, "c1");
 
-      assertThat(brokersAt(bootstrap)).hasSize(3).contains(bootstrap);
-      try (var late = server.producer(Map.of())) {
-        var record = new ProducerRecord<>("orders", 0, "key", "1");
-        assertThat(early.send(record).get().offset()).isZero();
-        assertThat(late.send(record).get().offset()).isOne();
-      }
+      assertThat(brokersAt("127.0.0.1:" + port)).hasSize(3);
     }
   }
 
   @Test
-  void firstKafkaClientGetsClusterAndAddressesOfItsListener() throws Exception {
+  void clusterCreatedAtStartupIsPermanentAndAdvertisesTheAddressesOfEachListener()
+      throws Exception {
     List<Integer> ports = FreePorts.find(3);
     String extra = "--kafka-extra-listeners=" + ports.getFirst() + "=localhost";
-    try (var server = InProcessServer.start(directory, extra)) {
+    try (var server = InProcessServer.start(directory, extra, "--create-cluster")) {
       String bootstrap = server.bootstrap();
-      assertThat(clusters(server)).isEmpty();
 
       assertThat(brokersAt("127.0.0.1:" + ports.getFirst()))
           .containsExactlyInAnyOrderElementsOf(
               ports.stream().map(port -> "localhost:" + port).toList());
       assertThat(brokersAt(bootstrap)).hasSize(3).contains(bootstrap);
-      JsonNode id = clusters(server).required(0).required("cluster_id");
-      sendFiveRequests(server, "main");
+      server.post("/cluster", CLUSTER.formatted("main")).expect(409);
+      server.post("/cluster", "{'name':'other','num_brokers':1}").expect(201);
 
-      assertThat(clusters(server).required(0).required("cluster_id")).isEqualTo(id);
-    }
-  }
-
-  @Test
-  @Tag("soak")
-  void clusterStaysProvisionalAcrossRestart() throws Exception {
-    InProcessServer.start(directory, "--dev").close();
-
-    try (var server = InProcessServer.start(directory)) {
-      sendFiveRequests(server, "c1");
+      assertThat(clusters(server)).hasSize(2);
     }
   }
 
@@ -162,20 +148,20 @@ class NewServerTest {
 
   @Test
   @Tag("soak")
-  void restoreReplacesProvisionalClusterAfterDeletion(@TempDir Path backup) throws Exception {
-    int port = FreePorts.find(3).getFirst();
-    try (var server = InProcessServer.start(directory, "--kafka-port=" + port)) {
-      server
-          .post("/cluster", "{'name':'main','num_brokers':1,'kafka_port':%s}".formatted(port))
-          .expect(201);
+  void oneOffCopyInTheBucketPreventsAnUnrequestedCluster(
+      @TempDir Path bucket, @TempDir Path newDisk) throws Exception {
+    BucketDirectories.initialize(bucket);
+    try (var server = InProcessServer.start(directory, "--dev")) {
       server.post("/topic", "{'name':'t'}").expect(201);
-      server.post("/cluster/main/backup", "{'to':'%s'}".formatted(backup)).expect(200);
-      server.api().delete("/cluster/main").expect(204);
-      assertThat(brokersAt(server.bootstrap())).hasSize(3);
+      server.post("/cluster/main/backup", "{'to':'%s'}".formatted(bucket)).expect(200);
+    }
 
-      server.post("/restore", "{'from':'%s'}".formatted(backup)).expect(201);
+    try (var server = InProcessServer.start(newDisk, "--bucket=" + bucket, "--dev")) {
+      assertThat(server.post("/topic", "{'name':'t'}").expect(503).toString())
+          .contains("ottla restore");
+      assertThat(clusters(server)).isEmpty();
 
-      assertThat(brokersAt(server.bootstrap())).containsExactly("127.0.0.1:" + port);
+      server.post("/restore", "{'from':'%s'}".formatted(bucket)).expect(201);
       server.api().get("/topic/t").expect(200);
     }
   }
@@ -233,16 +219,17 @@ class NewServerTest {
 
       assertThatThrownBy(() -> InProcessServer.start(directory, flag, "--dev"))
           .hasMessageContaining("--kafka-port");
-      try (var server = InProcessServer.start(directory, flag)) {
+      try (var server = InProcessServer.start(directory, flag, "--create-cluster")) {
         assertThat(server.wiring().describeKafkaEndpoints())
-            .containsExactly("Kafka: port " + other.getLocalPort() + " is in use");
+            .containsExactly("Kafka: port " + other.getLocalPort() + " is in use for cluster main");
       }
     }
   }
 
   @Test
   @Tag("soak")
-  void anyNodeServesFirstKafkaClientAndAdvertisesExtraListenersOfItsPeers() throws Exception {
+  void threeNodesCreateOneClusterAtStartupAndEachAdvertisesExtraListenersOfItsPeers()
+      throws Exception {
     List<Integer> ports = FreePorts.find(3);
     List<InProcessServer> nodes =
         startNodes("--kafka-extra-listeners=" + ports.getFirst() + "=localhost");
@@ -252,8 +239,6 @@ class NewServerTest {
       String otherNode = expected.get(first.required("controller").asBoolean() ? 1 : 0);
       Awaitility.await()
           .untilAsserted(() -> assertThat(brokersAt(otherNode)).hasSameElementsAs(expected));
-
-      nodes.getFirst().post("/cluster", CLUSTER.formatted("c1")).expect(201);
 
       assertThat(clusters(nodes.getFirst())).hasSize(1);
       try (Admin admin = InProcessServer.admin(otherNode)) {
@@ -277,7 +262,11 @@ class NewServerTest {
       starts.add(
           () ->
               InProcessServer.start(
-                  data, flag, "--peer=" + peer, "--join=" + String.join(",", peers)));
+                  data,
+                  flag,
+                  "--create-cluster",
+                  "--peer=" + peer,
+                  "--join=" + String.join(",", peers)));
     }
     try (ExecutorService executor = Executors.newCachedThreadPool()) {
       return executor.invokeAll(starts).stream().map(Future::resultNow).toList();

@@ -212,14 +212,35 @@ public final class ClusterCommands {
   @Command(
       name = "delete",
       description = {"Deletes a cluster with all its topics and files.", "Stability: stable."})
-  static final class ClusterDelete extends ClusterSubcommand {
+  static final class ClusterDelete extends AdminCommand {
+    @Parameters(
+        paramLabel = "NAME",
+        arity = "0..1",
+        completionCandidates = Completions.Clusters.class,
+        description = "Cluster name.")
+    private @Nullable String name;
+
+    @Option(
+        names = "--log-directory",
+        paramLabel = "DIR",
+        description = "Instead of NAME, the directory of an offline cluster whose name is lost.")
+    private @Nullable String logDirectory;
+
     @Mixin private Confirmation confirmation;
 
     @Override
     protected void run(OttlaAdmin admin) {
-      confirm(confirmation, () -> "delete cluster " + name + " with all its topics and files?");
-      admin.deleteCluster(name);
-      report("deleted cluster " + name);
+      if (name != null && logDirectory == null) {
+        confirm(confirmation, () -> "delete cluster " + name + " with all its topics and files?");
+        admin.deleteCluster(name);
+        report("deleted cluster " + name);
+      } else if (name == null && logDirectory != null) {
+        confirm(confirmation, () -> "delete the offline cluster in " + logDirectory + "?");
+        admin.deleteOfflineCluster(logDirectory);
+        report("deleted the offline cluster in " + logDirectory);
+      } else {
+        throw CommandFailure.usage("give either NAME or --log-directory");
+      }
     }
   }
 }

@@ -73,8 +73,8 @@ public final class BackupNames {
   }
 
   /**
-   * Returns an error unless the bucket is known to have no backup of a lost or deleted cluster. Its
-   * clients may still run, and a default cluster that was created for them would accept their
+   * Returns an error unless the bucket is known to have no backup at all, not even a one-off copy.
+   * Its clients may still run, and an empty cluster that was created for them would accept their
    * writes and prevent the restore.
    */
   public static Optional<ServiceError> checkNothingToRestore(Bucket bucket) {
@@ -116,9 +116,8 @@ public final class BackupNames {
     if (!bucket.listings().tryAcquire(DEFAULT_CLUSTER_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
       throw new BucketException("earlier listings of the bucket have not ended");
     }
-    Predicate<RestorePoint> wasContinuous = newest -> newest.kind() != RestorePoint.Kind.STANDALONE;
     try {
-      return hasBackup(bucket, _ -> true, wasContinuous);
+      return hasBackup(bucket, _ -> true, _ -> true);
     } finally {
       bucket.listings().release();
     }

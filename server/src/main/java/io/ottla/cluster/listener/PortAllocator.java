@@ -9,7 +9,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.stream.Stream;
 
 /**
  * Selects and validates a cluster's Kafka ports so that they do not conflict with other clusters.
@@ -36,14 +35,6 @@ public record PortAllocator(
           && port >= firstPort.getAsInt()
           && port < firstPort.getAsInt() + brokerCount;
     }
-  }
-
-  /**
-   * Returns a copy for which these bound ports count as available, like the cluster's current ones.
-   */
-  public PortAllocator withOwnPorts(Collection<Integer> ports) {
-    List<Integer> ownPorts = Stream.concat(currentPorts.stream(), ports.stream()).toList();
-    return new PortAllocator(address, brokerCount, localBrokers, ownPorts, otherClusters);
   }
 
   /**

@@ -61,7 +61,7 @@ public final class Reconciler implements AutoCloseable {
   private static final int COMMANDS_PER_ENTRY = 500;
 
   private final ServingCluster cluster;
-  private final Runnable updateLimits;
+  private final Runnable updateMetadata;
   private final Loop loop;
   private final WakeupSignal wakeupSignal;
   private final IdleTracker idleTracker;
@@ -83,13 +83,13 @@ public final class Reconciler implements AutoCloseable {
   /** Identifies everything that the comparison of a group's partitions and queues depends on. */
   private record Inputs(long viewIndex, long term, long definitionChanges) {}
 
-  Reconciler(ServingCluster cluster, Runnable updateLimits, IdleTracker idleTracker) {
+  Reconciler(ServingCluster cluster, Runnable updateMetadata, IdleTracker idleTracker) {
     this.wakeupSignal = new WakeupSignal(idleTracker);
     this.idleTracker = idleTracker;
     this.cluster = cluster;
     this.queueLosses = new QueueLossLog(cluster.clock().millis());
     this.queues = new QueueReconciler(cluster::view, cluster::awaitCurrentView);
-    this.updateLimits = updateLimits;
+    this.updateMetadata = updateMetadata;
     this.loop = Loop.create(Thread.ofVirtual(), "reconciler-" + cluster.name(), this::runOnce);
   }
 
@@ -208,8 +208,8 @@ public final class Reconciler implements AutoCloseable {
   }
 
   private void reconcileAll() throws InterruptedException {
+    updateMetadata.run();
     if (cluster.isViewCurrent()) {
-      updateLimits.run();
       abandonOrphanedRestore();
       for (DataGroup group : cluster.dataGroups()) {
         tryReconcile(group);

@@ -13,6 +13,7 @@ import io.ottla.state.metadata.ClusterView;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -34,21 +35,15 @@ record ClusterList(List<Cluster> clusters, List<OfflineCluster> offlineClusters)
   Optional<OfflineCluster> findOffline(String name) {
     return offlineClusters.stream()
         .filter(
-            other -> other.state() != OfflineCluster.OfflineState.UNLISTED && other.hasName(name))
+            other ->
+                other.state() != OfflineCluster.OfflineState.UNLISTED
+                    && other.displayName().equals(name))
         .findFirst();
   }
 
-  /** Returns an error if a name to delete could mean either an online or an offline cluster. */
-  Optional<ServiceError> checkUnambiguous(String name) {
-    return findOffline(name)
-        .filter(offline -> offline.name().isEmpty() && find(name).isPresent())
-        .map(
-            offline ->
-                ServiceError.invalid(
-                    "name",
-                    ("%s is both a running cluster and the log_directory of an offline cluster, so"
-                            + " nothing was deleted. Resolve the offline one first: %s")
-                        .formatted(name, offline.reason())));
+  /** Returns the online cluster with this id. */
+  Optional<Cluster> find(UUID id) {
+    return clusters.stream().filter(cluster -> cluster.id().equals(id)).findFirst();
   }
 
   /**

@@ -99,8 +99,7 @@ final class ClusterLoader {
     return "If it cannot be repaired, move away any remains of that directory"
         + (isMultiNode
             ? ", and this node rebuilds it if the other nodes have it"
-            : ", and delete the cluster as %s/ (in a URL, write / as %%2F)"
-                .formatted(logDirectory));
+            : ", and run 'ottla cluster delete --log-directory %s'".formatted(logDirectory));
   }
 
   private static OfflineCluster damaged(String logDirectory, Optional<String> name, String reason) {

@@ -19,7 +19,6 @@ import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
 import io.ottla.storage.bucket.BucketSettings;
@@ -43,8 +42,9 @@ import org.slf4j.LoggerFactory;
  * Deployment}.
  *
  * <p>Creation allocates a cluster number, which is never reused, writes {@code cluster.json} in the
- * state {@code creating}, and adds the cluster to the deployment's list. Once the brokers have
- * started and committed the cluster identity, the state becomes {@code ready}.
+ * state {@code creating}, and adds the cluster to the deployment's list. Once the broker
+ * directories exist, the state becomes {@code ready}. The cluster is then permanent, and its
+ * brokers start.
  *
  * <p>Deletion sets the state {@code deleting}, stops the brokers, removes their files, removes the
  * cluster from the deployment's list, and finally removes the cluster-level files.
@@ -53,9 +53,6 @@ import org.slf4j.LoggerFactory;
  * deleting}.
  */
 final class ClusterProvisioner {
-  /** How long a request waits for the cluster that it has created to become ready. */
-  static final Duration READY_TIMEOUT = Duration.ofSeconds(60);
-
   private static final Logger LOG = LoggerFactory.getLogger(ClusterProvisioner.class);
   private static final Duration PREFERRED_LEADER_TIMEOUT = Duration.ofSeconds(3);
 
@@ -239,29 +236,26 @@ final class ClusterProvisioner {
   }
 
   /**
-   * Creates and starts a single-node cluster, and blocks until topics can be created in it.
+   * Creates a single-node cluster, and starts its brokers. Does not wait for leader elections.
    *
    * @param kafkaPort the Kafka port setting, as defined by {@link KafkaPorts}
    */
-  ServiceResult<Cluster> create(ClusterIdentity identity, int kafkaPort) throws IOException {
+  Cluster create(ClusterIdentity identity, int kafkaPort) throws IOException {
     Cluster cluster = buildNew(identity, kafkaPort);
     try {
-      Optional<ServiceError> startError = initializeAndStart(cluster);
-      if (startError.isPresent()) {
-        cluster.close();
-        remove(identity.logDirectory());
-        return ServiceResult.rejected(startError.get());
-      }
+      createDirectories(cluster, _ -> true, false);
+      cluster.brokerDirectories().markReady();
     } catch (IOException e) {
       cluster.close();
       throw e;
     }
+    cluster.start();
     LOG.info(
         "cluster created: cluster={} brokers={} directory={}",
         identity.name(),
         identity.brokers().size(),
         identity.logDirectory());
-    return ServiceResult.ok(cluster);
+    return cluster;
   }
 
   /** Returns an error if a single server has no memory for another cluster besides these. */
@@ -314,20 +308,6 @@ final class ClusterProvisioner {
       }
     }
     return Optional.empty();
-  }
-
-  private Optional<ServiceError> initializeAndStart(Cluster cluster) throws IOException {
-    createDirectories(cluster, _ -> true, false);
-    cluster.start();
-    if (awaitReady(cluster, READY_TIMEOUT)) {
-      cluster.brokerDirectories().markReady();
-      return Optional.empty();
-    }
-    return Optional.of(
-        ServiceError.of(
-            ErrorCode.NOT_READY,
-            "the cluster did not become ready in time: "
-                + String.join("; ", cluster.reasonsNotReady())));
   }
 
   /**
@@ -402,7 +382,6 @@ final class ClusterProvisioner {
     try {
       while (System.nanoTime() - deadlineNanos < 0) {
         long passCount = reconciler.completedPasses();
-        cluster.initializeIfNew();
         if (cluster.reasonsNotReady().isEmpty()
             && cluster.isViewCurrent()
             && cluster.view().topics().stream().allMatch(reconciler::isServed)) {

@@ -6,6 +6,7 @@ import io.ottla.state.metadata.ClusterIdentity;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 
 /**
  * The source of truth for which clusters exist: the local data directories in a single-node
@@ -26,11 +27,17 @@ interface ClusterRegistry {
   ServiceResult<List<Integer>> place(ClusterSpec spec);
 
   /**
-   * Creates a cluster with this identity on these nodes, and adds it to the deployment. May release
-   * the provisioning lock while it waits for the cluster to become ready.
+   * Durably records a cluster with this identity on these nodes, and starts to open it. Does not
+   * wait for it to become ready.
    */
-  ServiceResult<Cluster> create(
-      ClusterIdentity identity, List<Integer> assignedNodes, int kafkaPort) throws IOException;
+  ServiceResult<Done> create(ClusterIdentity identity, List<Integer> assignedNodes, int kafkaPort)
+      throws IOException;
+
+  /** Returns why it is of no use to wait for a new cluster, if that is so. Never blocks. */
+  Optional<String> creationFailure(UUID clusterId);
+
+  /** Blocks until the reachable nodes have applied the committed changes. Needs no lock. */
+  void reconcilePeers();
 
   /** Replicates a change of the Kafka ports. The caller then applies it locally. */
   ServiceResult<Done> setKafkaPort(Cluster cluster, int kafkaPort);
@@ -41,8 +48,8 @@ interface ClusterRegistry {
    */
   Optional<ServiceResult<Done>> delete(String name);
 
-  /** Returns whether the controller quorum lists any cluster, even one that is not open here. */
-  boolean hasReplicatedClusters();
+  /** Returns the clusters that the controller quorum lists, even those that are not open here. */
+  List<ClusterIdentity> replicatedClusters();
 
   /**
    * Confirms that this node has opened the named cluster if it exists, or all clusters if no name

@@ -11,7 +11,6 @@ import io.ottla.cluster.directory.identity.NodeFiles;
 import io.ottla.cluster.directory.layout.DeploymentLock;
 import io.ottla.cluster.directory.layout.LogDirectories;
 import io.ottla.cluster.listener.KafkaPorts;
-import io.ottla.cluster.listener.PortAllocator;
 import io.ottla.cluster.membership.Nodes;
 import io.ottla.cluster.runtime.ClusterLoader.ExistingClusters;
 import io.ottla.platform.concurrent.IdleTracker;
@@ -20,12 +19,10 @@ import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
-import io.ottla.state.metadata.ClusterIdentity;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -41,9 +38,7 @@ import org.slf4j.LoggerFactory;
  * Thread-safe.
  *
  * <p>The cluster list is copy-on-write and is read without locking. Operations that create, alter
- * or delete clusters are serialized by the provisioning lock. In a multi-node deployment, a
- * creation releases it while it waits for its committed cluster to become ready. That depends on
- * other nodes, and must not block the cluster's deletion or changes to other clusters.
+ * or delete clusters are serialized by the provisioning lock.
  */
 public final class Deployment implements TopicResolver, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Deployment.class);
@@ -55,9 +50,8 @@ public final class Deployment implements TopicResolver, AutoCloseable {
   private final DeploymentConfig config;
   private final DeploymentMode mode;
   private final ClusterRegistry registry;
-  private final DefaultCluster defaultCluster;
+  private final ClusterCreator creator;
   private final ClusterRestorer restorer;
-  private volatile List<Integer> bootstrapPorts = List.of();
   private volatile List<Cluster> clusters = List.of();
   private volatile List<OfflineCluster> offlineClusters = List.of();
   private volatile boolean isStopping;
@@ -73,14 +67,7 @@ public final class Deployment implements TopicResolver, AutoCloseable {
     this.mode = mode;
     this.registry = mode.newRegistry(provisioner, this);
     this.restorer = new ClusterRestorer(this, config, provisioner.restoreStaging());
-    this.defaultCluster =
-        new DefaultCluster(
-            this,
-            provisioningLock.newCondition(),
-            provisioner.deploymentFiles(),
-            provisioner.stateBudget(),
-            config.settings().bucket(),
-            config.isDev());
+    this.creator = new ClusterCreator(this, config, mode, provisioner, registry);
   }
 
   /**
@@ -138,7 +125,6 @@ public final class Deployment implements TopicResolver, AutoCloseable {
       deployment.clusters = sorted(existing.clusters());
 
       deployment.registry.start();
-      deployment.defaultCluster.registerHandler();
       return deployment;
     } catch (IOException | RuntimeException e) {
       if (mode != null) {
@@ -203,85 +189,13 @@ public final class Deployment implements TopicResolver, AutoCloseable {
   }
 
   /**
-   * Creates a cluster, and blocks until topics can be created in it. It takes the place of a
-   * provisional cluster; see {@link DefaultCluster}.
+   * Creates a cluster, and blocks until topics can be created in it.
    *
    * @return the cluster, or an error if the spec is rejected or the cluster is not ready in time
    * @throws UncheckedIOException if a disk operation fails
    */
   public ServiceResult<Cluster> createCluster(ClusterSpec spec) {
-    // This error does not depend on other clusters, so it need not wait for them.
-    Optional<ServiceError> error = mode.validateBrokerCount(spec.brokers());
-    if (error.isPresent()) {
-      return ServiceResult.rejected(error.get());
-    }
-    return underProvisioningLock(
-        () -> {
-          defaultCluster.awaitProvisional();
-          return createOrReplace(spec);
-        });
-  }
-
-  /** Implements {@link #createCluster} for a valid broker count. Requires the provisioning lock. */
-  ServiceResult<Cluster> createOrReplace(ClusterSpec spec) {
-    if (isStopping) {
-      return ServiceResult.rejected(ErrorCode.NOT_READY, "the server is stopping");
-    }
-    try {
-      Optional<Cluster> replaced = defaultCluster.findReplaceable();
-      PortAllocator ports =
-          mode.portAllocator(
-                  snapshot(), replaced.map(Cluster::name).orElse(spec.name()), spec.brokers())
-              .withOwnPorts(bootstrapPorts);
-      Optional<ServiceError> error =
-          (replaced.isPresent() ? Optional.<ServiceError>empty() : validate(spec))
-              .or(() -> provisioner.checkNoBackup(spec, snapshot()))
-              .or(() -> config.reserve().checkFreeSpace(config.disk(), config.dataDirectories()))
-              .or(() -> spec.kafkaPort().stream().boxed().findAny().flatMap(ports::validate));
-      if (error.isEmpty()
-          && replaced.isPresent()
-          && !spec.logDirectory().equals(DefaultCluster.NAME)) {
-        error = provisioner.validateDirectory(spec.logDirectory());
-      }
-      if (error.isPresent()) {
-        return ServiceResult.rejected(error.get());
-      }
-      return replaced.isPresent() ? defaultCluster.replace(replaced.get(), spec) : provision(spec);
-    } catch (IOException e) {
-      throw new UncheckedIOException("failed to create cluster " + spec.name(), e);
-    }
-  }
-
-  /** Adds a cluster, unless it conflicts with the existing ones. Requires the provisioning lock. */
-  ServiceResult<Cluster> provision(ClusterSpec spec) {
-    return restorer
-        .checkNotRunning()
-        .then(_ -> place(spec))
-        .then(nodes -> register(provisioner.newIdentity(spec, nodes), nodes, spec.kafkaPort()));
-  }
-
-  /** Checks a new cluster for conflicts, and chooses its nodes. Requires the provisioning lock. */
-  ServiceResult<List<Integer>> place(ClusterSpec spec) {
-    try {
-      Optional<ServiceError> error = validate(spec);
-      if (error.isEmpty()) {
-        error = provisioner.validateDirectory(spec.logDirectory());
-      }
-      return error.isPresent() ? ServiceResult.rejected(error.get()) : registry.place(spec);
-    } catch (IOException e) {
-      throw new UncheckedIOException("failed to create cluster " + spec.name(), e);
-    }
-  }
-
-  /** Creates a cluster that has been placed. Requires the provisioning lock. */
-  ServiceResult<Cluster> register(
-      ClusterIdentity identity, List<Integer> nodes, OptionalInt kafkaPort) {
-    PortAllocator ports = mode.portAllocator(snapshot(), identity.name(), nodes.size());
-    try {
-      return registry.create(identity, nodes, kafkaPort.orElseGet(ports::defaultSetting));
-    } catch (IOException e) {
-      throw new UncheckedIOException("failed to create cluster " + identity.name(), e);
-    }
+    return creator.create(spec);
   }
 
   /** Returns the creator of clusters from backups. */
@@ -289,24 +203,14 @@ public final class Deployment implements TopicResolver, AutoCloseable {
     return restorer;
   }
 
-  /** Returns the creator of the default cluster. */
-  public DefaultCluster defaultCluster() {
-    return defaultCluster;
+  /** Returns the creator of new clusters. */
+  public ClusterCreator creator() {
+    return creator;
   }
 
-  /**
-   * Records the ports that this process has bound for its first cluster, which may request them.
-   */
-  public void setBootstrapPorts(Collection<Integer> ports) {
-    bootstrapPorts = List.copyOf(ports);
-  }
-
-  /**
-   * Returns whether no cluster exists, including offline ones and those that this node has not
-   * joined yet.
-   */
-  boolean hasNoCluster() {
-    return clusters.isEmpty() && offlineClusters.isEmpty() && !registry.hasReplicatedClusters();
+  /** Returns whether the server runs in development mode, in place of a single Kafka broker. */
+  public boolean isDev() {
+    return config.isDev();
   }
 
   /** Like {@link #withProvisioningLock}, for an action with a result. */
@@ -316,19 +220,6 @@ public final class Deployment implements TopicResolver, AutoCloseable {
       return action.get();
     } finally {
       provisioningLock.unlock();
-    }
-  }
-
-  /** Releases the provisioning lock for the duration of a wait. The caller must hold it once. */
-  <T> T waitWithoutProvisioningLock(Supplier<T> wait) {
-    if (provisioningLock.getHoldCount() != 1) {
-      throw new IllegalStateException("holdCount=" + provisioningLock.getHoldCount());
-    }
-    provisioningLock.unlock();
-    try {
-      return wait.get();
-    } finally {
-      provisioningLock.lock();
     }
   }
 
@@ -408,22 +299,6 @@ public final class Deployment implements TopicResolver, AutoCloseable {
     return mode.peers();
   }
 
-  private Optional<ServiceError> validate(ClusterSpec spec) {
-    if (find(spec.name()).isPresent()) {
-      return Optional.of(
-          ServiceError.of(ErrorCode.CLUSTER_EXISTS, "cluster " + spec.name() + " already exists")
-              .inField("name"));
-    }
-    Optional<OfflineCluster> sameName = snapshot().findOffline(spec.name());
-    if (sameName.isPresent()) {
-      return sameName.map(ClusterList::offlineError);
-    }
-    Optional<ServiceError> directoryError = snapshot().checkDirectoryUnused(spec.logDirectory());
-    return directoryError.isPresent() || mode.placesCells()
-        ? directoryError
-        : provisioner.checkCapacity(spec, clusters);
-  }
-
   /**
    * Changes the ports on which a cluster listens for Kafka clients.
    *
@@ -463,10 +338,6 @@ public final class Deployment implements TopicResolver, AutoCloseable {
   public ServiceResult<Done> deleteCluster(String name) {
     provisioningLock.lock();
     try {
-      Optional<ServiceError> ambiguity = snapshot().checkUnambiguous(name);
-      if (ambiguity.isPresent()) {
-        return ServiceResult.rejected(ambiguity.get());
-      }
       find(name).map(Cluster::backup).ifPresent(ClusterArchiver::flush);
       Optional<ServiceResult<Done>> quorumResult = registry.delete(name);
       if (quorumResult.orElse(null) instanceof ServiceResult.Rejected<Done> failure) {
@@ -528,14 +399,43 @@ public final class Deployment implements TopicResolver, AutoCloseable {
   }
 
   /**
-   * Resumes a failed deletion, or deletes a single server's cluster that has no files left. A
-   * cluster that is offline for another reason is not touched.
+   * Deletes the offline cluster in a log directory, whose name may be lost. Its deletion must have
+   * failed before, or it must be a single server's cluster that has no files left.
+   *
+   * @throws UncheckedIOException if a disk operation fails; the call may be retried
    */
+  public ServiceResult<Done> deleteOfflineCluster(String logDirectory) {
+    provisioningLock.lock();
+    try {
+      for (OfflineCluster offline : offlineClusters) {
+        if (offline.logDirectory().equals(logDirectory)) {
+          return deleteOffline(offline);
+        }
+      }
+      String detail =
+          "no offline cluster has log_directory " + ServiceError.abbreviate(logDirectory);
+      return ServiceResult.rejected(
+          ServiceError.of(ErrorCode.CLUSTER_NOT_FOUND, detail).inField("log_directory"));
+    } catch (IOException e) {
+      throw new UncheckedIOException(
+          "log_directory " + logDirectory + " could not be removed; retry the deletion", e);
+    } finally {
+      provisioningLock.unlock();
+    }
+  }
+
+  /** A name never selects a log directory for deletion, because a cluster could take that name. */
   private ServiceResult<Done> deleteOffline(String name) throws IOException {
     OfflineCluster offline = snapshot().findOffline(name).orElse(null);
     if (offline == null) {
       return ClusterList.notFound(name);
     }
+    return offline.name().isPresent()
+        ? deleteOffline(offline)
+        : ServiceResult.rejected(ClusterList.offlineError(offline));
+  }
+
+  private ServiceResult<Done> deleteOffline(OfflineCluster offline) throws IOException {
     if (offline.state() == OfflineCluster.OfflineState.DELETING
         || (nodes().isEmpty() && provisioner.hasNoFiles(offline.logDirectory()))) {
       removeOffline(offline);
@@ -559,7 +459,7 @@ public final class Deployment implements TopicResolver, AutoCloseable {
     return clusters;
   }
 
-  private ClusterList snapshot() {
+  ClusterList snapshot() {
     return new ClusterList(clusters, offlineClusters);
   }
 

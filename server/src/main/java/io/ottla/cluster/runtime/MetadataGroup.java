@@ -132,16 +132,9 @@ final class MetadataGroup {
   }
 
   private static ServiceResult<MetadataResult> toServiceResult(MetadataResult result) {
-    return switch (result) {
-      case MetadataResult.NotInitialized _ ->
-          ServiceResult.rejected(ErrorCode.NOT_READY, "the cluster is still being created");
-      case MetadataResult.ClusterRetired _ ->
-          ServiceResult.rejected(
-              ErrorCode.NOT_READY,
-              "this empty cluster is being replaced; if that was interrupted, create the new"
-                  + " cluster again");
-      default -> ServiceResult.ok(result);
-    };
+    return result instanceof MetadataResult.NotInitialized
+        ? ServiceResult.rejected(ErrorCode.NOT_READY, "the cluster is still being created")
+        : ServiceResult.ok(result);
   }
 
   private static boolean isIdempotent(MetadataCommand command) {
@@ -169,7 +162,6 @@ final class MetadataGroup {
       case MetadataCommand.ChangeSchemas schemas ->
           !(schemas.change() instanceof SchemaChange.DeleteVersions);
       case MetadataCommand.AlterTopic _,
-          MetadataCommand.SetPhase _,
           MetadataCommand.RegisterConsumer _,
           MetadataCommand.RegisterProducer _ ->
           false;

@@ -28,13 +28,4 @@ public record OfflineCluster(
   String displayName() {
     return name.orElse(logDirectory);
   }
-
-  /**
-   * Returns whether a request's name refers to this cluster. If only the log directory is known, it
-   * may have a trailing slash, which sets it apart from the name of any other cluster.
-   */
-  boolean hasName(String clusterName) {
-    return displayName().equals(clusterName)
-        || (name.isEmpty() && clusterName.equals(logDirectory + "/"));
-  }
 }

@@ -14,7 +14,7 @@ import java.time.InstantSource;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Consumer;
+import java.util.UUID;
 
 /** The mode of a deployment that consists of this process only. Immutable. */
 final class SingleNodeDeployment implements DeploymentMode {
@@ -83,7 +83,7 @@ final class SingleNodeDeployment implements DeploymentMode {
 
   @Override
   public ClusterRegistry newRegistry(ClusterProvisioner provisioner, Deployment deployment) {
-    return new LocalRegistry(provisioner, deployment::add);
+    return new LocalRegistry(provisioner, deployment);
   }
 
   @Override
@@ -92,7 +92,7 @@ final class SingleNodeDeployment implements DeploymentMode {
   @Override
   public void close() {}
 
-  private record LocalRegistry(ClusterProvisioner provisioner, Consumer<Cluster> onCreated)
+  private record LocalRegistry(ClusterProvisioner provisioner, Deployment deployment)
       implements ClusterRegistry {
     @Override
     public void start() {}
@@ -114,16 +114,21 @@ final class SingleNodeDeployment implements DeploymentMode {
     }
 
     @Override
-    public ServiceResult<Cluster> create(
+    public ServiceResult<Done> create(
         ClusterIdentity identity, List<Integer> assignedNodes, int kafkaPort) throws IOException {
-      return provisioner
-          .create(identity, kafkaPort)
-          .then(
-              cluster -> {
-                onCreated.accept(cluster);
-                return ServiceResult.ok(cluster);
-              });
+      deployment.add(provisioner.create(identity, kafkaPort));
+      return ServiceResult.ok(Done.DONE);
     }
+
+    @Override
+    public Optional<String> creationFailure(UUID clusterId) {
+      return deployment.snapshot().find(clusterId).isPresent()
+          ? Optional.empty()
+          : Optional.of("another request has deleted it");
+    }
+
+    @Override
+    public void reconcilePeers() {}
 
     @Override
     public ServiceResult<Done> setKafkaPort(Cluster cluster, int kafkaPort) {
@@ -136,8 +141,8 @@ final class SingleNodeDeployment implements DeploymentMode {
     }
 
     @Override
-    public boolean hasReplicatedClusters() {
-      return false;
+    public List<ClusterIdentity> replicatedClusters() {
+      return List.of();
     }
 
     @Override

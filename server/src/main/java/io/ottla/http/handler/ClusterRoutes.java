@@ -54,6 +54,7 @@ public final class ClusterRoutes {
     return List.of(
         Route.of("POST", "/cluster", this::create).requires(OPERATE),
         Route.listing("/cluster", this::list).requires(DESCRIBE),
+        Route.of("DELETE", "/cluster", this::deleteOffline).requires(OPERATE),
         Route.listing("/cluster/{name}", this::describe).requires(DESCRIBE),
         Route.listing("/cluster/{name}/check", this::check).requires(OPERATE),
         Route.of("PATCH", "/cluster/{name}", this::alter).requires(OPERATE),
@@ -177,6 +178,13 @@ public final class ClusterRoutes {
     return fields.isNull("kafka_port")
         ? OptionalInt.of(KafkaPorts.NONE)
         : fields.integer("kafka_port", 0, KafkaPorts.MAX_PORT);
+  }
+
+  /** {@code DELETE /cluster}: deletes the offline cluster in a log directory. */
+  private Reply deleteOffline(Request request) throws InvalidJsonException, ProblemException {
+    String logDirectory = request.fields(Set.of("log_directory")).requiredText("log_directory");
+    orProblem(services.clusters().deleteOffline(logDirectory));
+    return Reply.noContent();
   }
 
   /** {@code DELETE /cluster/{name}}: deletes a cluster and its directory. */

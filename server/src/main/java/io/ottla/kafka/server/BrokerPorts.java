@@ -50,9 +50,6 @@ public final class BrokerPorts implements AutoCloseable {
      * @throws IOException if the port is in use
      */
     KafkaListener open(ListenerBroker broker, int port) throws IOException;
-
-    /** Called after each reconciliation, and never concurrently with {@link #open}. */
-    default void onReconciled(boolean hasClusters) {}
   }
 
   private record BrokerKey(UUID clusterId, int broker) {}
@@ -83,11 +80,7 @@ public final class BrokerPorts implements AutoCloseable {
 
   private synchronized Duration runOnce() {
     reconcile();
-    if (!nextRetryNanos.isEmpty()) {
-      return Duration.ofNanos(RETRY_BACKOFF_NANOS);
-    }
-    // Without a cluster, the opener may be waiting for a port that is in use.
-    return resolver.clusters().isEmpty() ? IdleTracker.IDLE_POLL_INTERVAL : IdleTracker.MAX_SLEEP;
+    return nextRetryNanos.isEmpty() ? IdleTracker.MAX_SLEEP : Duration.ofNanos(RETRY_BACKOFF_NANOS);
   }
 
   /** Opens the ports of all clusters, and keeps reconciling them in the background until closed. */
@@ -112,7 +105,6 @@ public final class BrokerPorts implements AutoCloseable {
     }
     closeIf(key -> !desired.contains(key));
     nextRetryNanos.keySet().retainAll(clusters.stream().map(ServingCluster::id).toList());
-    opener.onReconciled(!clusters.isEmpty());
   }
 
   private void closeIf(Predicate<BrokerKey> condition) {
@@ -206,7 +198,7 @@ public final class BrokerPorts implements AutoCloseable {
   }
 
   /** Only the message distinguishes a port conflict from other failures to bind. */
-  static String describeBindFailure(int port, IOException failure) {
+  private static String describeBindFailure(int port, IOException failure) {
     String reason = String.valueOf(failure.getMessage());
     return "port "
         + port

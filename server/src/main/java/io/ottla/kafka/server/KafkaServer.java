@@ -101,11 +101,7 @@ public final class KafkaServer implements AutoCloseable {
    * @throws IOException if the port is in use
    */
   public KafkaListener listen(ListenerBroker broker, int port) throws IOException {
-    return listen(broker, KafkaListener.bind(context.config().host(), port));
-  }
-
-  /** Opens a listener on a bound, blocking channel, and takes ownership of the channel. */
-  KafkaListener listen(ListenerBroker broker, ServerSocketChannel channel) {
+    ServerSocketChannel channel = KafkaListener.bind(context.config().host(), port);
     listeners.removeIf(KafkaListener::isClosed);
     KafkaListener listener = KafkaListener.start(broker, channel, context);
     listeners.add(listener);

@@ -65,7 +65,8 @@ public final class Configuration {
   }
 
   private void applyDevDefaults(List<String> errors) {
-    for (Setting<Boolean> setting : List.of(Settings.KAFKA_AUTO_CREATE_TOPICS, Settings.INSECURE)) {
+    for (Setting<Boolean> setting :
+        List.of(Settings.CREATE_CLUSTER, Settings.KAFKA_AUTO_CREATE_TOPICS, Settings.INSECURE)) {
       if (origin(setting).equals(Optional.of(DEFAULT_ORIGIN))) {
         put(setting, RawSettingValue.of(DEV_ORIGIN, List.of("true")), errors);
       }

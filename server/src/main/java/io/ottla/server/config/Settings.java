@@ -52,9 +52,18 @@ public final class Settings {
           STABLE,
           ValueType.bool(),
           "false",
-          "Run like a single Kafka broker, for development and tests: start with a cluster that"
-              + " has one broker and one partition per topic. Changes the defaults of"
+          "Run like a single Kafka broker, for development and tests: the cluster main has one"
+              + " broker and one partition per topic. Changes the defaults of create_cluster,"
               + " kafka.auto_create_topics and insecure to true.");
+
+  public static final Setting<Boolean> CREATE_CLUSTER =
+      define(
+          "create_cluster",
+          STABLE,
+          ValueType.bool(),
+          "false",
+          "Create the cluster main at startup, unless a cluster exists or the bucket has a backup."
+              + " Kafka clients cannot connect until there is a cluster.");
 
   public static final Setting<Boolean> SAFE_MODE =
       define(

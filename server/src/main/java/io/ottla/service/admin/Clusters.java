@@ -6,8 +6,8 @@ import io.ottla.cluster.membership.BrokerControl.BrokerAction;
 import io.ottla.cluster.runtime.Broker;
 import io.ottla.cluster.runtime.BrokerState;
 import io.ottla.cluster.runtime.Cluster;
+import io.ottla.cluster.runtime.ClusterCreator;
 import io.ottla.cluster.runtime.ClusterSpec;
-import io.ottla.cluster.runtime.DefaultCluster;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
@@ -78,7 +78,7 @@ public final class Clusters {
     int brokers = request.numBrokers().orElse(deployment.defaultBrokers());
     int maxPartitions = deployment.settings().maxTopicPartitions();
     int partitions = request.partitions().orElse(deployment.defaultPartitions());
-    double retentionHours = request.retentionHours().orElse(DefaultCluster.RETENTION_HOURS);
+    double retentionHours = request.retentionHours().orElse(ClusterCreator.RETENTION_HOURS);
     if (!Names.isClusterName(request.name())) {
       return invalid("name", "name must match " + Names.CLUSTER_REGEX);
     }
@@ -167,6 +167,14 @@ public final class Clusters {
             .toOptional()
             .map(cluster -> QueueLosses.logClusterDeletion(cluster, deletion))
             .orElseGet(deletion));
+  }
+
+  /** Deletes an offline cluster that is selected by its log directory. */
+  public ServiceResult<Done> deleteOffline(String logDirectory) {
+    var audit =
+        AuditedOperation.begin(OperationType.CLUSTER_DELETE, "")
+            .with("log_directory", logDirectory);
+    return audit.end(deployment.deleteOfflineCluster(LogDirectories.normalize(logDirectory)));
   }
 
   /** The ways to stop a broker. */

@@ -65,7 +65,9 @@ public final class Readiness {
       reasons.addAll(reasonsNotServing(nodes, optionalClusters(nodes)));
     } else {
       reasons.addAll(damagedClusterReasons());
-      deployment.onlineClusters().forEach(cluster -> reasons.addAll(cluster.reasonsNotReady()));
+      deployment.onlineClusters().stream()
+          .filter(cluster -> !deployment.creator().isPending(cluster))
+          .forEach(cluster -> reasons.addAll(cluster.reasonsNotReady()));
     }
     // Later, only a request opens new ports, and that request waits for them.
     if (!newClusters.hasBeenReady()) {

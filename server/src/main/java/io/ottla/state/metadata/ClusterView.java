@@ -23,7 +23,6 @@ public final class ClusterView {
           new Settings(
               Optional.empty(),
               StateLimits.UNLIMITED,
-              ClusterPhase.PERMANENT,
               TreePMap.empty(),
               BackupWriters.NONE,
               BackupDamage.NONE,
@@ -62,7 +61,6 @@ public final class ClusterView {
   private record Settings(
       Optional<ClusterIdentity> identity,
       StateLimits limits,
-      ClusterPhase phase,
       TreePMap<String, IncomingWebhook> incomingWebhooks,
       BackupWriters backupWriters,
       BackupDamage backupDamage,
@@ -108,11 +106,6 @@ public final class ClusterView {
   /** Returns the limits on the metadata, and those that each data group is to adopt. */
   public StateLimits limits() {
     return settings.limits;
-  }
-
-  /** Returns whether the cluster is permanent, or may be replaced. */
-  public ClusterPhase phase() {
-    return settings.phase;
   }
 
   /** Returns the writers whose backup this cluster may continue. */
@@ -341,8 +334,7 @@ public final class ClusterView {
             ? settings.incomingWebhooks.plus(name, webhook.get())
             : settings.incomingWebhooks.minus(name);
     return with(
-        new Settings(
-            identity(), limits(), phase(), updated, backupWriters(), backupDamage(), schemas()));
+        new Settings(identity(), limits(), updated, backupWriters(), backupDamage(), schemas()));
   }
 
   /** Returns the schema registry. */
@@ -380,7 +372,6 @@ public final class ClusterView {
         new Settings(
             Optional.of(newIdentity),
             limits(),
-            phase(),
             settings.incomingWebhooks,
             backupWriters(),
             backupDamage(),
@@ -392,19 +383,6 @@ public final class ClusterView {
         new Settings(
             identity(),
             newLimits,
-            phase(),
-            settings.incomingWebhooks,
-            backupWriters(),
-            backupDamage(),
-            schemas()));
-  }
-
-  ClusterView with(ClusterPhase newPhase) {
-    return with(
-        new Settings(
-            identity(),
-            limits(),
-            newPhase,
             settings.incomingWebhooks,
             backupWriters(),
             backupDamage(),
@@ -416,7 +394,6 @@ public final class ClusterView {
         new Settings(
             identity(),
             limits(),
-            phase(),
             settings.incomingWebhooks,
             backupWriters(),
             backupDamage(),
@@ -426,25 +403,13 @@ public final class ClusterView {
   ClusterView with(BackupWriters writers) {
     return with(
         new Settings(
-            identity(),
-            limits(),
-            phase(),
-            settings.incomingWebhooks,
-            writers,
-            backupDamage(),
-            schemas()));
+            identity(), limits(), settings.incomingWebhooks, writers, backupDamage(), schemas()));
   }
 
   ClusterView with(BackupDamage damage) {
     return with(
         new Settings(
-            identity(),
-            limits(),
-            phase(),
-            settings.incomingWebhooks,
-            backupWriters(),
-            damage,
-            schemas()));
+            identity(), limits(), settings.incomingWebhooks, backupWriters(), damage, schemas()));
   }
 
   ClusterView with(RejectedTopic topic) {
@@ -520,7 +485,6 @@ public final class ClusterView {
         List.copyOf(topics.deleted().values()),
         List.copyOf(queues()),
         List.copyOf(topics.rejected().values()),
-        Optional.of(phase()).filter(phase -> phase != ClusterPhase.PERMANENT),
         List.copyOf(incomingWebhooks()),
         Optional.of(backupWriters()).filter(writers -> !writers.equals(BackupWriters.NONE)),
         schemas().snapshot(),
@@ -535,7 +499,6 @@ public final class ClusterView {
             .with(state.backupWriters().orElse(BackupWriters.NONE))
             .with(state.backupDamage().orElse(BackupDamage.NONE))
             .with(state.schemas().map(SchemaRegistry::of).orElse(SchemaRegistry.EMPTY))
-            .with(state.phase().orElse(ClusterPhase.PERMANENT))
             .withRestoring(state.restoringTopics())
             .with(
                 new Counters(

@@ -124,14 +124,6 @@ public sealed interface MetadataResult {
   @JsonTypeName("over_limit")
   record OverLimit(LimitExceeded exceeded) implements MetadataResult {}
 
-  /** The result of a phase change; {@code succeeded} is false if the change was not possible. */
-  @JsonTypeName("phase_set")
-  record PhaseSet(boolean succeeded) implements MetadataResult {}
-
-  /** Rejected: the cluster is {@linkplain ClusterPhase#RETIRED retired}. */
-  @JsonTypeName("cluster_retired")
-  record ClusterRetired() implements MetadataResult {}
-
   /** The rejected creation has been recorded. */
   @JsonTypeName("rejected_topic_recorded")
   record RejectedTopicRecorded() implements MetadataResult {}

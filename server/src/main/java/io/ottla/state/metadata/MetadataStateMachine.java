@@ -47,7 +47,6 @@ import java.util.function.BiConsumer;
  * Calls to {@code apply} and {@code restore} must not overlap. Any thread may call {@link #view}.
  */
 public final class MetadataStateMachine implements ReplicatedState {
-  private static final int MIN_PROVISIONAL_PRODUCER_ID = 1 << 29;
 
   private final java.util.function.Consumer<ClusterView> onChange;
   private final BiConsumer<ClusterView, Entry> onEntry;
@@ -113,11 +112,11 @@ public final class MetadataStateMachine implements ReplicatedState {
   }
 
   /**
-   * Gives the state of a replayed backup to a new, permanent cluster. Must not be called on a
-   * replica that takes part in Raft.
+   * Gives the state of a replayed backup to a new cluster. Must not be called on a replica that
+   * takes part in Raft.
    */
   public void adoptIdentity(ClusterIdentity identity) {
-    publish(view.with(identity).with(ClusterPhase.PERMANENT));
+    publish(view.with(identity));
   }
 
   private void publish(ClusterView newView) {
@@ -135,10 +134,7 @@ public final class MetadataStateMachine implements ReplicatedState {
 
   /** Executes a command, and discards its effect if it exceeds a limit. */
   private static Transition apply(ClusterView view, MetadataCommand command, long nowMs) {
-    if (view.phase() == ClusterPhase.RETIRED && !(command instanceof MetadataCommand.SetPhase)) {
-      return new Transition(view, new MetadataResult.ClusterRetired());
-    }
-    Transition transition = makePermanentIfUsed(execute(view, command, nowMs));
+    Transition transition = execute(view, command, nowMs);
     return MetadataUsage.check(view, command, transition.view)
         .map(exceeded -> new Transition(view, new MetadataResult.OverLimit(exceeded)))
         .orElse(transition);
@@ -167,7 +163,6 @@ public final class MetadataStateMachine implements ReplicatedState {
       case InitializeCluster initialize -> initialize(view, initialize.identity(), nowMs);
       case MetadataCommand.SetLimits set -> setLimits(view, set);
       case MetadataCommand.SetBackupDamage set -> setBackupDamage(view, set.damage());
-      case MetadataCommand.SetPhase set -> setPhase(view, set.phase());
       case MetadataCommand.SetBackupWriters set -> setBackupWriters(view, set.writers());
       case MetadataCommand.SplitCells split -> split(view, identity, split.identity());
       case CreateTopic create -> createTopic(view, identity, create, nowMs);
@@ -205,23 +200,6 @@ public final class MetadataStateMachine implements ReplicatedState {
               view.with(view.counters().atLeast(skip.consumers(), skip.producers())),
               new MetadataResult.IdsSkipped());
     };
-  }
-
-  private static Transition setPhase(ClusterView view, ClusterPhase phase) {
-    boolean isPossible =
-        switch (view.phase()) {
-          case PERMANENT -> phase == ClusterPhase.PROVISIONAL && !view.hasUserObjects();
-          case PROVISIONAL -> true;
-          case RETIRED -> phase == ClusterPhase.RETIRED;
-        };
-    return new Transition(
-        isPossible ? view.with(phase) : view, new MetadataResult.PhaseSet(isPossible));
-  }
-
-  private static Transition makePermanentIfUsed(Transition transition) {
-    return transition.view.phase() == ClusterPhase.PROVISIONAL && transition.view.hasUserObjects()
-        ? new Transition(transition.view.with(ClusterPhase.PERMANENT), transition.result)
-        : transition;
   }
 
   private static Transition setLimits(ClusterView view, MetadataCommand.SetLimits command) {
@@ -497,12 +475,6 @@ public final class MetadataStateMachine implements ReplicatedState {
   private static Transition allocateProducerIds(
       ClusterView view, ClusterIdentity identity, int count) {
     long allocated = view.counters().producersRegistered();
-    if (view.phase() == ClusterPhase.PROVISIONAL) {
-      // These producers may go on to write to a restored cluster, whose own producers are still
-      // running. Start at a random, high id, so that they are not mistaken for one another.
-      int offset = Math.floorMod(identity.clusterId().hashCode(), MIN_PROVISIONAL_PRODUCER_ID);
-      allocated = Math.max(allocated, MIN_PROVISIONAL_PRODUCER_ID + offset);
-    }
     if (allocated + count > Integer.MAX_VALUE) {
       return new Transition(view, new MetadataResult.ProducerIdsExhausted());
     }

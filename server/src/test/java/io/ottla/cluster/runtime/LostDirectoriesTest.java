@@ -94,9 +94,11 @@ class LostDirectoriesTest {
 
     try (var deployment = TestDeployment.open(data, otherData)) {
       assertThat(new Readiness(deployment.deployment()).reasonsNotReady())
-          .anyMatch(reason -> reason.contains("delete the cluster"));
+          .anyMatch(reason -> reason.contains("cluster delete --log-directory c1"));
 
-      value(new Clusters(deployment.deployment()).delete("c1"));
+      var clusters = new Clusters(deployment.deployment());
+      assertThat(error(clusters.delete("c1")).code()).isEqualTo(ErrorCode.CLUSTER_DAMAGED);
+      value(clusters.deleteOffline("c1"));
 
       assertThat(new Readiness(deployment.deployment()).reasonsNotReady()).isEmpty();
     }
@@ -108,7 +110,7 @@ class LostDirectoriesTest {
   }
 
   @Test
-  void deletionIsRejectedIfItsNameIsAlsoThatOfALostDirectory() throws IOException {
+  void nameAndLogDirectoryNeverSelectEachOthersCluster() throws IOException {
     try (var deployment = TestDeployment.open(data)) {
       value(deployment.deployment().createCluster(spec("orders", "orders-v2")));
       value(deployment.deployment().createCluster(spec("legacy", "orders")));
@@ -118,12 +120,14 @@ class LostDirectoriesTest {
     try (var deployment = TestDeployment.open(data)) {
       var clusters = new Clusters(deployment.deployment());
 
-      assertThat(error(clusters.delete("orders")).detail()).contains("as orders/");
-      value(clusters.delete("orders/"));
-
-      assertThat(deployment.deployment().offlineClusters()).isEmpty();
-      assertThat(deployment.deployment().find("orders")).isPresent();
+      assertThat(error(clusters.deleteOffline("orders-v2")).code())
+          .isEqualTo(ErrorCode.CLUSTER_NOT_FOUND);
       value(clusters.delete("orders"));
+      assertThat(deployment.deployment().onlineClusters()).isEmpty();
+      assertThat(deployment.deployment().offlineClusters()).hasSize(1);
+
+      value(clusters.deleteOffline("orders"));
+      assertThat(deployment.deployment().offlineClusters()).isEmpty();
     }
   }
 

@@ -323,7 +323,7 @@ class ControllerFailoverTest {
     var created = createWithoutMajority("stuck", nodes.controllerId());
 
     TestDeployment.value(
-        nodes.deployment(nodes.controllerId()).defaultCluster().requestProvisional());
+        nodes.deployment(nodes.controllerId()).creator().ensureCluster(Optional.of("next")));
     controller().post("/cluster", "{\"name\":\"next\"}").ok(201);
     delete("/cluster/next");
     assertThat(created).isNotDone();

@@ -60,7 +60,6 @@ class MetadataCodecTest {
         new MetadataCommand.PutTopics(List.of(TOPIC)),
         new MetadataCommand.SkipIds(7, 9),
         new MetadataCommand.SetBackupDamage(BackupDamage.NONE),
-        new MetadataCommand.SetPhase(ClusterPhase.RETIRED),
         new MetadataCommand.RecordRejectedTopic("t"),
         new MetadataCommand.SetBackupWriters(BackupWriters.NONE),
         new MetadataCommand.SetLimits(StateLimits.UNLIMITED.with(StateKind.QUEUES, 5)),
@@ -136,7 +135,6 @@ class MetadataCodecTest {
             "{\"kind\":\"skip_ids\",\"consumers\":7,\"producers\":9}",
             "{\"kind\":\"set_backup_damage\",\"damage\":"
                 + "{\"objects\":[],\"count\":0,\"checked_at_ms\":0,\"scrubbed_key\":\"\"}}",
-            "{\"kind\":\"set_phase\",\"phase\":\"retired\"}",
             "{\"kind\":\"record_rejected_topic\",\"name\":\"t\"}",
             "{\"kind\":\"set_backup_writers\",\"writers\":"
                 + "{\"ids\":[],\"known_restore_point\":0,\"owner\":null}}",

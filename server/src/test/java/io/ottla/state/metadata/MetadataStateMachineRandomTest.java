@@ -167,7 +167,6 @@ class MetadataStateMachineRandomTest {
         case MetadataCommand.InitializeCluster _,
             MetadataCommand.SplitCells _,
             MetadataCommand.SetLimits _,
-            MetadataCommand.SetPhase _,
             MetadataCommand.PutTopics _,
             MetadataCommand.ReplaceQueue _,
             MetadataCommand.ReplaceIncomingWebhook _,

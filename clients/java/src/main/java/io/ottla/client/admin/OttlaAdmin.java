@@ -97,6 +97,15 @@ public final class OttlaAdmin implements AutoCloseable {
   }
 
   /**
+   * Deletes an offline cluster whose name is lost, and whose files have been moved away.
+   *
+   * @param logDirectory the cluster's directory, relative to the data directory
+   */
+  public void deleteOfflineCluster(String logDirectory) {
+    send(Request.delete("cluster").query("log_directory", logDirectory));
+  }
+
+  /**
    * Stops a broker, unless it is already stopped. The other brokers continue to serve its
    * partitions.
    *

@@ -13,8 +13,7 @@ import java.util.UUID;
  *     a multi-node deployment, a copy of the replicated level
  * @param deploymentId the deployment id, identical in all its data directories
  * @param revision incremented by each write; the copy with the highest revision is authoritative
- * @param nextClusterNumber the number for the next cluster; only that of a provisional cluster is
- *     reused
+ * @param nextClusterNumber the number for the next cluster; numbers are never reused
  * @param logDirectories the distinct log directories of the clusters
  */
 record DeploymentFile(

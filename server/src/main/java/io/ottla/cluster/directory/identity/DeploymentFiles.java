@@ -225,15 +225,6 @@ public final class DeploymentFiles {
     }
   }
 
-  /**
-   * Makes the number of a deleted provisional cluster available again, if it is the highest one.
-   */
-  public void releaseClusterNumber(int number) throws IOException {
-    if (current.nextClusterNumber() == number + 1) {
-      write(current.nextRevision(number, current.logDirectories()));
-    }
-  }
-
   /** Durably adds a cluster to the list. */
   public void add(String logDirectory) throws IOException {
     Set<String> updated = new LinkedHashSet<>(current.logDirectories());

@@ -26,7 +26,6 @@ import io.ottla.security.audit.OperationType;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.state.metadata.ClusterIdentity;
-import io.ottla.state.metadata.ClusterPhase;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.Topic;
 import io.ottla.storage.bucket.BucketSettings;
@@ -450,7 +449,7 @@ public final class RestoreBackup {
     deployment.restorer().requireSpace(cluster, topics.stream().mapToLong(backup::sizeBytes).sum());
   }
 
-  /** Returns the target cluster, creating it if it does not exist or is only provisional. */
+  /** Returns the target cluster, creating it if it does not exist. */
   private Cluster findOrCreateCluster(RestoreRequest request, ClusterIdentity source)
       throws RestoreRejectedException {
     String name = request.cluster().orElse(source.name());
@@ -459,9 +458,7 @@ public final class RestoreBackup {
         if (!cluster.awaitCurrentView()) {
           throw new RestoreRejectedException(cluster.staleViewError());
         }
-        if (cluster.view().phase() == ClusterPhase.PERMANENT) {
-          return cluster;
-        }
+        return cluster;
       }
       case ServiceResult.Rejected<Cluster>(ServiceError error) -> {
         if (error.code() != ErrorCode.CLUSTER_NOT_FOUND) {

@@ -65,46 +65,37 @@ public final class Manifests {
 
   /**
    * Creates and updates the declared resources, and blocks until they are usable. Creates the
-   * default cluster if there is none.
+   * cluster {@code main} if no cluster exists.
    *
    * @return the changes, or an error. Its message says so if some changes may have been made
    */
   public ServiceResult<List<ResourceChange>> apply(
       Optional<String> cluster, Manifest manifest, boolean allowsDataLoss) {
-    if (!deployment.defaultCluster().isNeededBy(cluster)) {
-      return applyToExistingCluster(cluster, manifest, allowsDataLoss);
-    }
-    Optional<ClusterView> preview = deployment.defaultCluster().preview(cluster);
-    // Without a preview, another request may be creating the cluster, which this one must wait for.
+    Optional<ClusterView> preview = deployment.creator().preview(cluster);
     if (preview.isEmpty()) {
-      return applyToDefaultCluster(cluster, manifest, allowsDataLoss);
+      return applyToCluster(cluster, manifest, allowsDataLoss);
     }
     return planAgainst(Optional.empty(), preview.get(), manifest)
         .then(
             steps ->
                 steps.isEmpty()
                     ? ServiceResult.ok(List.of())
-                    : applyToDefaultCluster(cluster, manifest, allowsDataLoss));
+                    : applyToCluster(cluster, manifest, allowsDataLoss));
   }
 
-  private ServiceResult<List<ResourceChange>> applyToDefaultCluster(
-      Optional<String> requested, Manifest manifest, boolean allowsDataLoss) {
-    return deployment
-        .defaultCluster()
-        .createPermanent()
-        .then(name -> applyToExistingCluster(name.or(() -> requested), manifest, allowsDataLoss));
-  }
-
-  private ServiceResult<List<ResourceChange>> applyToExistingCluster(
+  private ServiceResult<List<ResourceChange>> applyToCluster(
       Optional<String> name, Manifest manifest, boolean allowsDataLoss) {
-    return planForExistingCluster(name, manifest)
+    return deployment
+        .creator()
+        .ensureCluster(name)
+        .then(_ -> planForExistingCluster(name, manifest))
         .then(steps -> allowsDataLoss ? ServiceResult.ok(steps) : requireNoDataLoss(steps))
         .then(Manifests::run);
   }
 
   private ServiceResult<List<Step>> plan(Optional<String> name, Manifest manifest) {
     return deployment
-        .defaultCluster()
+        .creator()
         .preview(name)
         .map(view -> planAgainst(Optional.empty(), view, manifest))
         .orElseGet(() -> planForExistingCluster(name, manifest));
@@ -130,13 +121,7 @@ public final class Manifests {
 
   private ManifestPlanner planner(Optional<ServingCluster> cluster, ClusterView view) {
     return new ManifestPlanner(
-        topics,
-        queues,
-        webhooks,
-        incomingWebhooks,
-        cluster,
-        view,
-        deployment.defaultCluster().isDev());
+        topics, queues, webhooks, incomingWebhooks, cluster, view, deployment.isDev());
   }
 
   /** Resolves a cluster whose view is current, because a stale one could hide a difference. */
@@ -210,7 +195,7 @@ public final class Manifests {
     }
     ServiceResult<ClusterView> snapshot =
         deployment
-            .defaultCluster()
+            .creator()
             .preview(cluster)
             .map(ServiceResult::ok)
             .orElseGet(() -> currentCluster(cluster).map(ServingCluster::view));

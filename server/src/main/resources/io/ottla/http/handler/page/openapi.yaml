@@ -77,7 +77,9 @@ paths:
       tags: [Clusters]
       x-stability: stable
       summary: Create a cluster and its brokers
-      description: Responds once the cluster is ready for topics to be created.
+      description: |
+        Responds once the cluster is ready for topics to be created. The server completes a creation that it has begun, even if the
+        request fails with `503` or the server restarts.
       requestBody:
         required: true
         content:
@@ -95,7 +97,7 @@ paths:
         '403': {$ref: '#/components/responses/Forbidden'}
         '409':
           description: |
-            - `cluster_exists`: the name is taken. An empty cluster that the server created for Kafka clients is replaced instead.
+            - `cluster_exists`: the name is taken.
             - `log_directory_in_use`: another cluster uses this directory, a parent or a subdirectory.
             - `port_in_use`: another cluster or process uses one of the ports.
           content:
@@ -136,6 +138,25 @@ paths:
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+    delete:
+      operationId: deleteOfflineCluster
+      tags: [Clusters]
+      x-stability: stable
+      summary: Delete an offline cluster by its directory
+      description: |
+        For a cluster that `GET /cluster` lists under `offline`, and whose name is lost. Its files must have been moved away, unless an
+        earlier deletion has failed. An online cluster is never deleted.
+      parameters:
+        - {name: log_directory, in: query, required: true, description: As listed under `offline`, schema: {type: string}, example: lost}
+      responses:
+        '204': {description: The cluster was deleted}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/ClusterNotFound'}
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}

@@ -5,10 +5,12 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.runtime.Cluster;
+import io.ottla.cluster.runtime.ClusterCreator;
 import io.ottla.cluster.runtime.ClusterSpec;
-import io.ottla.cluster.runtime.DefaultCluster;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.TestDeployment;
+import io.ottla.platform.result.Done;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
 import io.ottla.service.admin.TopicRequest;
@@ -23,7 +25,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
@@ -39,7 +40,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests requests for a cluster while only the controller has been able to join the default one. */
 @Tag("soak")
-class DefaultClusterOnNodesTest {
+class FirstClusterOnNodesTest {
   private static final ClusterSpec OTHER =
       new ClusterSpec("other", 3, "other", 1, 1, OptionalInt.empty(), OptionalInt.empty());
 
@@ -59,7 +60,7 @@ class DefaultClusterOnNodesTest {
     await().until(() -> controller.featureLevel() != FeatureLevel.UNSET);
     for (int node : nodes.ids()) {
       if (node != controllerId) {
-        Path occupied = directory.resolve("node-" + node).resolve(DefaultCluster.NAME);
+        Path occupied = directory.resolve("node-" + node).resolve(ClusterCreator.MAIN);
         foreignFiles.add(Files.createFile(Files.createDirectory(occupied).resolve("notes.txt")));
       }
     }
@@ -95,7 +96,7 @@ class DefaultClusterOnNodesTest {
     freeDefaultDirectory();
 
     first.get().ok(status);
-    api.get("/topic/t?cluster=" + DefaultCluster.NAME).ok(200);
+    api.get("/topic/t?cluster=" + ClusterCreator.MAIN).ok(200);
   }
 
   @Test
@@ -103,7 +104,7 @@ class DefaultClusterOnNodesTest {
     Services services = nodes.services(nodes.controllerId());
     var entry = new Manifest.TopicEntry(topic("declared"), new Manifest.Location(1, Map.of()));
     var manifest = new Manifest(List.of(), List.of(entry), List.of(), List.of());
-    var first = startAndAwaitBlocked(controller.defaultCluster()::createPermanent);
+    var first = startAndAwaitBlocked(this::ensureCluster);
     var applied =
         startAndAwaitBlocked(
             () -> services.manifests(Permissions.ALL).apply(Optional.empty(), manifest, false));
@@ -120,37 +121,22 @@ class DefaultClusterOnNodesTest {
     return TopicRequest.of(Optional.empty(), name, OptionalInt.empty(), config -> config);
   }
 
-  @Test
-  void requestedClusterWaitsForProvisionalClusterAndReplacesIt() throws Exception {
-    var provisional = startAndAwaitBlocked(controller.defaultCluster()::requestProvisional);
-    await().until(() -> !controller.onlineClusters().isEmpty());
-    var requested = startAndAwaitBlocked(() -> controller.createCluster(OTHER));
-
-    freeDefaultDirectory();
-
-    TestDeployment.value(provisional.get());
-    TestDeployment.value(requested.get());
-    assertThat(controller.onlineClusters()).extracting(Cluster::name).containsExactly("other");
+  private ServiceResult<Done> ensureCluster() {
+    return controller.creator().ensureCluster(Optional.empty());
   }
 
   @Test
-  void requestedClusterPrecedesWaitingClientsAfterDeletionOfProvisionalCluster() throws Exception {
-    var provisional = startAndAwaitBlocked(controller.defaultCluster()::requestProvisional);
-    await().until(() -> !controller.onlineClusters().isEmpty());
-    var nextClient = startAndAwaitBlocked(controller.defaultCluster()::requestProvisional);
-    var requested = startAndAwaitBlocked(() -> controller.createCluster(OTHER));
+  void deletionEndsTheWaitForAClusterThatCannotBecomeReady() throws Exception {
+    var first = startAndAwaitBlocked(this::ensureCluster);
 
-    TestDeployment.value(controller.deleteCluster(DefaultCluster.NAME));
+    TestDeployment.value(controller.deleteCluster(ClusterCreator.MAIN));
 
-    assertThat(TestDeployment.error(provisional.get()).detail()).endsWith("has deleted it");
-    TestDeployment.value(requested.get());
-    var _ = nextClient.get();
+    assertThat(TestDeployment.error(first.get()).detail()).endsWith("has deleted it");
+    TestDeployment.value(controller.createCluster(OTHER));
     assertThat(controller.onlineClusters()).extracting(Cluster::name).containsExactly("other");
   }
 
-  /**
-   * Starts a creation, and returns once it has ended, or waits for a cluster or another creation.
-   */
+  /** Starts a creation, and returns once it has ended or waits for a cluster. */
   private static <T> Future<T> startAndAwaitBlocked(Callable<T> creation) {
     var result = new FutureTask<>(creation);
     Thread thread = Thread.startVirtualThread(result);
@@ -160,7 +146,7 @@ class DefaultClusterOnNodesTest {
                 result.isDone()
                     || Stream.of(thread.getStackTrace())
                         .map(StackTraceElement::getMethodName)
-                        .anyMatch(Set.of("awaitReady", "awaitUninterruptibly")::contains));
+                        .anyMatch("awaitReady"::equals));
     return result;
   }
 }

@@ -1,0 +1,321 @@
+package io.ottla.cluster.runtime;
+
+import io.ottla.cluster.backup.BackupNames;
+import io.ottla.cluster.directory.identity.FeatureLevel;
+import io.ottla.cluster.listener.PortAllocator;
+import io.ottla.platform.result.Done;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.state.limit.StateLimits;
+import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.state.metadata.ClusterView;
+import io.ottla.state.metadata.MetadataCommand;
+import io.ottla.state.metadata.MetadataStateMachine;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * Creates clusters, on the controller or the only node. Thread-safe.
+ *
+ * <p>A creation is one durable command to the {@link ClusterRegistry}, which is validated and
+ * submitted under the provisioning lock. The cluster's reconciler completes it, also after a
+ * restart. Requests wait for that without a lock.
+ */
+public final class ClusterCreator {
+  /** The name and log directory of the cluster that is created if none has been requested. */
+  public static final String MAIN = "main";
+
+  /** The default topic retention of any cluster, in hours. */
+  public static final double RETENTION_HOURS = 168;
+
+  private static final Duration READY_TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+
+  private final Deployment deployment;
+  private final DeploymentConfig config;
+  private final DeploymentMode mode;
+  private final ClusterProvisioner provisioner;
+  private final ClusterRegistry registry;
+
+  /** The clusters that a request to this node has submitted, and still waits for. */
+  private final Map<UUID, ClusterIdentity> pending = new ConcurrentHashMap<>();
+
+  ClusterCreator(
+      Deployment deployment,
+      DeploymentConfig config,
+      DeploymentMode mode,
+      ClusterProvisioner provisioner,
+      ClusterRegistry registry) {
+    this.deployment = deployment;
+    this.config = config;
+    this.mode = mode;
+    this.provisioner = provisioner;
+    this.registry = registry;
+  }
+
+  /** Implements {@link Deployment#createCluster}. */
+  ServiceResult<Cluster> create(ClusterSpec spec) {
+    Optional<ServiceError> error =
+        mode.validateBrokerCount(spec.brokers())
+            .or(() -> provisioner.checkNoBackup(spec, deployment.snapshot()));
+    return error.isPresent()
+        ? ServiceResult.rejected(error.get())
+        : deployment.underProvisioningLock(() -> submit(spec)).then(this::awaitReady);
+  }
+
+  /**
+   * Prepares for a request that adds a resource to a cluster: creates {@value #MAIN} if no cluster
+   * exists, and waits for the requested cluster if it is being created. Fails with {@code
+   * NOT_READY} if the bucket may have a cluster to restore.
+   *
+   * @param requested the cluster that the request names, if any
+   * @throws UncheckedIOException if a disk operation fails
+   */
+  public ServiceResult<Done> ensureCluster(Optional<String> requested) {
+    if (!wouldCreate(requested)) {
+      return awaitPending(requested);
+    }
+    ServiceResult<Done> result =
+        checkNothingToRestore().then(_ -> createMain()).then(_ -> awaitPending(requested));
+    deployment.find(MAIN).ifPresent(cluster -> cluster.locator().awaitPorts());
+    return result;
+  }
+
+  /**
+   * Creates {@value #MAIN} unless a cluster exists or the bucket may have one to restore. On a node
+   * other than the controller, waits for the controller to do so. Gives up after a minute.
+   *
+   * @throws UncheckedIOException if a disk operation fails
+   */
+  public ServiceResult<Done> createAtStartup() {
+    return hasNoCluster()
+        ? checkNothingToRestore().then(_ -> createMainOnController())
+        : ServiceResult.ok(Done.DONE);
+  }
+
+  private ServiceResult<Done> createMainOnController() {
+    long deadlineNanos = System.nanoTime() + READY_TIMEOUT.toNanos();
+    while (hasNoCluster()) {
+      if (deployment.nodes().map(nodes -> nodes.quorum().isController()).orElse(true)
+          && deployment.featureLevel() != FeatureLevel.UNSET) {
+        return createMain();
+      }
+      if (System.nanoTime() - deadlineNanos > 0) {
+        return ServiceResult.rejected(
+            ErrorCode.NOT_READY, "the controller has not created a cluster in time");
+      }
+      LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+    }
+    return ServiceResult.ok(Done.DONE);
+  }
+
+  /** Returns whether no cluster exists, not even one that is offline or not yet open here. */
+  private boolean hasNoCluster() {
+    return deployment.onlineClusters().isEmpty()
+        && deployment.offlineClusters().isEmpty()
+        && registry.replicatedClusters().isEmpty();
+  }
+
+  private boolean wouldCreate(Optional<String> requested) {
+    return requested.orElse(MAIN).equals(MAIN) && hasNoCluster();
+  }
+
+  private ServiceResult<Done> checkNothingToRestore() {
+    return config
+        .settings()
+        .bucket()
+        .flatMap(settings -> BackupNames.checkNothingToRestore(settings.bucket()))
+        .filter(_ -> hasNoCluster()) // The backup may be that of a concurrent request's cluster.
+        .<ServiceResult<Done>>map(ServiceResult::rejected)
+        .orElse(ServiceResult.ok(Done.DONE));
+  }
+
+  /** Creates {@value #MAIN}, unless a concurrent request has created any cluster first. */
+  private ServiceResult<Done> createMain() {
+    // A new controller may not have applied the creations of the previous one yet.
+    ServiceResult<Done> confirmed = registry.confirmClusters(Optional.empty());
+    Optional<ServiceResult<ClusterIdentity>> submitted =
+        deployment.underProvisioningLock(
+            () ->
+                hasNoCluster()
+                    ? Optional.of(confirmed.then(_ -> submit(mainSpec())))
+                    : Optional.empty());
+    return submitted
+        .map(result -> result.then(this::awaitReady).map(_ -> Done.DONE))
+        .orElse(ServiceResult.ok(Done.DONE));
+  }
+
+  private ClusterSpec mainSpec() {
+    return new ClusterSpec(
+        MAIN,
+        config.isDev() ? 1 : deployment.defaultBrokers(),
+        MAIN,
+        config.isDev() ? 1 : deployment.defaultPartitions(),
+        RETENTION_HOURS,
+        OptionalInt.empty(),
+        OptionalInt.empty());
+  }
+
+  /**
+   * Returns the metadata that {@value #MAIN} would start with, for validating a request before the
+   * cluster is created. Its ids and addresses are placeholders. In a multi-node deployment it has
+   * no limits, because they depend on the placement of its brokers.
+   *
+   * @param requested the cluster that the request names, if any
+   * @return empty if {@link #ensureCluster} would create nothing
+   */
+  public Optional<ClusterView> preview(Optional<String> requested) {
+    if (!wouldCreate(requested)) {
+      return Optional.empty();
+    }
+    ClusterSpec spec = mainSpec();
+    ClusterIdentity identity =
+        provisioner.newIdentity(spec, Collections.nCopies(spec.brokers(), 1));
+    StateLimits limits =
+        deployment.nodes().isEmpty()
+            ? provisioner.stateBudget().limitsOfNewCluster(spec.brokers())
+            : StateLimits.UNLIMITED;
+    ClusterView initialized =
+        MetadataStateMachine.simulate(
+                ClusterView.empty(), new MetadataCommand.InitializeCluster(identity))
+            .view();
+    return Optional.of(
+        MetadataStateMachine.simulate(initialized, new MetadataCommand.SetLimits(limits)).view());
+  }
+
+  /** Validates, places and registers a new cluster. Requires the provisioning lock. */
+  private ServiceResult<ClusterIdentity> submit(ClusterSpec spec) {
+    if (deployment.isStopping()) {
+      return ServiceResult.rejected(ErrorCode.NOT_READY, "the server is stopping");
+    }
+    PortAllocator ports = mode.portAllocator(deployment.snapshot(), spec.name(), spec.brokers());
+    Optional<ServiceError> error =
+        checkConflicts(spec)
+            .or(() -> config.reserve().checkFreeSpace(config.disk(), config.dataDirectories()))
+            .or(() -> spec.kafkaPort().stream().boxed().findAny().flatMap(ports::validate));
+    if (error.isPresent()) {
+      return ServiceResult.rejected(error.get());
+    }
+    return deployment
+        .restorer()
+        .checkNotRunning()
+        .then(_ -> place(spec))
+        .then(nodes -> register(provisioner.newIdentity(spec, nodes), nodes, spec.kafkaPort()));
+  }
+
+  private Optional<ServiceError> checkConflicts(ClusterSpec spec) {
+    ClusterList existing = deployment.snapshot();
+    if (existing.find(spec.name()).isPresent()) {
+      return Optional.of(
+          ServiceError.of(ErrorCode.CLUSTER_EXISTS, "cluster " + spec.name() + " already exists")
+              .inField("name"));
+    }
+    Optional<ServiceError> error =
+        existing
+            .findOffline(spec.name())
+            .map(ClusterList::offlineError)
+            .or(() -> existing.checkDirectoryUnused(spec.logDirectory()));
+    return error.isPresent() || mode.placesCells()
+        ? error
+        : provisioner.checkCapacity(spec, existing.clusters());
+  }
+
+  /** Checks a new cluster for conflicts, and chooses its nodes. Requires the provisioning lock. */
+  ServiceResult<List<Integer>> place(ClusterSpec spec) {
+    try {
+      Optional<ServiceError> error = checkConflicts(spec);
+      if (error.isEmpty()) {
+        error = provisioner.validateDirectory(spec.logDirectory());
+      }
+      return error.isPresent() ? ServiceResult.rejected(error.get()) : registry.place(spec);
+    } catch (IOException e) {
+      throw new UncheckedIOException("failed to create cluster " + spec.name(), e);
+    }
+  }
+
+  /**
+   * Submits the creation of a cluster that has been placed. Requires the provisioning lock. After a
+   * success, the caller must release the lock and call {@link #awaitReady}.
+   */
+  ServiceResult<ClusterIdentity> register(
+      ClusterIdentity identity, List<Integer> nodes, OptionalInt kafkaPort) {
+    PortAllocator ports = mode.portAllocator(deployment.snapshot(), identity.name(), nodes.size());
+    boolean isSubmitted = false;
+    pending.put(identity.clusterId(), identity);
+    try {
+      var result = registry.create(identity, nodes, kafkaPort.orElseGet(ports::defaultSetting));
+      isSubmitted = result instanceof ServiceResult.Ok;
+      return result.map(_ -> identity);
+    } catch (IOException e) {
+      throw new UncheckedIOException("failed to create cluster " + identity.name(), e);
+    } finally {
+      if (!isSubmitted) {
+        pending.remove(identity.clusterId());
+      }
+    }
+  }
+
+  /** Returns whether a request to this node still waits for the cluster that it has created. */
+  public boolean isPending(Cluster cluster) {
+    return pending.containsKey(cluster.id());
+  }
+
+  private ServiceResult<Done> awaitPending(Optional<String> requested) {
+    for (ClusterIdentity identity : pending.values()) {
+      if (requested.map(identity.name()::equals).orElse(true)
+          // Its submission may still be running, and then fail.
+          && deployment.underProvisioningLock(() -> pending.containsKey(identity.clusterId()))) {
+        return awaitReady(identity).map(_ -> Done.DONE);
+      }
+    }
+    return ServiceResult.ok(Done.DONE);
+  }
+
+  /** Waits until topics can be created in a cluster that has been registered. Holds no lock. */
+  ServiceResult<Cluster> awaitReady(ClusterIdentity identity) {
+    UUID id = identity.clusterId();
+    long deadlineNanos = System.nanoTime() + READY_TIMEOUT.toNanos();
+    try {
+      while (System.nanoTime() - deadlineNanos < 0) {
+        Optional<String> failure =
+            deployment.isStopping() || Thread.currentThread().isInterrupted()
+                ? Optional.of("the server is stopping")
+                : registry.creationFailure(id);
+        if (failure.isPresent()) {
+          return notReady(identity, failure.get());
+        }
+        Optional<Cluster> cluster = deployment.snapshot().find(id);
+        if (cluster.isEmpty()) {
+          LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+        } else if (ClusterProvisioner.awaitReady(cluster.get(), POLL_INTERVAL)) {
+          registry.reconcilePeers();
+          return ServiceResult.ok(cluster.get());
+        }
+      }
+    } finally {
+      pending.remove(id);
+    }
+    return notReady(
+        identity,
+        "see GET /health/ready for the reason"
+            + (identity.restore().isPresent()
+                ? ". If several nodes have just restarted, delete it and repeat the restore"
+                : ""));
+  }
+
+  private static ServiceResult<Cluster> notReady(ClusterIdentity identity, String reason) {
+    return ServiceResult.rejected(
+        ErrorCode.NOT_READY,
+        "cluster %s was created, but is not ready: %s".formatted(identity.name(), reason));
+  }
+}
