@@ -69,7 +69,8 @@ public final class StartUpTraining {
       throws IOException, InterruptedException, InvalidConfigurationException {
     Path directory = Files.createTempDirectory("ottla-training-");
     try {
-      Configuration configuration = configure(directory, "server", "dev: true\ncreate_cluster: false\n");
+      Configuration configuration =
+          configure(directory, "server", "dev: true\ncreate_cluster: false\n");
       Logging.install(configuration);
       runOnce(configuration, true);
       runOnce(configuration, false); // restart to exercise recovery

@@ -20,22 +20,21 @@ public record AuthorizedTopicResolver(TopicResolver delegate, AuthorizationConte
     return forbidden.isPresent()
         ? ServiceResult.rejected(forbidden.get())
         : delegate
-            .cluster(resolveClusterName(cluster))
+            .cluster(cluster.or(this::defaultCluster))
             .then(found -> okUnless(found, authorization.checkCluster(found.name())));
   }
 
   @Override
   public ServiceResult<TopicRef> topic(Optional<String> cluster, String topic) {
-    Optional<String> clusterName = resolveClusterName(cluster);
-    if (clusterName.isPresent()) {
-      Optional<ServiceError> forbidden =
-          authorization.checkTopic(clusterName.get(), topic, Optional.empty());
-      return forbidden.isPresent()
-          ? ServiceResult.rejected(forbidden.get())
-          : delegate.topic(clusterName, topic);
+    Optional<ServiceError> forbidden =
+        cluster
+            .or(this::onlyCluster)
+            .flatMap(name -> authorization.checkTopic(name, topic, Optional.empty()));
+    if (forbidden.isPresent()) {
+      return ServiceResult.rejected(forbidden.get());
     }
-    return authorization.isUnlimited() && !Names.isInternal(topic)
-        ? delegate.topic(clusterName, topic)
+    return cluster.isPresent() || (authorization.isUnlimited() && !Names.isInternal(topic))
+        ? delegate.topic(cluster, topic)
         : topicAmong(_ -> true, topic);
   }
 
@@ -54,15 +53,23 @@ public record AuthorizedTopicResolver(TopicResolver delegate, AuthorizationConte
         .orElseGet(() -> ServiceResult.ok(value));
   }
 
-  /**
-   * Returns the given name, defaulting to the only cluster that a restricted principal may access.
-   */
-  private Optional<String> resolveClusterName(Optional<String> cluster) {
-    if (cluster.isPresent() || authorization.isUnlimited()) {
-      return cluster;
-    }
-    List<ServingCluster> authorized = clusters();
+  /** Returns the first of the clusters that a restricted principal may access. */
+  private Optional<String> defaultCluster() {
+    return restrictedClusters().stream()
+        .filter(
+            cluster -> cluster.identity().precedence().isFirstAmong(authorization::allowsCluster))
+        .map(ServingCluster::name)
+        .findFirst();
+  }
+
+  /** Returns the only cluster that a restricted principal may access, for an error to name. */
+  private Optional<String> onlyCluster() {
+    List<ServingCluster> authorized = restrictedClusters();
     return authorized.size() == 1 ? Optional.of(authorized.getFirst().name()) : Optional.empty();
+  }
+
+  private List<ServingCluster> restrictedClusters() {
+    return authorization.isUnlimited() ? List.of() : clusters();
   }
 
   @Override

@@ -3,26 +3,30 @@ package io.ottla.cluster.api;
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.state.metadata.Precedence;
 import io.ottla.state.metadata.Topic;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-/** Resolves the cluster and topic names in client requests. Thread-safe. */
+/**
+ * Resolves the cluster and topic names in client requests. {@link Precedence} defines what an
+ * omitted cluster name means. Thread-safe.
+ */
 public interface TopicResolver {
   /** A topic and the cluster that it belongs to. */
   record TopicRef(ServingCluster cluster, Topic topic) {}
 
   /**
-   * Returns the named cluster, or the only cluster if no name is given. Fails with {@code
+   * Returns the named cluster, or the default cluster if no name is given. Fails with {@code
    * CLUSTER_NOT_FOUND}, {@code CLUSTER_REQUIRED} (which lists the {@code candidates}) or {@code
    * CLUSTER_DAMAGED}.
    */
   ServiceResult<ServingCluster> cluster(Optional<String> cluster);
 
   /**
-   * Looks up a topic in the named cluster or, if no name is given, in the only cluster that
-   * contains it. Fails with {@code TOPIC_NOT_FOUND} only if the topic definitely does not exist.
+   * Looks up a topic in the named cluster or, if no name is given, in the one that had it first.
+   * Fails with {@code TOPIC_NOT_FOUND} only if the topic definitely does not exist.
    */
   ServiceResult<TopicRef> topic(Optional<String> cluster, String topic);
 

@@ -12,17 +12,22 @@ import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataStateMachine;
+import io.ottla.state.metadata.Precedence;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 
 /**
  * Creates clusters, on the controller or the only node. Thread-safe.
@@ -180,7 +185,7 @@ public final class ClusterCreator {
     }
     ClusterSpec spec = mainSpec();
     ClusterIdentity identity =
-        provisioner.newIdentity(spec, Collections.nCopies(spec.brokers(), 1));
+        provisioner.newIdentity(spec, Collections.nCopies(spec.brokers(), 1), Precedence.FIRST);
     StateLimits limits =
         deployment.nodes().isEmpty()
             ? provisioner.stateBudget().limitsOfNewCluster(spec.brokers())
@@ -210,7 +215,50 @@ public final class ClusterCreator {
         .restorer()
         .checkNotRunning()
         .then(_ -> place(spec))
-        .then(nodes -> register(provisioner.newIdentity(spec, nodes), nodes, spec.kafkaPort()));
+        .then(
+            nodes ->
+                register(
+                    provisioner.newIdentity(spec, nodes, precedenceOfCluster(spec.name())),
+                    nodes,
+                    spec.kafkaPort()));
+  }
+
+  /** Returns the precedence of a cluster that is created or restored now. */
+  Precedence precedenceOfCluster(String name) {
+    Map<String, Precedence> existing = new LinkedHashMap<>();
+    Stream.concat(
+            deployment.onlineClusters().stream().map(Cluster::identity),
+            registry.replicatedClusters().stream())
+        .forEach(other -> existing.put(other.name(), other.precedence()));
+    for (OfflineCluster damaged : deployment.snapshot().damaged()) {
+      existing.putIfAbsent(damaged.displayName(), Precedence.FIRST);
+    }
+    return Precedence.after(existing, name);
+  }
+
+  /**
+   * Returns the precedence of a topic that is created now. Blocks on a read barrier in each other
+   * cluster. One whose metadata this node has never loaded is assumed to have the topic.
+   */
+  public Precedence precedenceOfTopic(Cluster cluster, String topic) {
+    ClusterList existing = deployment.snapshot();
+    Set<String> unknown = new LinkedHashSet<>();
+    existing.damaged().forEach(other -> unknown.add(other.displayName()));
+    Stream.concat(
+            existing.clusters().stream().map(Cluster::identity),
+            registry.replicatedClusters().stream())
+        .filter(other -> !pending.containsKey(other.clusterId()) || other.restore().isPresent())
+        .forEach(other -> unknown.add(other.name()));
+    unknown.remove(cluster.name());
+    for (Cluster other : existing.clusters()) {
+      if (unknown.contains(other.name())
+          && (other.awaitCurrentView() || other.view().identity().isPresent())) {
+        unknown.remove(other.name());
+      }
+    }
+    Map<String, Precedence> others = existing.topicsNamed(topic, cluster);
+    unknown.forEach(name -> others.putIfAbsent(name, Precedence.FIRST));
+    return Precedence.after(others, cluster.name());
   }
 
   private Optional<ServiceError> checkConflicts(ClusterSpec spec) {
@@ -272,7 +320,9 @@ public final class ClusterCreator {
 
   private ServiceResult<Done> awaitPending(Optional<String> requested) {
     for (ClusterIdentity identity : pending.values()) {
-      if (requested.map(identity.name()::equals).orElse(true)
+      if (requested
+              .map(identity.name()::equals)
+              .orElse(identity.precedence().equals(Precedence.FIRST))
           // Its submission may still be running, and then fail.
           && deployment.underProvisioningLock(() -> pending.containsKey(identity.clusterId()))) {
         return awaitReady(identity).map(_ -> Done.DONE);

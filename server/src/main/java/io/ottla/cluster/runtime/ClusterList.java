@@ -9,9 +9,12 @@ import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.ClusterIdentity;
-import io.ottla.state.metadata.ClusterView;
+import io.ottla.state.metadata.Precedence;
+import io.ottla.state.metadata.Topic;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Predicate;
@@ -119,31 +122,33 @@ record ClusterList(List<Cluster> clusters, List<OfflineCluster> offlineClusters)
             .inField("cluster"));
   }
 
-  /** Returns the cluster with this name or, if the name is empty, the only cluster. */
+  /** Returns the cluster with this name or, if the name is empty, the default cluster. */
   ServiceResult<Cluster> resolveCluster(Optional<String> name) {
     if (name.isPresent()) {
       return find(name.get()).map(ServiceResult::ok).orElseGet(() -> offlineOrNotFound(name.get()));
     }
-    List<OfflineCluster> damaged = damaged();
-    if (clusters.isEmpty() && damaged.isEmpty()) {
+    for (Cluster cluster : clusters) {
+      if (cluster.identity().precedence().equals(Precedence.FIRST)) {
+        return ServiceResult.ok(cluster);
+      }
+    }
+    if (!damaged().isEmpty()) {
+      return ServiceResult.rejected(offlineError(damaged().getFirst()));
+    }
+    if (clusters.isEmpty()) {
       return ServiceResult.rejected(
           ErrorCode.CLUSTER_NOT_FOUND,
           "no cluster exists yet: create one with POST /topic or POST /cluster");
     }
-    if (clusters.size() + damaged.size() > 1) {
-      Stream<String> names =
-          Stream.concat(
-              clusters.stream().map(Cluster::name),
-              damaged.stream().map(OfflineCluster::displayName));
-      return clusterRequired(names.toList(), "there are several clusters: specify one");
-    }
-    return damaged.isEmpty()
-        ? ServiceResult.ok(clusters.getFirst())
-        : ServiceResult.rejected(offlineError(damaged.getFirst()));
+    return ServiceResult.rejected(
+        ServiceError.of(
+                ErrorCode.CLUSTER_REQUIRED, "the default cluster was deleted: specify a cluster")
+            .inField("cluster")
+            .with(new ErrorDetail.Candidates(clusters.stream().map(Cluster::name).toList())));
   }
 
   /** Returns the damaged clusters. A request without a cluster name may refer to one of them. */
-  private List<OfflineCluster> damaged() {
+  List<OfflineCluster> damaged() {
     return offlineClusters.stream()
         .filter(other -> other.state() == OfflineCluster.OfflineState.DAMAGED)
         .toList();
@@ -155,85 +160,105 @@ record ClusterList(List<Cluster> clusters, List<OfflineCluster> offlineClusters)
         .orElseGet(() -> notFound(name));
   }
 
-  private static <T> ServiceResult<T> clusterRequired(List<String> candidates, String detail) {
-    return ServiceResult.rejected(
-        ServiceError.of(ErrorCode.CLUSTER_REQUIRED, detail)
-            .inField("cluster")
-            .with(new ErrorDetail.Candidates(candidates)));
+  /** Returns the precedence of each other cluster's topic of this name, from cached metadata. */
+  Map<String, Precedence> topicsNamed(String name, Cluster except) {
+    Map<String, Precedence> found = new LinkedHashMap<>();
+    for (Cluster cluster : clusters) {
+      cluster.view().topic(name).ifPresent(topic -> found.put(cluster.name(), topic.precedence()));
+    }
+    found.remove(except.name());
+    return found;
   }
 
-  /** Finds a topic in the given cluster or, if none is given, in the only cluster that has it. */
+  /** Finds a topic in the given cluster or, if none is given, in the one that had it first. */
   ServiceResult<ResolvedTopic> resolveTopic(Optional<String> cluster, String topic) {
-    if (cluster.isPresent()) {
-      return resolveCluster(cluster).then(resolved -> topicIn(List.of(resolved), List.of(), topic));
+    return cluster.isPresent()
+        ? resolveCluster(cluster).then(resolved -> topicIn(resolved, topic))
+        : resolveTopicAmong(_ -> true, topic);
+  }
+
+  private static ServiceResult<ResolvedTopic> topicIn(Cluster cluster, String name) {
+    if (!cluster.canResolve(view -> view.topic(name).isPresent())) {
+      return ServiceResult.rejected(cluster.staleViewError());
     }
-    return topicIn(clusters, damaged(), topic);
+    return cluster
+        .view()
+        .topic(name)
+        .map(topic -> ServiceResult.ok(new ResolvedTopic(cluster, topic)))
+        .orElseGet(() -> topicNotFound(name, List.of()));
   }
 
-  /** Finds a topic in the only cluster that has it, among those whose names match. */
-  ServiceResult<ResolvedTopic> resolveTopicAmong(Predicate<String> clusterFilter, String topic) {
-    return topicIn(
-        clusters.stream().filter(cluster -> clusterFilter.test(cluster.name())).toList(),
-        damaged(),
-        topic);
-  }
-
-  private static ServiceResult<ResolvedTopic> topicIn(
-      List<Cluster> candidates, List<OfflineCluster> damaged, String name) {
-    List<Cluster> matches = new ArrayList<>();
+  /** Finds the topic that had the name first, among the clusters that a principal may use. */
+  ServiceResult<ResolvedTopic> resolveTopicAmong(Predicate<String> isUsable, String name) {
+    Optional<ResolvedTopic> cached = firstCached(isUsable, name);
     List<Cluster> unconfirmed = new ArrayList<>();
-    // A read barrier across nodes is expensive. If one cluster has the topic in its cached view,
-    // skip the barrier for the others.
-    boolean isCached = false;
-    for (Cluster cluster : candidates) {
-      isCached |= cluster.isMultiNode() && cluster.view().topic(name).isPresent();
-    }
-    Predicate<ClusterView> isPresent =
-        isCached ? view -> view.identity().isPresent() : view -> view.topic(name).isPresent();
-    for (Cluster cluster : candidates) {
-      if (!cluster.canResolve(isPresent)) {
+    for (Cluster cluster : clusters) {
+      // A read barrier across nodes is expensive, so a cached topic avoids it in all clusters.
+      boolean skipsBarrier = cached.isPresent() && cluster.isMultiNode();
+      if (isUsable.test(cluster.name())
+          && canDecide(cluster, cached)
+          && !cluster.canResolve(
+              view -> skipsBarrier ? view.identity().isPresent() : view.topic(name).isPresent())) {
         unconfirmed.add(cluster);
-      } else if (cluster.view().topic(name).isPresent()) {
-        matches.add(cluster);
       }
     }
-    if (matches.size() == 1 && !unconfirmed.isEmpty()) {
-      return ServiceResult.rejected(
-          unconfirmed
-              .getFirst()
-              .staleViewError()
-              .withContext("specify the cluster, because another may also have a topic " + name));
+    Optional<ResolvedTopic> found = firstCached(isUsable, name);
+    for (Cluster cluster : unconfirmed) {
+      if (canDecide(cluster, found)) {
+        return ServiceResult.rejected(cluster.staleViewError());
+      }
     }
-    if (matches.size() == 1) {
-      Cluster cluster = matches.getFirst();
-      return cluster
-          .view()
-          .topic(name)
-          .map(topic -> ServiceResult.ok(new ResolvedTopic(cluster, topic)))
-          .orElseGet(() -> topicNotFound(name));
-    }
-    if (matches.size() > 1) {
-      return clusterRequired(
-          matches.stream().map(Cluster::name).toList(),
-          "topic " + name + " exists in several clusters: specify one");
-    }
-    if (!unconfirmed.isEmpty()) {
-      return ServiceResult.rejected(unconfirmed.getFirst().staleViewError());
-    }
-    // A damaged cluster may have the topic. A 404 would prompt the client to create it in another
-    // cluster.
-    return damaged.isEmpty()
-        ? topicNotFound(name)
-        : ServiceResult.rejected(offlineError(damaged.getFirst()));
+    return found.map(ServiceResult::ok).orElseGet(() -> missingAmong(isUsable, name));
   }
 
-  private static <T> ServiceResult<T> topicNotFound(String name) {
+  /** Returns whether the cluster's metadata could change the result of a lookup. */
+  private static boolean canDecide(Cluster cluster, Optional<ResolvedTopic> result) {
+    return result.isEmpty()
+        || result.get().cluster() == cluster
+        || result.get().cluster().identity().precedence().follows(cluster.name());
+  }
+
+  /** Of two topics that have not recorded each other, the older cluster's comes first. */
+  private Optional<ResolvedTopic> firstCached(Predicate<String> isUsable, String name) {
+    Optional<ResolvedTopic> first = Optional.empty();
+    for (Cluster cluster : clusters) {
+      Optional<Topic> topic = cluster.view().topic(name);
+      if (topic.isPresent()
+          && isUsable.test(cluster.name())
+          && topic.get().precedence().isFirstAmong(isUsable)
+          && canDecide(cluster, first)) {
+        first = Optional.of(new ResolvedTopic(cluster, topic.get()));
+      }
+    }
+    return first;
+  }
+
+  private ServiceResult<ResolvedTopic> missingAmong(Predicate<String> isUsable, String name) {
+    // A damaged cluster may have the topic. A 404 would prompt the client to create it in another
+    // cluster.
+    for (OfflineCluster damaged : damaged()) {
+      if (damaged.name().map(isUsable::test).orElse(true)) {
+        return ServiceResult.rejected(offlineError(damaged));
+      }
+    }
+    return topicNotFound(
+        name,
+        clusters.stream()
+            .filter(cluster -> cluster.view().topic(name).isPresent())
+            .map(Cluster::name)
+            .filter(isUsable)
+            .toList());
+  }
+
+  private static <T> ServiceResult<T> topicNotFound(String name, List<String> laterClusters) {
+    String detail =
+        "topic %s does not exist; create it with POST /topic"
+                .formatted(ServiceError.abbreviate(name))
+            + (laterClusters.isEmpty()
+                ? ""
+                : ", or specify the cluster to use the one in "
+                    + String.join(" or ", laterClusters));
     return ServiceResult.rejected(
-        ServiceError.of(
-                ErrorCode.TOPIC_NOT_FOUND,
-                "topic "
-                    + ServiceError.abbreviate(name)
-                    + " does not exist; create it with POST /topic")
-            .inField("topic"));
+        ServiceError.of(ErrorCode.TOPIC_NOT_FOUND, detail).inField("topic"));
   }
 }

@@ -21,6 +21,7 @@ import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
+import io.ottla.state.metadata.Precedence;
 import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.segment.SegmentCache;
 import java.io.IOException;
@@ -334,7 +335,8 @@ final class ClusterProvisioner {
    *
    * @param assignedNodes the assigned node of each broker
    */
-  ClusterIdentity newIdentity(ClusterSpec spec, List<Integer> assignedNodes) {
+  ClusterIdentity newIdentity(
+      ClusterSpec spec, List<Integer> assignedNodes, Precedence precedence) {
     long nowMs = clock.millis();
     List<BrokerIdentity> brokers = new ArrayList<>();
     for (int id = 1; id <= spec.brokers(); id++) {
@@ -353,7 +355,8 @@ final class ClusterProvisioner {
         nowMs,
         mode.nodes().isPresent() && spec.brokers() > ClusterLayout.CELL_BROKERS,
         List.of(),
-        Optional.empty());
+        Optional.empty(),
+        precedence);
   }
 
   private NodeAddress addressOf(int node) {

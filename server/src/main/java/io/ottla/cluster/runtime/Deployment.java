@@ -468,15 +468,15 @@ public final class Deployment implements TopicResolver, AutoCloseable {
   }
 
   /**
-   * Returns the cluster with this name or, if the name is empty, the only cluster. A miss may block
-   * on a read barrier.
+   * Returns the cluster with this name or, if the name is empty, the default cluster. A miss may
+   * block on a read barrier.
    */
   public ServiceResult<Cluster> resolveCluster(Optional<String> name) {
     return lookUpConsistently(name, () -> snapshot().resolveCluster(name));
   }
 
   /**
-   * Finds a topic in the given cluster or, if none is given, in the only cluster that has it. May
+   * Finds a topic in the given cluster or, if none is given, in the one that had it first. May
    * block on a read barrier.
    */
   public ServiceResult<ResolvedTopic> resolveTopic(Optional<String> cluster, String topic) {
@@ -492,6 +492,7 @@ public final class Deployment implements TopicResolver, AutoCloseable {
     ServiceResult<T> found = lookup.get();
     if (found instanceof ServiceResult.Rejected<T>(ServiceError error)
         && (error.code() == ErrorCode.CLUSTER_NOT_FOUND
+            || error.code() == ErrorCode.CLUSTER_REQUIRED
             || error.code() == ErrorCode.TOPIC_NOT_FOUND)) {
       return confirmClusters(cluster).then(_ -> lookup.get());
     }

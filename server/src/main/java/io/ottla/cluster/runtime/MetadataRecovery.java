@@ -234,11 +234,12 @@ final class MetadataRecovery implements AutoCloseable {
    */
   private Topic withNewId(Topic existing) {
     return new Topic(
-        UUID.randomUUID(),
-        existing.name(),
-        existing.groupOfPartition(),
-        existing.config(),
-        clock.millis());
+            UUID.randomUUID(),
+            existing.name(),
+            existing.groupOfPartition(),
+            existing.config(),
+            clock.millis())
+        .with(existing.precedence());
   }
 
   /**

@@ -20,7 +20,7 @@ public final class DeleteProducers {
    * Deletes the owner's idle HTTP producers, and the state of its idle Kafka producers. Blocks
    * until all data groups have done so. After an error, the request can be repeated.
    *
-   * @param cluster may be empty if there is only one cluster
+   * @param cluster empty for the default cluster
    * @return the number of HTTP producers that were deleted
    */
   public ServiceResult<Integer> delete(Optional<String> cluster, Owner owner, Duration minIdle) {

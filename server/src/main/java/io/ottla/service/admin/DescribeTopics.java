@@ -67,7 +67,7 @@ public final class DescribeTopics {
     return list(clusterName, PageRequest.first(Integer.MAX_VALUE)).map(Page::items);
   }
 
-  /** Describes a topic. If no cluster is named, the topic must exist in exactly one cluster. */
+  /** Describes a topic. If no cluster is named, it is the one that had the name first. */
   public ServiceResult<TopicDescription> describe(Optional<String> clusterName, String name) {
     return new AuthorizedTopicResolver(deployment, authorization)
         .topic(clusterName, name)

@@ -14,6 +14,7 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.limit.LimitExceeded;
 import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.metadata.TopicConfig;
 import java.util.HashMap;
@@ -34,77 +35,35 @@ public final class TopicPlanner {
   /** The partition count and configuration that a topic would have after a valid request. */
   public record ValidatedTopic(int partitions, TopicConfig config) {}
 
-  /** A validated new topic. */
-  record PlannedCreation(Cluster cluster, String name, int partitions, TopicConfig config) {}
-
   /** The validated new configuration and partition count of a topic. */
   record PlannedChange(Cluster cluster, Topic topic, TopicConfig config, int partitions) {}
 
-  /** Like {@link #previewCreate}, for a cluster that is yet to be created. */
-  public ServiceResult<ValidatedTopic> validateCreateIn(
-      ClusterIdentity cluster, TopicRequest request) {
+  /**
+   * Makes all checks of a new topic that need only the metadata, except whether its name is unused.
+   *
+   * @param view the metadata of an existing cluster, or the metadata that earlier steps would leave
+   */
+  public ServiceResult<ValidatedTopic> planCreation(ClusterView view, TopicRequest request) {
     Optional<ServiceError> nameError = TopicRules.validateName(request.name());
     if (nameError.isPresent()) {
       return ServiceResult.rejected(nameError.get());
     }
-    int partitions = request.partitions().orElse(cluster.defaultPartitions());
-    int replicas = ClusterLayout.replicationFactor(cluster.brokers().size());
-    return newConfig(request, partitions, cluster.retentionHours(), replicas)
+    ClusterIdentity identity = view.identity().orElseThrow();
+    int partitions = request.partitions().orElse(identity.defaultPartitions());
+    return newConfig(request, partitions, identity.retentionHours(), replicasOf(identity))
+        .then(config -> checkQueues(view, request.name(), config))
+        .then(config -> TopicSettings.checkSubject(view, request.name(), config).map(_ -> config))
         .map(config -> new ValidatedTopic(partitions, config));
   }
 
-  /**
-   * Validates a request for {@link Topics#create} without creating anything, and returns the
-   * settings that the topic would have.
-   */
-  public ServiceResult<ValidatedTopic> validateCreate(TopicRequest request) {
-    return checkCreation(request).then(_ -> previewCreate(request));
-  }
-
-  /** Makes all checks of a creation, except that the name is unused. */
-  ServiceResult<PlannedCreation> checkCreation(TopicRequest request) {
-    return planCreation(request).then(TopicPlanner::checkNewSubject);
-  }
-
-  /** Like {@link #validateCreate}, but leaves {@link TopicSettings#checkSubject} to the caller. */
-  public ServiceResult<ValidatedTopic> previewCreate(TopicRequest request) {
-    return planCreation(request)
-        .then(
-            plan ->
-                plan.cluster().view().topic(plan.name()).isPresent()
-                    ? topicExistsError(plan.cluster(), plan.name())
-                    : ServiceResult.ok(new ValidatedTopic(plan.partitions(), plan.config())));
-  }
-
-  private ServiceResult<PlannedCreation> planCreation(TopicRequest request) {
-    Optional<ServiceError> nameError = TopicRules.validateName(request.name());
-    if (nameError.isPresent()) {
-      return ServiceResult.rejected(nameError.get());
-    }
-    return deployment
-        .resolveCluster(request.cluster())
-        .then(cluster -> planCreation(cluster, request));
-  }
-
-  private ServiceResult<PlannedCreation> planCreation(Cluster cluster, TopicRequest request) {
-    int partitions = request.partitions().orElse(cluster.identity().defaultPartitions());
-    return newConfig(request, partitions, cluster.identity().retentionHours(), replicasOf(cluster))
-        .then(config -> planCreation(cluster, request, partitions, config));
-  }
-
-  private static ServiceResult<PlannedCreation> planCreation(
-      Cluster cluster, TopicRequest request, int partitions, TopicConfig config) {
+  /** An existing topic is not checked, so that the request fails with {@code TOPIC_EXISTS}. */
+  private static ServiceResult<TopicConfig> checkQueues(
+      ClusterView view, String name, TopicConfig config) {
     Optional<ServiceError> error =
-        cluster.view().topic(request.name()).isEmpty()
-            ? QueueConstraints.checkCompaction(cluster.view(), request.name(), config)
+        view.topic(name).isEmpty()
+            ? QueueConstraints.checkCompaction(view, name, config)
             : Optional.empty();
-    if (error.isPresent()) {
-      return ServiceResult.rejected(error.get());
-    }
-    Optional<String> diskFullReason = cluster.diskFullReason();
-    return diskFullReason.isPresent()
-        ? ServiceResult.rejected(ServiceError.diskFull(diskFullReason.get()))
-        : ServiceResult.ok(new PlannedCreation(cluster, request.name(), partitions, config));
+    return error.isPresent() ? ServiceResult.rejected(error.get()) : ServiceResult.ok(config);
   }
 
   /**
@@ -138,8 +97,8 @@ public final class TopicPlanner {
     return error.isPresent() ? ServiceResult.rejected(error.get()) : ServiceResult.ok(config);
   }
 
-  private static int replicasOf(Cluster cluster) {
-    return ClusterLayout.replicationFactor(cluster.identity().brokers().size());
+  private static int replicasOf(ClusterIdentity cluster) {
+    return ClusterLayout.replicationFactor(cluster.brokers().size());
   }
 
   /** Validates a request for {@link Topics#alter} without changing anything. */
@@ -166,11 +125,6 @@ public final class TopicPlanner {
     return checkSubject(change)
         .then(TopicPlanner::checkStoredEvents)
         .then(checked -> checkGroups(checked, Map.of()));
-  }
-
-  private static ServiceResult<PlannedCreation> checkNewSubject(PlannedCreation plan) {
-    return TopicSettings.checkSubject(plan.cluster().view(), plan.name(), plan.config())
-        .map(_ -> plan);
   }
 
   private static ServiceResult<PlannedChange> checkSubject(PlannedChange change) {
@@ -244,13 +198,8 @@ public final class TopicPlanner {
     return request
         .change()
         .apply(topic.config())
-        .then(config -> validate(topic.config(), config, replicasOf(cluster)))
+        .then(config -> validate(topic.config(), config, replicasOf(cluster.identity())))
         .map(config -> new PlannedChange(cluster, topic, config, partitions));
-  }
-
-  static <T> ServiceResult<T> topicExistsError(Cluster cluster, String name) {
-    return ServiceResult.rejected(
-        ErrorCode.TOPIC_EXISTS, "topic " + name + " already exists in cluster " + cluster.name());
   }
 
   static <T> ServiceResult<T> cannotShrink(String topic, int partitions) {

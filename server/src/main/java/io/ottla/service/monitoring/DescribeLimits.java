@@ -43,7 +43,7 @@ public final class DescribeLimits {
   /**
    * Queries the leaders of all groups, and blocks for their responses.
    *
-   * @param cluster may be empty if there is only one cluster
+   * @param cluster empty for the default cluster
    */
   public ServiceResult<LimitsReport> describe(Optional<String> cluster) {
     return deployment

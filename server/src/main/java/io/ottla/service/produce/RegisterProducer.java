@@ -25,7 +25,7 @@ public final class RegisterProducer {
   /**
    * Registers a producer, and blocks until the registration is committed.
    *
-   * @param cluster may be empty if there is only one cluster
+   * @param cluster empty for the default cluster
    * @param name a label of 1 to 249 printable characters, which need not be unique
    */
   public ServiceResult<Producer> register(Optional<String> cluster, String name) {

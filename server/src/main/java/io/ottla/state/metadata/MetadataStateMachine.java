@@ -270,7 +270,9 @@ public final class MetadataStateMachine implements ReplicatedState {
     }
     List<Integer> groups =
         assignGroups(view, identity, command.firstGroup(), 0, command.partitions());
-    Topic topic = new Topic(command.id(), command.name(), groups, command.config(), nowMs);
+    Topic topic =
+        new Topic(command.id(), command.name(), groups, command.config(), nowMs)
+            .with(command.precedence());
     return new Transition(
         view.with(topic)
             .withoutRejected(topic.name())

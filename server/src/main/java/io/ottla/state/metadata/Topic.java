@@ -19,6 +19,7 @@ import java.util.stream.IntStream;
  *     event's offset, or else to this topic
  * @param expansions the most recent increases of the partition count, oldest first; at most {@value
  *     #MAX_EXPANSIONS}
+ * @param precedence decides whether requests without a cluster name reach this topic
  */
 public record Topic(
     @JsonProperty("id") UUID id,
@@ -27,7 +28,8 @@ public record Topic(
     @JsonProperty("config") TopicConfig config,
     @JsonProperty("created_at_ms") long createdAtMs,
     @JsonProperty("origins") List<TopicOrigin> origins,
-    @JsonProperty("expansions") List<TopicExpansion> expansions) {
+    @JsonProperty("expansions") List<TopicExpansion> expansions,
+    @JsonProperty("precedence") Precedence precedence) {
   /** The maximum number of partitions per topic. */
   public static final int MAX_PARTITIONS = 1000;
 
@@ -43,7 +45,7 @@ public record Topic(
   /** Creates a topic that has been neither restored nor expanded. */
   public Topic(
       UUID id, String name, List<Integer> groupOfPartition, TopicConfig config, long createdAtMs) {
-    this(id, name, groupOfPartition, config, createdAtMs, List.of(), List.of());
+    this(id, name, groupOfPartition, config, createdAtMs, List.of(), List.of(), Precedence.FIRST);
   }
 
   public Topic {
@@ -70,7 +72,13 @@ public record Topic(
 
   /** Returns a copy with the same partitions in other data groups. */
   public Topic withGroups(List<Integer> groups) {
-    return new Topic(id, name, groups, config, createdAtMs, origins, expansions);
+    return new Topic(id, name, groups, config, createdAtMs, origins, expansions, precedence);
+  }
+
+  /** Returns a copy with another precedence. */
+  public Topic with(Precedence newPrecedence) {
+    return new Topic(
+        id, name, groupOfPartition, config, createdAtMs, origins, expansions, newPrecedence);
   }
 
   /**
@@ -87,7 +95,7 @@ public record Topic(
     if (updated.size() > MAX_EXPANSIONS) {
       updated.removeFirst();
     }
-    return new Topic(id, name, groups, newConfig, createdAtMs, origins, updated);
+    return new Topic(id, name, groups, newConfig, createdAtMs, origins, updated, precedence);
   }
 
   /**

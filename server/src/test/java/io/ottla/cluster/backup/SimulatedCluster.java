@@ -24,6 +24,7 @@ import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataStateMachine;
+import io.ottla.state.metadata.Precedence;
 import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.ObjectStore;
 import java.io.IOException;
@@ -112,7 +113,8 @@ final class SimulatedCluster {
                 0,
                 false,
                 List.of(),
-                Optional.empty())));
+                Optional.empty(),
+                Precedence.FIRST)));
     for (ObjectStore store : stores) {
       Host host = new Host(nodes.size() + 1);
       locations.put(host.id, UUID.randomUUID());

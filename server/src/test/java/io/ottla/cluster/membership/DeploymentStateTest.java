@@ -10,6 +10,7 @@ import io.ottla.cluster.membership.DeploymentState.Result;
 import io.ottla.replication.api.Entry;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
+import io.ottla.state.metadata.Precedence;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -37,7 +38,8 @@ class DeploymentStateTest {
         7,
         false,
         List.of(),
-        Optional.empty());
+        Optional.empty(),
+        Precedence.FIRST);
   }
 
   private Result apply(DeploymentCommand command) throws IOException {

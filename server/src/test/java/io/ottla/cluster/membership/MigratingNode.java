@@ -16,6 +16,7 @@ import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.replication.copy.TransferSource;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
+import io.ottla.state.metadata.Precedence;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.NotDirectoryException;
@@ -205,7 +206,8 @@ final class MigratingNode {
             0,
             false,
             List.of(),
-            Optional.empty());
+            Optional.empty(),
+            Precedence.FIRST);
     ClusterFiles files = new ClusterFiles(disk, List.of(DATA_DIRECTORY));
     DeploymentFiles deployment = DeploymentFiles.open(disk, List.of(DATA_DIRECTORY), files);
     deployment.reserveClusterNumber(Math.max(number, deployment.nextClusterNumber()));

@@ -10,6 +10,7 @@ import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.replication.api.Entry;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
+import io.ottla.state.metadata.Precedence;
 import io.ottla.testkit.Golden;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -86,7 +87,8 @@ class NodeFormatsTest {
         100,
         false,
         List.of(),
-        Optional.empty());
+        Optional.empty(),
+        Precedence.FIRST);
   }
 
   @Test

@@ -10,6 +10,7 @@ import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
+import io.ottla.state.metadata.Precedence;
 import io.ottla.testkit.FreePorts;
 import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
@@ -150,7 +151,8 @@ class NodesTest {
         0,
         false,
         List.of(),
-        Optional.empty());
+        Optional.empty(),
+        Precedence.FIRST);
   }
 
   /** Otherwise a node that has just lost leadership would treat the cluster creation as failed. */

@@ -21,6 +21,7 @@ import io.ottla.replication.copy.CopyContext;
 import io.ottla.replication.copy.TransferSource;
 import io.ottla.state.datagroup.SplitCheckpoints;
 import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.state.metadata.Precedence;
 import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -81,7 +82,8 @@ class ReassignmentModelTest {
           0,
           false,
           List.of(),
-          Optional.empty());
+          Optional.empty(),
+          Precedence.FIRST);
 
   private final long seed = Seeds.current();
   private final Random random = new Random(seed);

@@ -25,6 +25,7 @@ import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.MetadataCodec;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataStateMachine;
+import io.ottla.state.metadata.Precedence;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.partition.PartitionConfig;
 import io.ottla.state.partition.PartitionListener;
@@ -80,7 +81,8 @@ final class ScriptedBackup {
             0,
             false,
             List.of(),
-            Optional.empty());
+            Optional.empty(),
+            Precedence.FIRST);
     archive = ClusterArchive.of(store, identity);
     addGroup(new MetadataStateMachine(_ -> {}));
     TopicConfig config = TopicConfig.defaults(-1);

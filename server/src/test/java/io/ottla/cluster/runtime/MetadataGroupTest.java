@@ -14,6 +14,7 @@ import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataResult;
 import io.ottla.state.metadata.MetadataStateMachine;
+import io.ottla.state.metadata.Precedence;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.storage.record.Compression;
 import io.ottla.testkit.HangTimeout;
@@ -48,7 +49,8 @@ class MetadataGroupTest {
           0,
           false,
           List.of(),
-          Optional.empty());
+          Optional.empty(),
+          Precedence.FIRST);
 
   /**
    * A timeout that the tests let expire. It must be long enough for the first attempt to start,

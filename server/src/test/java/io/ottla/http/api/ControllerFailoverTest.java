@@ -13,6 +13,7 @@ import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.HookedDisk;
 import io.ottla.service.admin.backup.RestoreBackup;
 import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.state.metadata.Precedence;
 import io.ottla.testkit.HangTimeout;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -278,7 +279,8 @@ class ControllerFailoverTest {
                 c1.createdAtMs(),
                 false,
                 List.of(),
-                Optional.empty()),
+                Optional.empty(),
+                Precedence.FIRST),
             KafkaPorts.NONE,
             NODE_IDS);
   }

@@ -23,6 +23,7 @@ import io.ottla.state.metadata.MetadataCodec;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataResult;
 import io.ottla.state.metadata.MetadataStateMachine;
+import io.ottla.state.metadata.Precedence;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.partition.PartitionReader;
 import java.io.IOException;
@@ -88,7 +89,8 @@ final class ScriptedCluster implements FakeServingCluster, TopicResolver, AutoCl
                 0,
                 false,
                 List.of(),
-                Optional.empty())));
+                Optional.empty(),
+                Precedence.FIRST)));
   }
 
   UUID createTopic(String name, int partitions, TopicConfig config) {

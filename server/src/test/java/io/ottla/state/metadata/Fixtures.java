@@ -27,6 +27,7 @@ public final class Fixtures {
         100,
         false,
         List.of(),
-        Optional.empty());
+        Optional.empty(),
+        Precedence.FIRST);
   }
 }

@@ -70,6 +70,7 @@ class MetadataCommandTest {
                     0,
                     false,
                     List.of(),
-                    Optional.empty()));
+                    Optional.empty(),
+                    Precedence.FIRST));
   }
 }

@@ -293,7 +293,8 @@ public final class RestoreBackup {
         var _ = valueOrThrow(cluster.submit(skip, SUBMIT_TIMEOUT));
       }
       requireSpace(cluster, backup, request);
-      return new RestoreJob(cluster, backup, request, progress).run(coordinators, fence);
+      return new RestoreJob(cluster, backup, request, progress)
+          .run(coordinators, fence, deployment.creator());
     } catch (IOException e) {
       failure = Optional.of(RestoreRejectedException.errorOf(e).code());
       throw e;

@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -89,29 +90,21 @@ public final class IncomingWebhooks {
   }
 
   /**
-   * Finds a webhook in the named cluster, or in the only cluster that has it. One whose topic the
+   * Finds a webhook in the named cluster, or else in the default cluster. One whose topic the
    * principal may not describe is reported as missing. No error names a cluster or a topic, because
    * anonymous senders receive them.
    */
   public ServiceResult<WebhookRef> find(
       Permissions permissions, Optional<String> clusterName, String name) {
-    List<WebhookRef> cached = findCached(permissions, clusterName, name);
-    boolean isCurrent =
-        cached.isEmpty()
-            ? resolver.confirmClusters(clusterName) instanceof ServiceResult.Ok
-                && clustersNamed(clusterName).allMatch(ServingCluster::awaitCurrentView)
-            : cached.stream().allMatch(ref -> ref.cluster().canResolve(_ -> true));
-    if (!isCurrent) {
-      return notReady();
-    }
-    List<WebhookRef> found = findCached(permissions, clusterName, name);
-    return switch (found.size()) {
-      case 0 -> notFound(name);
-      case 1 -> ServiceResult.ok(found.getFirst());
-      default ->
-          ServiceResult.rejected(
-              ErrorCode.CLUSTER_REQUIRED,
-              "several clusters have this incoming webhook, so \"cluster\" is required");
+    var authorized =
+        new AuthorizedTopicResolver(resolver, new AuthorizationContext(permissions, DESCRIBE));
+    return switch (authorized.cluster(clusterName)) {
+      case ServiceResult.Ok<ServingCluster>(ServingCluster cluster) ->
+          find(permissions, cluster, name);
+      case ServiceResult.Rejected<ServingCluster>(ServiceError error) ->
+          error.code().retriable() || error.code() == ErrorCode.CLUSTER_DAMAGED
+              ? notReady()
+              : notFound(name);
     };
   }
 
@@ -138,23 +131,16 @@ public final class IncomingWebhooks {
         });
   }
 
-  private List<WebhookRef> findCached(
-      Permissions permissions, Optional<String> clusterName, String name) {
-    return clustersNamed(clusterName)
-        .flatMap(
-            cluster ->
-                cluster
-                    .view()
-                    .incomingWebhook(name)
-                    .map(webhook -> new WebhookRef(cluster, webhook))
-                    .stream())
-        .filter(ref -> isVisible(permissions, ref))
-        .toList();
-  }
-
-  private Stream<ServingCluster> clustersNamed(Optional<String> name) {
-    return resolver.clusters().stream()
-        .filter(cluster -> name.map(cluster.name()::equals).orElse(true));
+  private static ServiceResult<WebhookRef> find(
+      Permissions permissions, ServingCluster cluster, String name) {
+    Function<ClusterView, Optional<WebhookRef>> lookup =
+        view ->
+            view.incomingWebhook(name)
+                .map(webhook -> new WebhookRef(cluster, webhook))
+                .filter(ref -> isVisible(permissions, ref));
+    return cluster.canResolve(view -> lookup.apply(view).isPresent())
+        ? lookup.apply(cluster.view()).map(ServiceResult::ok).orElseGet(() -> notFound(name))
+        : notReady();
   }
 
   /** Returns the new or updated webhook that a view would have, or an error. Changes nothing. */
@@ -188,15 +174,18 @@ public final class IncomingWebhooks {
   }
 
   /**
-   * Creates a webhook in the named cluster, or in the only one that has the update's topic, which
-   * must be present.
+   * Creates a webhook in the named cluster, or else in the default cluster. The update must have a
+   * topic.
    */
   public ServiceResult<WebhookRef> create(
       Optional<String> clusterName, String name, IncomingWebhookUpdate update) {
     var audit = AuditedOperation.begin(OperationType.INCOMING_WEBHOOK_CREATE, name).in(clusterName);
     return audit.end(
         resolver
-            .topic(clusterName, update.topic().orElseThrow())
+            .cluster(clusterName)
+            .then(
+                cluster ->
+                    resolver.topic(Optional.of(cluster.name()), update.topic().orElseThrow()))
             .then(
                 topic -> create(topic.cluster(), name, update, audit.in(topic.cluster().name()))));
   }

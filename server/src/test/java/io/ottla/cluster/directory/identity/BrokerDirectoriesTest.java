@@ -12,6 +12,7 @@ import io.ottla.platform.time.GuardedClock.TimeSource;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
+import io.ottla.state.metadata.Precedence;
 import io.ottla.testkit.Seeds;
 import io.ottla.testkit.TestScale;
 import java.io.IOException;
@@ -76,7 +77,8 @@ class BrokerDirectoriesTest {
         0,
         false,
         List.of(),
-        Optional.empty());
+        Optional.empty(),
+        Precedence.FIRST);
   }
 
   private static List<GroupSpec> groups(int brokerCount) {

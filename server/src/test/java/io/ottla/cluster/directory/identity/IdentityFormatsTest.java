@@ -9,6 +9,7 @@ import io.ottla.platform.time.Gap;
 import io.ottla.replication.recovery.RecoverySwap;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
+import io.ottla.state.metadata.Precedence;
 import io.ottla.testkit.Golden;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -70,7 +71,8 @@ class IdentityFormatsTest {
             100,
             false,
             List.of(),
-            Optional.empty()),
+            Optional.empty(),
+            Precedence.FIRST),
         List.of(new BrokerEntry(1, id(4), 8, false, "/data", Optional.empty())),
         9092,
         Optional.of(new ClusterFile.RecoveryState(true, 1_000)));

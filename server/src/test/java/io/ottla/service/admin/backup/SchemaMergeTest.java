@@ -10,6 +10,7 @@ import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataStateMachine;
+import io.ottla.state.metadata.Precedence;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.schema.RegisteredSchema;
 import io.ottla.state.schema.RegistryMode;
@@ -169,7 +170,8 @@ class SchemaMergeTest {
             0,
             false,
             List.of(),
-            Optional.empty());
+            Optional.empty(),
+            Precedence.FIRST);
     return apply(ClusterView.empty(), new MetadataCommand.InitializeCluster(identity));
   }
 

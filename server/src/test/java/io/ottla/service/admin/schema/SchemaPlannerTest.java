@@ -16,6 +16,7 @@ import io.ottla.state.metadata.MetadataCodec;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataResult;
 import io.ottla.state.metadata.MetadataStateMachine;
+import io.ottla.state.metadata.Precedence;
 import io.ottla.state.metadata.SchemaValidation;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.schema.Compatibility;
@@ -55,7 +56,19 @@ class SchemaPlannerTest {
     apply(
         new MetadataCommand.InitializeCluster(
             new ClusterIdentity(
-                id, 0, "c1", "c1", 1, 1, id, brokers, 0, false, List.of(), Optional.empty())));
+                id,
+                0,
+                "c1",
+                "c1",
+                1,
+                1,
+                id,
+                brokers,
+                0,
+                false,
+                List.of(),
+                Optional.empty(),
+                Precedence.FIRST)));
     apply(new MetadataCommand.CreateTopic(TOPIC_ID, "t", 1, TopicConfig.defaults(1)));
   }
 
