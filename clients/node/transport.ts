@@ -4,7 +4,7 @@ import type { TraceContext } from './trace.js';
 /** @stable */
 export interface Options {
   token?: string;
-  /** Needed only if several clusters have a topic of the same name. */
+  /** Default: the cluster that had the topic first, or else the default cluster. */
   cluster?: string;
   /** How long a call is retried, in milliseconds. Default: 120,000. Streams, consumers and workers retry indefinitely. */
   retryMs?: number;

@@ -33,7 +33,7 @@ class Ottla:
         urls: The server URL, or comma-separated node URLs. After a retriable error, the client switches to the next one.
         token: The access token, if the server requires one.
         tls: The TLS context. By default, the system's CA certificates are trusted.
-        cluster: Needed only if several clusters have a topic of the same name.
+        cluster: Default: the cluster that had the topic first, or else the default cluster.
         retry_for: How long a call is retried, in seconds. Streams, consumers and workers retry indefinitely.
         trace_context: Returns the W3C headers of the application's active span, for published events. By default, they get the context
             of the event being handled.

@@ -17,7 +17,7 @@ class ClusterCommandsTest {
       "log_directory":"logs/c1","partitions":3,"retention_ms":1800000,\
       "brokers":[{"id":1,"host":"h","port":1,"state":"running","directory":"c1/broker-1"},\
       {"id":2,"host":"h","port":1,"state":"stopped","directory":"c1/broker-2"}],\
-      "kafka":"127.0.0.1:9092","created_at":"2026-01-01T00:00:00Z","new":true}\
+      "kafka_address":"127.0.0.1:9092","created_at":"2026-01-01T00:00:00Z","new":true}\
       """;
   private static final String CLUSTER_WITH_TOPICS =
       CLUSTER.substring(0, CLUSTER.length() - 1)

@@ -80,7 +80,7 @@ export function CreateTopic({ cluster, onClose }) {
     const { partitions, retention_hours: hours, compression, ...texts } = fields;
     const topic = await sendJson('POST', '/topic', {
       ...texts,
-      cluster: texts.cluster || clusters[0]?.name, // if the list has not loaded, the server defaults to the only cluster
+      cluster: texts.cluster || clusters[0]?.name, // if the list has not loaded, the server uses its default cluster
       ...(compression && { compression }),
       ...(partitions && { partitions: Number(partitions) }),
       ...(hours && { retention_hours: Number(hours) }),

@@ -135,7 +135,9 @@ final class KafkaServerSetup implements AutoCloseable {
     for (Cluster cluster : deployment.onlineClusters()) {
       cluster
           .locator()
-          .localKafkaAddressOrBindError()
+          .ports()
+          .bindError()
+          .or(cluster.locator()::localKafkaAddress)
           .ifPresent(text -> endpoints.add("Kafka: " + text + " for cluster " + cluster.name()));
     }
     return endpoints.isEmpty() ? List.of("Kafka: off") : endpoints;

@@ -6,7 +6,6 @@ import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Confirmation;
 import io.ottla.cli.terminal.Table;
 import io.ottla.client.OttlaException;
-import io.ottla.client.admin.ClusterDescription;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.client.admin.Settings;
 import io.ottla.storage.bucket.BucketUrl;
@@ -195,7 +194,7 @@ public final class BackupCommands {
 
     @Override
     protected void run(Backups backups) {
-      String name = Objects.requireNonNullElseGet(cluster.name(), () -> soleClusterName());
+      String name = Objects.requireNonNullElseGet(cluster.name(), () -> defaultClusterName());
       if (Boolean.TRUE.equals(acceptsLoss)) {
         confirm(confirmation, () -> describeLoss(backups, name));
       }
@@ -238,18 +237,11 @@ public final class BackupCommands {
       };
     }
 
-    private String soleClusterName() {
-      List<ClusterDescription> clusters;
+    private String defaultClusterName() {
       try (OttlaAdmin admin = new OttlaAdmin(server())) {
-        clusters = admin.listClusters();
+        return ClusterOption.defaultAmong(admin.listClusters())
+            .orElseThrow(() -> CommandFailure.usage("the server has no clusters"));
       }
-      if (clusters.size() != 1) {
-        throw CommandFailure.usage(
-            clusters.isEmpty()
-                ? "the server has no clusters"
-                : "the server has several clusters: select one with --cluster");
-      }
-      return clusters.getFirst().name();
     }
   }
 

@@ -1,6 +1,7 @@
 package io.ottla.cli.cluster;
 
 import io.ottla.cli.terminal.AdminCommand;
+import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
@@ -133,12 +134,13 @@ public final class ClusterCommands {
         paramLabel = "NAME",
         arity = "0..1",
         completionCandidates = Completions.Clusters.class,
-        description = "Cluster name. Default: the only cluster.")
+        description = "Cluster name. Omit it for the default cluster.")
     private @Nullable String name;
 
     @Override
     protected void run(OttlaAdmin admin) {
-      ClusterDescription cluster = admin.describeCluster(name == null ? onlyCluster(admin) : name);
+      ClusterDescription cluster =
+          admin.describeCluster(name == null ? defaultCluster(admin) : name);
       print(
           cluster.json(),
           () -> {
@@ -148,15 +150,9 @@ public final class ClusterCommands {
           });
     }
 
-    private static String onlyCluster(OttlaAdmin admin) {
-      List<String> names = admin.listClusters().stream().map(ClusterDescription::name).toList();
-      if (names.isEmpty()) {
-        throw CommandFailure.notFound("the server has no cluster yet");
-      }
-      if (names.size() > 1) {
-        throw CommandFailure.usage("name one of the clusters: " + String.join(", ", names));
-      }
-      return names.getFirst();
+    private static String defaultCluster(OttlaAdmin admin) {
+      return ClusterOption.defaultAmong(admin.listClusters())
+          .orElseThrow(() -> CommandFailure.notFound("the server has no cluster yet"));
     }
   }
 

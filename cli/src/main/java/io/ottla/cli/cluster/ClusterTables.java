@@ -19,7 +19,7 @@ final class ClusterTables {
           cluster.replicationFactor(),
           Retention.format(cluster.retentionMs()),
           cluster.logDirectory(),
-          cluster.kafka());
+          cluster.kafkaError() == null ? cluster.kafkaAddress() : cluster.kafkaError());
     }
     table.print(console);
     clusters.forEach(cluster -> console.printLine(cluster.name() + " " + cluster.durability()));

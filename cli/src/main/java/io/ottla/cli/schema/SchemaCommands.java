@@ -74,21 +74,19 @@ public final class SchemaCommands {
 
     @Override
     protected final void run(OttlaAdmin admin) {
-      runOn(admin.schemas(Objects.requireNonNullElseGet(cluster.name(), () -> onlyCluster(admin))));
+      runOn(
+          admin.schemas(
+              Objects.requireNonNullElseGet(cluster.name(), () -> defaultCluster(admin))));
     }
 
-    private static String onlyCluster(OttlaAdmin admin) {
-      List<String> names = visibleClusters(admin);
-      if (names.size() > 1) {
-        throw CommandFailure.usage("specify --cluster: " + String.join(", ", names));
-      }
-      return names.isEmpty() ? DEFAULT_CLUSTER : names.getFirst();
+    private static String defaultCluster(OttlaAdmin admin) {
+      return ClusterOption.defaultAmong(visibleClusters(admin)).orElse(DEFAULT_CLUSTER);
     }
 
     /** A token that may only register schemas cannot list clusters. */
-    private static List<String> visibleClusters(OttlaAdmin admin) {
+    private static List<ClusterDescription> visibleClusters(OttlaAdmin admin) {
       try {
-        return admin.listClusters().stream().map(ClusterDescription::name).toList();
+        return admin.listClusters();
       } catch (OttlaException e) {
         if (e.code().equals("forbidden")) {
           return List.of();

@@ -27,7 +27,7 @@ class TransactionPageIT {
                 "/cluster",
                 Api.object().put("name", "held").put("num_brokers", 1).put("kafka_port", 0))
             .expect(201)
-            .findValue("kafka")
+            .findValue("kafka_address")
             .asString();
     try (var producer =
         new KafkaProducer<>(

@@ -56,8 +56,7 @@ public record AuthorizedTopicResolver(TopicResolver delegate, AuthorizationConte
   /** Returns the first of the clusters that a restricted principal may access. */
   private Optional<String> defaultCluster() {
     return restrictedClusters().stream()
-        .filter(
-            cluster -> cluster.identity().precedence().isFirstAmong(authorization::allowsCluster))
+        .filter(cluster -> cluster.precedence().isFirstAmong(authorization::allowsCluster))
         .map(ServingCluster::name)
         .findFirst();
   }

@@ -206,29 +206,22 @@ public abstract class BrokerLocator implements KafkaEndpoints {
         kafkaPorts.extraBindings(id));
   }
 
-  /**
-   * Returns the Kafka bootstrap address as {@code host:port}, or the error message if a port could
-   * not be bound. For display only. Empty if there is neither an error nor a reachable listener.
-   */
-  public Optional<String> kafkaAddressOrBindError() {
-    return addressOrBindError(_ -> true);
+  /** Returns the Kafka bootstrap address as {@code host:port}, if a listener is reachable. */
+  public Optional<String> kafkaAddress() {
+    return firstAddress(_ -> true);
   }
 
-  /** Like {@link #kafkaAddressOrBindError}, but considers only the listeners of this process. */
-  public Optional<String> localKafkaAddressOrBindError() {
-    return addressOrBindError(endpoint -> kafkaPorts.portOf(endpoint.id()).isPresent());
+  /** Like {@link #kafkaAddress}, but considers only the listeners of this process. */
+  public Optional<String> localKafkaAddress() {
+    return firstAddress(endpoint -> kafkaPorts.portOf(endpoint.id()).isPresent());
   }
 
-  private Optional<String> addressOrBindError(Predicate<BrokerEndpoint> isCandidate) {
-    return kafkaPorts
-        .bindError()
-        .or(
-            () ->
-                endpoints().stream()
-                    .filter(BrokerEndpoint::isReachable)
-                    .filter(isCandidate)
-                    .map(BrokerEndpoint::address)
-                    .findFirst());
+  private Optional<String> firstAddress(Predicate<BrokerEndpoint> isCandidate) {
+    return endpoints().stream()
+        .filter(BrokerEndpoint::isReachable)
+        .filter(isCandidate)
+        .map(BrokerEndpoint::address)
+        .findFirst();
   }
 
   @Override

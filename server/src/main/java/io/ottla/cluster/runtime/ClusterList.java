@@ -128,7 +128,7 @@ record ClusterList(List<Cluster> clusters, List<OfflineCluster> offlineClusters)
       return find(name.get()).map(ServiceResult::ok).orElseGet(() -> offlineOrNotFound(name.get()));
     }
     for (Cluster cluster : clusters) {
-      if (cluster.identity().precedence().equals(Precedence.FIRST)) {
+      if (cluster.precedence().equals(Precedence.FIRST)) {
         return ServiceResult.ok(cluster);
       }
     }
@@ -215,7 +215,7 @@ record ClusterList(List<Cluster> clusters, List<OfflineCluster> offlineClusters)
   private static boolean canDecide(Cluster cluster, Optional<ResolvedTopic> result) {
     return result.isEmpty()
         || result.get().cluster() == cluster
-        || result.get().cluster().identity().precedence().follows(cluster.name());
+        || result.get().cluster().precedence().follows(cluster.name());
   }
 
   /** Of two topics that have not recorded each other, the older cluster's comes first. */

@@ -101,14 +101,19 @@ public final class EventJson {
 
   /** Writes the response to a request that produced a single event. */
   public static void writeCommitted(
-      JsonBuffer out, String topic, EventResult.Committed event, OptionalLong idWindowMs) {
-    out.raw("{\"topic\":").string(topic);
+      JsonBuffer out, ProduceResult result, EventResult.Committed event) {
+    writeDestination(out, result.cluster(), result.topic());
     out.raw(",\"partition\":").number(event.partition());
     out.raw(",\"offset\":").number(event.offset());
     out.raw(",\"timestamp\":").number(event.timestampMs());
     out.raw(event.repeated() ? ",\"committed\":true,\"repeated\":true" : ",\"committed\":true");
-    writeIdWindow(out, idWindowMs);
+    writeIdWindow(out, result.idWindowMs());
     out.raw('}');
+  }
+
+  /** Opens the response to a publish. */
+  static void writeDestination(JsonBuffer out, String cluster, String topic) {
+    out.raw("{\"topic\":").string(topic).raw(",\"cluster\":").string(cluster);
   }
 
   static void writeIdWindow(JsonBuffer out, OptionalLong idWindowMs) {
@@ -119,7 +124,7 @@ public final class EventJson {
 
   /** Writes the response to a batch, with one entry per event in request order. */
   public static void writeBatchResult(JsonBuffer out, ProduceResult result) {
-    out.raw("{\"topic\":").string(result.topic());
+    writeDestination(out, result.cluster(), result.topic());
     out.raw(result.allCommitted() ? ",\"committed\":true" : ",\"committed\":false");
     writeIdWindow(out, result.idWindowMs());
     out.raw(",\"events\":[");

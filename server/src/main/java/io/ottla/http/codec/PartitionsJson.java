@@ -17,8 +17,8 @@ public final class PartitionsJson {
   private PartitionsJson() {}
 
   /** Writes the result of a request whose events were all committed. */
-  public static void write(JsonBuffer out, String topic, Progress progress) {
-    writeSummary(out, topic, true, progress);
+  public static void write(JsonBuffer out, String cluster, String topic, Progress progress) {
+    writeSummary(out, cluster, topic, true, progress);
     String separator = "";
     for (Map.Entry<Integer, CommittedRange> partition : progress.partitions().entrySet()) {
       out.raw(separator).raw('"').number(partition.getKey()).raw("\":");
@@ -50,6 +50,7 @@ public final class PartitionsJson {
     }
     writeSummary(
         out,
+        result.cluster(),
         result.topic(),
         failed.isEmpty(),
         new Progress(count, committed, repeated, result.idWindowMs()));
@@ -70,8 +71,8 @@ public final class PartitionsJson {
   }
 
   private static void writeSummary(
-      JsonBuffer out, String topic, boolean committed, Progress progress) {
-    out.raw("{\"topic\":").string(topic);
+      JsonBuffer out, String cluster, String topic, boolean committed, Progress progress) {
+    EventJson.writeDestination(out, cluster, topic);
     out.raw(committed ? ",\"committed\":true" : ",\"committed\":false");
     out.raw(",\"count\":").number(progress.count());
     if (progress.idWindowMs().isPresent()) {

@@ -2,6 +2,7 @@ package io.ottla.http.handler;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.ottla.cluster.backup.BackupStatus;
 import io.ottla.cluster.runtime.QuarantineListing.ListedDirectory;
 import io.ottla.service.admin.ClusterDescription;
@@ -30,7 +31,9 @@ record ClusterJson(
     int partitions,
     long retentionMs,
     List<BrokerJson> brokers,
-    Optional<String> kafka,
+    Optional<String> kafkaAddress,
+    Optional<String> kafkaError,
+    @JsonProperty("is_default") boolean isDefault,
     Instant createdAt,
     @JsonInclude(Include.NON_ABSENT) Optional<List<QuarantinedJson>> quarantined,
     @JsonInclude(Include.NON_ABSENT) Optional<List<TopicOutlineJson>> topics) {
@@ -91,7 +94,9 @@ record ClusterJson(
         cluster.partitions(),
         TopicConfig.toRetentionMs(cluster.retentionHours()),
         cluster.brokers().stream().map(BrokerJson::of).toList(),
-        cluster.kafkaBootstrap(),
+        cluster.kafkaAddress(),
+        cluster.kafkaError(),
+        cluster.isDefault(),
         Instant.ofEpochMilli(cluster.createdAtMs()),
         cluster
             .quarantined()

@@ -50,7 +50,8 @@ public final class SearchRoutes {
 
   private static JsonBuffer toJson(SearchResult result) {
     JsonBuffer out = new JsonBuffer(INITIAL_BUFFER_BYTES);
-    out.raw("{\"topic\":").string(result.topic().name()).raw(",\"events\":[");
+    out.raw("{\"topic\":").string(result.topic().name());
+    out.raw(",\"cluster\":").string(result.cluster()).raw(",\"events\":[");
     boolean needsComma = false;
     for (FoundEvent match : result.events()) {
       out.raw(needsComma ? "," : "");

@@ -104,6 +104,7 @@ public final class TransactionRoutes {
 
   @JsonInclude(Include.NON_ABSENT)
   record TransactionJson(
+      String cluster,
       boolean committed,
       int count,
       Optional<Boolean> repeated,
@@ -144,6 +145,7 @@ public final class TransactionRoutes {
     return Reply.json(
         result.isReadable() ? 201 : 202,
         new TransactionJson(
+            result.cluster(),
             true,
             transaction.events().size(),
             Optional.of(true).filter(_ -> result.isDuplicate()),

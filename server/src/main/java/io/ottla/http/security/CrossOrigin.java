@@ -8,9 +8,9 @@ import java.util.Map;
 public final class CrossOrigin {
   private static final String MAX_AGE_SECONDS = "600";
   private static final String EXPOSED_HEADERS =
-      "Ottla-Consumer-Id, Ottla-Cursor, Ottla-Next-Offset, Ottla-Topic-Id, Ottla-Beyond-End,"
-          + " Ottla-Leader, Ottla-Node, X-Request-Id, Retry-After, Ottla-Filter-Errors,"
-          + " Ottla-Scan-Limit-Reached";
+      "Ottla-Cluster, Ottla-Consumer-Id, Ottla-Cursor, Ottla-Next-Offset, Ottla-Topic-Id,"
+          + " Ottla-Beyond-End, Ottla-Leader, Ottla-Node, X-Request-Id, Retry-After,"
+          + " Ottla-Filter-Errors, Ottla-Scan-Limit-Reached";
 
   private CrossOrigin() {}
 

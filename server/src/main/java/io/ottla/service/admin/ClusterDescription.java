@@ -15,8 +15,9 @@ import java.util.UUID;
  * @param partitions the default number of partitions for new topics
  * @param retentionHours the default retention in hours, possibly fractional; -1 means unlimited
  * @param offloadsByDefault whether a topic without {@code remote.storage.enable} is offloaded
- * @param kafkaBootstrap the Kafka bootstrap address as {@code host:port}, or a phrase that explains
- *     why it is unavailable; empty if the cluster has no Kafka ports
+ * @param kafkaAddress the Kafka bootstrap address as {@code host:port}; empty if no port is open
+ * @param kafkaError why a Kafka port of this process cannot be opened
+ * @param isDefault whether a request without a cluster name refers to this cluster
  * @param quarantined directories that were found at a broker's path but belong to no broker; empty
  *     if not requested
  * @param topics the topics; empty if not requested
@@ -32,7 +33,9 @@ public record ClusterDescription(
     double retentionHours,
     boolean offloadsByDefault,
     List<BrokerDescription> brokers,
-    Optional<String> kafkaBootstrap,
+    Optional<String> kafkaAddress,
+    Optional<String> kafkaError,
+    boolean isDefault,
     long createdAtMs,
     Optional<List<ListedDirectory>> quarantined,
     Optional<List<TopicDescription>> topics) {

@@ -11,6 +11,7 @@ import io.ottla.cluster.runtime.QuarantineListing;
 import io.ottla.cluster.runtime.QuarantineListing.ListedDirectory;
 import io.ottla.service.admin.ClusterDescription.BrokerDescription;
 import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.state.metadata.Precedence;
 import java.util.List;
 import java.util.Optional;
 
@@ -57,7 +58,9 @@ public final class ClusterDescriptions {
         identity.retentionHours(),
         cluster.backup().offloadsByDefault(),
         cluster.brokers().stream().map(broker -> describeBroker(cluster, broker)).toList(),
-        cluster.locator().kafkaAddressOrBindError(),
+        cluster.locator().kafkaAddress(),
+        cluster.locator().ports().bindError(),
+        identity.precedence().equals(Precedence.FIRST),
         identity.createdAtMs(),
         quarantined,
         topics);

@@ -18,6 +18,7 @@ import java.util.List;
  *     replica with a trusted state
  */
 public record FetchResult(
+    String cluster,
     Topic topic,
     int partition,
     List<RecordRun> runs,

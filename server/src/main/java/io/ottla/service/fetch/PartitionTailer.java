@@ -364,6 +364,7 @@ public final class PartitionTailer implements AutoCloseable {
 
   private FetchResult toResult(RecordRead.Records records, long offset, ReadSource source) {
     return new FetchResult(
+        cluster.name(),
         topic,
         request.partition(),
         records.runs(),
@@ -408,6 +409,11 @@ public final class PartitionTailer implements AutoCloseable {
   public void cancel() {
     cancelled = true;
     waiter.wake();
+  }
+
+  /** Returns the name of the cluster that is read. */
+  public String cluster() {
+    return cluster.name();
   }
 
   @Override

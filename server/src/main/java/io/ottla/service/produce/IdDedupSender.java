@@ -263,6 +263,7 @@ final class IdDedupSender {
               .send());
     }
     return new ProduceResult(
+        topicRef.cluster().name(),
         topicRef.topic().name(),
         events.stream().map(IdDedupSender::resultOf).toList(),
         minDedupWindowMs == Long.MAX_VALUE

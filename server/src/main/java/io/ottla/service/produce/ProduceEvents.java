@@ -149,7 +149,7 @@ public final class ProduceEvents {
     if (request.events().isEmpty()) {
       return resolver
           .topic(request.cluster(), request.topic())
-          .map(_ -> new ProduceResult(request.topic(), List.of()));
+          .map(found -> new ProduceResult(found.cluster().name(), request.topic(), List.of()));
     }
     return produce(request)
         .then(
@@ -171,7 +171,9 @@ public final class ProduceEvents {
     List<@Nullable CommandResult> outcomes =
         new AppendSender(topicRef.cluster(), topic, appends, deadlineNanos, metrics).send();
     AppendErrors errors = new AppendErrors(topicRef.cluster(), topic);
-    return new ResultBuilder(topic, partitioned, appends, outcomes, errors, nowMs).build();
+    return new ResultBuilder(
+            topicRef.cluster().name(), topic, partitioned, appends, outcomes, errors, nowMs)
+        .build();
   }
 
   private ServiceResult<ProduceResult> produceWithIds(
@@ -375,10 +377,11 @@ public final class ProduceEvents {
    * @param idWindowMs the effective deduplication window: the age up to which all affected
    *     partitions retain every event id. Empty if no event has an id
    */
-  public record ProduceResult(String topic, List<EventResult> events, OptionalLong idWindowMs) {
+  public record ProduceResult(
+      String cluster, String topic, List<EventResult> events, OptionalLong idWindowMs) {
     /** Creates a result for events without ids. */
-    public ProduceResult(String topic, List<EventResult> events) {
-      this(topic, events, OptionalLong.empty());
+    public ProduceResult(String cluster, String topic, List<EventResult> events) {
+      this(cluster, topic, events, OptionalLong.empty());
     }
 
     /** The result of one event. */
@@ -481,6 +484,7 @@ public final class ProduceEvents {
    * @param defaultTimestampMs the timestamp for events that have none
    */
   private record ResultBuilder(
+      String cluster,
       Topic topic,
       PartitionedEvents partitioned,
       List<PartitionAppend> appends,
@@ -501,7 +505,7 @@ public final class ProduceEvents {
         }
       }
       return anyAppended
-          ? ServiceResult.ok(new ProduceResult(topic.name(), eventResults()))
+          ? ServiceResult.ok(new ProduceResult(cluster, topic.name(), eventResults()))
           : ServiceResult.rejected(errorFor(failedIndex));
     }
 

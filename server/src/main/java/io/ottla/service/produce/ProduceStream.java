@@ -62,6 +62,9 @@ public interface ProduceStream {
     }
   }
 
+  /** Returns the name of the cluster that stores the events. */
+  String cluster();
+
   /** Returns the event if it satisfies the topic's configuration, apart from its schemas. */
   ServiceResult<Event> validate(Event event);
 

@@ -75,6 +75,11 @@ final class TopicProduceStream implements ProduceStream {
   }
 
   @Override
+  public String cluster() {
+    return topicRef.cluster().name();
+  }
+
+  @Override
   public ServiceResult<Event> validate(Event event) {
     Optional<ServiceError> error =
         EventRules.validateEvent(

@@ -180,6 +180,7 @@ public final class SearchEvents {
     long remaining = search.remainingOffsets();
     return ServiceResult.ok(
         new SearchResult(
+            topicRef.cluster().name(),
             topic,
             search.events(),
             search.searchedOffsets(),

@@ -18,6 +18,7 @@ import java.util.Optional;
  * @param filterErrors the number of events on which the CEL filter could not be evaluated
  */
 public record SearchResult(
+    String cluster,
     Topic topic,
     List<FoundEvent> events,
     long searchedOffsets,

@@ -116,6 +116,7 @@ public final class PublishAndCommit {
    *     empty if the request has no key, or leadership has moved since the commit
    */
   public record CommittedTransaction(
+      String cluster,
       boolean isReadable,
       boolean isDuplicate,
       Optional<CommitResult> commit,
@@ -317,7 +318,11 @@ public final class PublishAndCommit {
       coordinators.counts().httpLatencyNanos().addSince(prepared.startNanos());
     }
     return new CommittedTransaction(
-        isReadable, isDuplicate, outcome.commit(), keyWindowMs(prepared, coordinator));
+        prepared.cluster().name(),
+        isReadable,
+        isDuplicate,
+        outcome.commit(),
+        keyWindowMs(prepared, coordinator));
   }
 
   /** Returns the data groups that the original of a duplicate may still have to reach. */

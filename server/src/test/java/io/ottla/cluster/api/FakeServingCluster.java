@@ -1,6 +1,7 @@
 package io.ottla.cluster.api;
 
 import io.ottla.state.metadata.ClusterView;
+import io.ottla.state.metadata.Precedence;
 import io.ottla.state.metadata.Topic;
 import java.time.Duration;
 import java.util.Optional;
@@ -61,5 +62,10 @@ public interface FakeServingCluster extends ServingCluster {
   @Override
   default boolean hasLocalRestore() {
     return false;
+  }
+
+  @Override
+  default Precedence precedence() {
+    return Precedence.FIRST;
   }
 }

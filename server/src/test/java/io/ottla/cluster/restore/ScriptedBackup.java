@@ -89,7 +89,8 @@ final class ScriptedBackup {
     apply(0, MetadataCodec.encode(new MetadataCommand.InitializeCluster(identity)));
     apply(
         0,
-        MetadataCodec.encode(new MetadataCommand.CreateTopic(TOPIC_ID, TOPIC, GROUPS, config, 1)));
+        MetadataCodec.encode(
+            new MetadataCommand.CreateTopic(TOPIC_ID, TOPIC, GROUPS, config, 1, Precedence.FIRST)));
     Disk disk = new SimulatedDisk();
     PartitionDirectories directories = PartitionDirectories.open(disk, Path.of("/broker"));
     for (int group = 1; group <= GROUPS; group++) {

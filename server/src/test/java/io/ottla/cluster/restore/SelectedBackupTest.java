@@ -21,6 +21,7 @@ import io.ottla.replication.api.ReplicatedState.PinnedFile;
 import io.ottla.state.datagroup.DataCommand;
 import io.ottla.state.group.decision.LogBounds;
 import io.ottla.state.metadata.MetadataCommand;
+import io.ottla.state.metadata.Precedence;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.partition.PartitionConfig;
@@ -220,7 +221,7 @@ class SelectedBackupTest {
   void entryThatBreaksAnInvariantOfAStateMachineIsDamage() throws IOException {
     backup.forgeTwice(
         new MetadataCommand.CreateTopic(
-            UUID.randomUUID(), "twice", 1, TopicConfig.defaults(-1), 1));
+            UUID.randomUUID(), "twice", 1, TopicConfig.defaults(-1), 1, Precedence.FIRST));
     backup.cut();
 
     ServiceError error = error(verify(backup.store, NEWEST));
@@ -286,7 +287,7 @@ class SelectedBackupTest {
     for (long i = 0; i < Runtime.getRuntime().maxMemory() / 64 / Topic.MAX_PARTITIONS; i++) {
       backup.forge(
           new MetadataCommand.CreateTopic(
-              UUID.randomUUID(), "t" + i, Topic.MAX_PARTITIONS, config, 1));
+              UUID.randomUUID(), "t" + i, Topic.MAX_PARTITIONS, config, 1, Precedence.FIRST));
     }
     String key = ObjectKeys.restorePoint(backup.cut().number());
 

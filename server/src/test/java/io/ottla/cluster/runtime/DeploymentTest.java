@@ -12,8 +12,10 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.service.admin.ClusterDescription;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.DescribeTopics;
+import io.ottla.service.admin.Readiness;
 import io.ottla.service.admin.TopicDescription;
 import io.ottla.service.admin.Topics;
+import io.ottla.state.metadata.ClusterIdentity;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -243,7 +245,7 @@ class DeploymentTest {
   }
 
   @Test
-  void ambiguousTopicRequiresClusterName() throws IOException {
+  void internalTopicWithoutClusterNameIsThatOfTheDefaultCluster() throws IOException {
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c1", 1);
       deployment.createTopic("liked", 1);
@@ -251,9 +253,31 @@ class DeploymentTest {
       var describe = new DescribeTopics(deployment.deployment(), AuthorizationContext.UNLIMITED);
 
       assertThat(value(describe.describe(Optional.empty(), "liked")).cluster()).isEqualTo("c1");
-      ServiceError error = error(describe.describe(Optional.empty(), "__consumer_offsets"));
-      assertThat(error.code()).isEqualTo(ErrorCode.CLUSTER_REQUIRED);
-      assertThat(error.attributes()).contains(new ErrorDetail.Candidates(List.of("c1", "c2")));
+      assertThat(value(describe.describe(Optional.empty(), "__consumer_offsets")).cluster())
+          .isEqualTo("c1");
+    }
+  }
+
+  @Test
+  void creationThatAStopInterruptsIsCompletedAfterTheRestart() throws IOException {
+    Deployment first = Deployment.open(TestDeployment.config(data));
+    ClusterIdentity identity =
+        first.creator().preview(Optional.empty()).orElseThrow().identity().orElseThrow();
+    value(
+        first.underProvisioningLock(
+            () -> first.creator().register(identity, List.of(1, 1, 1), OptionalInt.empty())));
+    assertThat(new Readiness(first).reasonsNotReady())
+        .as("a creation does not make the server unready")
+        .isEmpty();
+    first.close();
+
+    try (var deployment = TestDeployment.open(data)) {
+      deployment.awaitReady();
+
+      assertThat(deployment.deployment().onlineClusters())
+          .extracting(Cluster::id)
+          .containsExactly(identity.clusterId());
+      assertThat(deployment.createTopic("t", 3).cluster()).isEqualTo("main");
     }
   }
 }

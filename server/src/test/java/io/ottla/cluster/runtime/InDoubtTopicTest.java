@@ -86,8 +86,10 @@ class InDoubtTopicTest {
           .until(
               () -> {
                 var result = deployment.resolveTopic(Optional.empty(), "t");
-                assertThat(result).isInstanceOf(ServiceResult.Rejected.class);
-                return codeOf(result) == ErrorCode.CLUSTER_REQUIRED;
+                result
+                    .toOptional()
+                    .ifPresent(found -> assertThat(found.cluster().identity().number()).isZero());
+                return result instanceof ServiceResult.Ok;
               });
     }
   }

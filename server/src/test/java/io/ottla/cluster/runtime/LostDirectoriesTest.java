@@ -10,8 +10,6 @@ import io.ottla.cluster.directory.space.Shortage;
 import io.ottla.cluster.runtime.FaultInjectingDisk.Operation;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ErrorDetail;
-import io.ottla.platform.result.ServiceError;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Clusters.StopMode;
 import io.ottla.service.admin.DescribeClusters;
@@ -390,10 +388,11 @@ class LostDirectoriesTest {
         .isEqualTo(ErrorCode.TOPIC_NOT_FOUND);
     assertThat(error(describe.describe(Optional.empty(), "u")).code())
         .isEqualTo(ErrorCode.CLUSTER_DAMAGED);
-    ServiceError error =
-        error(new Topics(deployment.deployment()).create(TestDeployment.topicRequest("u", 1)));
-    assertThat(error.code()).isEqualTo(ErrorCode.CLUSTER_REQUIRED);
-    assertThat(error.attributes()).contains(new ErrorDetail.Candidates(List.of("c1", "c2")));
+    var topics = new Topics(deployment.deployment());
+    assertThat(value(topics.create(TestDeployment.topicRequest("u", 1))).cluster()).isEqualTo("c1");
+    assertThat(error(describe.describe(Optional.empty(), "u")).code())
+        .isEqualTo(ErrorCode.CLUSTER_DAMAGED);
+    value(topics.delete(Optional.of("c1"), "u"));
   }
 
   @Test

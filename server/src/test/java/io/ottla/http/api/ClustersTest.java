@@ -365,29 +365,6 @@ class ClustersTest {
   }
 
   @Test
-  void ambiguousRequestRequiresClusterName() {
-    api.post("/cluster", "{\"name\":\"c3\",\"num_brokers\":1}").ok(201);
-    api.post("/topic", "{\"name\":\"twice\",\"cluster\":\"c1\"}").ok(201);
-    api.post("/topic", "{\"name\":\"twice\",\"cluster\":\"c3\"}").ok(201);
-    api.post("/topic", "{\"name\":\"twice\",\"cluster\":\"c3\"}").problem(409, "topic_exists");
-
-    JsonNode ambiguous =
-        api.post("/events", "{\"topic\":\"twice\",\"value\":1}").problem(400, "cluster_required");
-    JsonNode noCluster =
-        api.post("/topic", "{\"name\":\"third\"}").problem(400, "cluster_required");
-
-    assertThat(ambiguous.get("candidates").toString()).contains("c1", "c3");
-    assertThat(ambiguous.get("may_be_appended").asBoolean(true)).isFalse();
-    assertThat(noCluster.get("candidates")).hasSize(2);
-    api.post("/events", "{\"topic\":\"twice\",\"cluster\":\"c3\",\"value\":1}").ok(201);
-    api.get("/topic/twice").problem(400, "cluster_required");
-    api.get("/topic/twice?cluster=c3").ok(200);
-    assertThat(api.delete("/cluster/c3").status()).isEqualTo(204);
-    api.post("/events", "{\"topic\":\"twice\",\"value\":1}").ok(201);
-    assertThat(api.delete("/topic/twice").status()).isEqualTo(204);
-  }
-
-  @Test
   void reportsLivenessAndReadiness() {
     assertThat(api.get("/health/live").ok(200).get("status").asString()).isEqualTo("live");
     assertThat(api.get("/health/ready").ok(200).get("status").asString()).isEqualTo("ready");

@@ -213,15 +213,12 @@ class ConsumersTest {
     JsonNode second =
         api.post("/consumer", "{\"topics\":[\"likes\",\"elsewhere\"]}")
             .problem(404, "topic_not_found");
-    JsonNode ambiguous =
-        api.post("/consumer", "{\"topics\":[\"both\"]}").problem(400, "cluster_required");
     api.post("/consumer", "{\"topics\":[\"both\"],\"cluster\":\"c9\"}")
         .problem(404, "cluster_not_found");
 
     assertThat(first.get("field").asString()).isEqualTo("topics");
     assertThat(first.get("index").asInt()).isZero();
     assertThat(second.get("index").asInt()).isEqualTo(1);
-    assertThat(ambiguous.get("candidates")).hasSize(2);
   }
 
   @Test

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -34,10 +35,16 @@ class FirstRequestsTest {
   @Test
   void firstTopicsCreateOneDefaultClusterThatReportsItsDurability() throws Exception {
     try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
-      Future<Api.Response> concurrentCreate =
-          executor.submit(() -> api.post("/topic", "{\"name\":\"invoices\"}"));
-      api.post("/topic", "{\"name\":\"orders\"}").ok(201);
-      concurrentCreate.get().ok(201);
+      List<Future<Api.Response>> created =
+          Stream.of("orders", "a", "b", "c", "d", "e")
+              .map(
+                  name ->
+                      executor.submit(
+                          () -> api.post("/topic", "{\"name\":\"%s\"}".formatted(name))))
+              .toList();
+      for (Future<Api.Response> response : created) {
+        response.get().ok(201);
+      }
     }
     api.post(
             "/events",

@@ -203,9 +203,8 @@ class GroupsTest {
   void rejectsUnknownGroupsFieldsAndMethods() {
     api.get("/group/nobody?cluster=c1").problem(404, "group_not_found");
     api.delete("/group/nobody?cluster=c1").problem(404, "group_not_found");
-    assertThat(api.get("/group/nobody").problem(400, "cluster_required").get("candidates"))
-        .hasSize(2);
-    api.delete("/group/nobody").problem(400, "cluster_required");
+    api.get("/group/nobody").problem(404, "group_not_found");
+    api.delete("/group/nobody").problem(404, "group_not_found");
     api.get("/group?cluster=c9").problem(404, "cluster_not_found");
     api.get("/group?colour=red").invalid("colour");
     api.get("/group/nobody?colour=red").invalid("colour");

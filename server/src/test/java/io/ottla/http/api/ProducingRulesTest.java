@@ -158,20 +158,17 @@ class ProducingRulesTest {
 
   @ParameterizedTest
   @EnumSource
-  void ambiguousTopicRequiresClusterName(Format format) {
-    JsonNode problem = format.post("twice").problem(400, "cluster_required");
-
-    assertThat(problem.get("candidates").toString()).isEqualTo("[\"c1\",\"c2\"]");
-    assertNothingAppended(problem);
-    format.post("twice&cluster=c2").ok(201);
+  void responseNamesTheClusterThatHadTheTopicFirstOrWasRequested(Format format) {
+    assertThat(format.post("twice").ok(201).get("cluster").asString()).isEqualTo("c1");
+    assertThat(format.post("twice&cluster=c2").ok(201).get("cluster").asString()).isEqualTo("c2");
     assertNothingAppended(format.post("twice&cluster=c9").problem(404, "cluster_not_found"));
   }
 
   @Test
-  void producerRegistrationRequiresClusterNameWithMultipleClusters() {
-    JsonNode problem = api.post("/producer", "{\"name\":\"p\"}").problem(400, "cluster_required");
+  void producerWithoutClusterNameIsRegisteredInTheDefaultCluster() {
+    JsonNode producer = api.post("/producer", "{\"name\":\"p\"}").ok(201);
 
-    assertThat(problem.get("candidates").toString()).isEqualTo("[\"c1\",\"c2\"]");
+    assertThat(producer.get("producer_id").asLong() >>> 32).isZero();
     assertThat(registerProducer("c1") >>> 32).isZero();
     assertThat(registerProducer("c2") >>> 32).isEqualTo(1);
   }

@@ -121,6 +121,7 @@ class EventJsonTest {
     EventJson.writeBatchResult(
         out,
         new ProduceResult(
+            "c1",
             "t",
             List.of(
                 new EventResult.Committed(1, 18, 5),
@@ -143,6 +144,7 @@ class EventJsonTest {
     PartitionsJson.write(
         partial,
         new ProduceResult(
+            "c1",
             "t",
             List.of(
                 new EventResult.Committed(10, 18, 5),
@@ -151,7 +153,7 @@ class EventJsonTest {
                 new EventResult.Failed(2, rejected),
                 new EventResult.Committed(0, 7, 5))));
     PartitionsJson.write(
-        complete, new ProduceResult("t", List.of(new EventResult.Committed(1, 18, 5))));
+        complete, new ProduceResult("c1", "t", List.of(new EventResult.Committed(1, 18, 5))));
 
     assertThat(partial.toString())
         .isEqualTo(

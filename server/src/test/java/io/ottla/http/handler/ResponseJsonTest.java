@@ -140,6 +140,8 @@ class ResponseJsonTest {
                 Optional.of("disk\n\t</b>é"),
                 Optional.empty())),
         Optional.of("127.0.0.1:9092"),
+        Optional.empty(),
+        true,
         CREATED_MS,
         quarantined,
         topics);
@@ -170,7 +172,8 @@ class ResponseJsonTest {
             "retention_ms":5400000,"brokers":[{"id":1,\
             "host":"127.0.0.1","port":8080,"kafka_port":9092,"state":"running","directory":"c1/broker-1"},{"id":2,\
             "host":"127.0.0.1","port":8080,"state":"failed","directory":"c1/broker-2",\
-            "reason":"disk\\n\\t</b>é"}],"kafka":"127.0.0.1:9092","created_at":"2025-10-09T08:53:20Z"}],\
+            "reason":"disk\\n\\t</b>é"}],"kafka_address":"127.0.0.1:9092","kafka_error":null,"is_default":true,\
+            "created_at":"2025-10-09T08:53:20Z"}],\
             "offline":[{"log_directory":"old","state":"unlisted","reason":"it is not listed"},\
             {"log_directory":"c2","name":"c2","state":"damaged","reason":"its file is torn"}],\
             "next_cursor":null}
@@ -201,7 +204,8 @@ class ResponseJsonTest {
             "retention_ms":5400000,"brokers":[{"id":1,\
             "host":"127.0.0.1","port":8080,"kafka_port":9092,"state":"running","directory":"c1/broker-1"},{"id":2,\
             "host":"127.0.0.1","port":8080,"state":"failed","directory":"c1/broker-2",\
-            "reason":"disk\\n\\t</b>é"}],"kafka":"127.0.0.1:9092","created_at":"2025-10-09T08:53:20Z",\
+            "reason":"disk\\n\\t</b>é"}],"kafka_address":"127.0.0.1:9092","kafka_error":null,"is_default":true,\
+            "created_at":"2025-10-09T08:53:20Z",\
             "quarantined":[{"node":1,"path":"/data/c1/broker-1.quarantined-1","since":"2025-10-09T08:53:20.120Z",\
             "size_bytes":17,"reason":"older-copy"}],"topics":[{"name":"liked","partition_details":[{"partition":0,\
             "leader":2,"replicas":[1,2],"start_offset":3,"end_offset":1099511627776,"last_stable_offset":1099511627776}]}]}
@@ -214,7 +218,8 @@ class ResponseJsonTest {
             "retention_ms":5400000,"brokers":[{"id":1,\
             "host":"127.0.0.1","port":8080,"kafka_port":9092,"state":"running","directory":"c1/broker-1"},{"id":2,\
             "host":"127.0.0.1","port":8080,"state":"failed","directory":"c1/broker-2",\
-            "reason":"disk\\n\\t</b>é"}],"kafka":"127.0.0.1:9092","created_at":"2025-10-09T08:53:20Z","quarantined":[],"topics":[]}
+            "reason":"disk\\n\\t</b>é"}],"kafka_address":"127.0.0.1:9092","kafka_error":null,"is_default":true,\
+            "created_at":"2025-10-09T08:53:20Z","quarantined":[],"topics":[]}
             """);
   }
 

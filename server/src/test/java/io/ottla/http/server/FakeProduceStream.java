@@ -57,6 +57,11 @@ final class FakeProduceStream implements ProduceStream {
   }
 
   @Override
+  public String cluster() {
+    return "c1";
+  }
+
+  @Override
   public ValidPrefix<NumberedEvent> applySchemas(
       List<NumberedEvent> events, EncodingBudget budget) {
     for (int i = 0; encodedValue != null && i < events.size(); i++) {

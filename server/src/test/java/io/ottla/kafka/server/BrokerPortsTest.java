@@ -192,7 +192,7 @@ class BrokerPortsTest {
               throw new BindException("Permission denied");
             });
 
-    assertThat(unwrap(create("c1", 1, OptionalInt.empty())).kafkaBootstrap())
+    assertThat(unwrap(create("c1", 1, OptionalInt.empty())).kafkaAddress())
         .contains(
             "port " + defaultPortSocket.getLocalPort() + " cannot be opened: Permission denied");
   }
@@ -204,7 +204,7 @@ class BrokerPortsTest {
     List<Integer> initialPorts = openPorts(cluster);
 
     assertThat(initialPorts).hasSize(3).allMatch(BrokerPortsTest::isListening);
-    assertThat(cluster.kafkaBootstrap()).contains("kafka.test:" + initialPorts.getFirst());
+    assertThat(cluster.kafkaAddress()).contains("kafka.test:" + initialPorts.getFirst());
 
     unwrap(services.clusters().stopBroker("c1", 2, StopMode.CRASH));
     await().until(() -> !isListening(initialPorts.get(1)));
@@ -219,14 +219,16 @@ class BrokerPortsTest {
   void retriesBindingDefaultPortUntilItIsFree() throws IOException {
     ClusterDescription first = unwrap(create("c1", 1, OptionalInt.empty()));
 
-    assertThat(first.kafkaBootstrap())
+    assertThat(first.kafkaAddress()).isEmpty();
+    assertThat(first.kafkaError())
         .contains("port " + defaultPortSocket.getLocalPort() + " is in use");
     assertThat(openPorts(first)).isEmpty();
     await().until(() -> services.readiness().reasonsNotReady().isEmpty()); // HTTP still works
 
     defaultPortSocket.close();
     await().until(() -> !openPorts(describe("c1")).isEmpty());
-    assertThat(describe("c1").kafkaBootstrap())
+    assertThat(describe("c1").kafkaError()).isEmpty();
+    assertThat(describe("c1").kafkaAddress())
         .contains("kafka.test:" + defaultPortSocket.getLocalPort());
   }
 
@@ -234,13 +236,13 @@ class BrokerPortsTest {
   void firstClusterKeepsDefaultPortAcrossRestart() throws IOException {
     defaultPortSocket.close();
     unwrap(create("c1", 1, OptionalInt.empty()));
-    assertThat(unwrap(create("c2", 1, OptionalInt.empty())).kafkaBootstrap()).isEmpty();
+    assertThat(unwrap(create("c2", 1, OptionalInt.empty())).kafkaAddress()).isEmpty();
 
     stopServer();
     startServer();
 
     assertThat(openPorts(describe("c1"))).containsExactly(defaultPortSocket.getLocalPort());
-    assertThat(describe("c2").kafkaBootstrap()).isEmpty();
+    assertThat(describe("c2").kafkaAddress()).isEmpty();
   }
 
   @Test
@@ -294,7 +296,7 @@ class BrokerPortsTest {
         .containsExactly("a.test:1001", "b.test:2002", "c.test:3003");
     assertThat(isListening(defaultPortSocket.getLocalPort() + 2)).isTrue();
     assertThat(openPorts(other)).singleElement().matches(BrokerPortsTest::isListening);
-    assertThat(other.kafkaBootstrap()).contains("a.test:" + openPorts(other).getFirst());
+    assertThat(other.kafkaAddress()).contains("a.test:" + openPorts(other).getFirst());
   }
 
   @Test
@@ -302,7 +304,7 @@ class BrokerPortsTest {
   void singleAdvertisedPortServesAllBrokersEvenAfterFirstBrokerCrashes() throws Exception {
     String address = "localhost:" + defaultPortSocket.getLocalPort();
     restartAdvertising(address);
-    assertThat(unwrap(create("c1", 3, OptionalInt.empty())).kafkaBootstrap()).contains(address);
+    assertThat(unwrap(create("c1", 3, OptionalInt.empty())).kafkaAddress()).contains(address);
     Map<String, Object> settings =
         KafkaClients.config(
             address,
@@ -360,7 +362,7 @@ class BrokerPortsTest {
 
     ClusterDescription closed =
         unwrap(services.clusters().alter("c1", OptionalInt.of(KafkaPorts.NONE)));
-    assertThat(closed.kafkaBootstrap()).isEmpty();
+    assertThat(closed.kafkaAddress()).isEmpty();
     await().until(() -> !isListening(initialPorts.getFirst()));
 
     int port = FreePorts.find(1).getFirst();

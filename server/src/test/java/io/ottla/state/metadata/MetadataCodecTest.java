@@ -49,7 +49,7 @@ class MetadataCodecTest {
   private static List<MetadataCommand> pinnedCommands() {
     return List.of(
         new MetadataCommand.InitializeCluster(Fixtures.identity(7, 3)),
-        new MetadataCommand.CreateTopic(ID, "liked", 3, CONFIG, 2),
+        new MetadataCommand.CreateTopic(ID, "liked", 3, CONFIG, 2, Precedence.FIRST),
         new MetadataCommand.AlterTopic(ID, CONFIG, 4, 2),
         new MetadataCommand.DeleteTopic(ID),
         new MetadataCommand.RegisterConsumer(Optional.empty(), Owner.ANONYMOUS),

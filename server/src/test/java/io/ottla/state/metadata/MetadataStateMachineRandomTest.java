@@ -339,7 +339,8 @@ class MetadataStateMachineRandomTest {
           configs.get(name),
           createdAt.get(name),
           List.of(),
-          expansions.get(name));
+          expansions.get(name),
+          Precedence.FIRST);
     }
 
     private void assertViewMatchesModel(ClusterView view, long index, String description) {

@@ -135,7 +135,9 @@ class MetadataStateMachineTest {
   void checkpointKeepsFirstDataGroupOfRecentlyDeletedTopics() throws IOException {
     initialize(0, 3);
     for (int i = DeletedTopic.MAX_TRACKED_NAMES; i >= 0; i--) {
-      apply(new MetadataCommand.CreateTopic(topicId("t" + i), "t" + i, 1, CONFIG, 2));
+      apply(
+          new MetadataCommand.CreateTopic(
+              topicId("t" + i), "t" + i, 1, CONFIG, 2, Precedence.FIRST));
       apply(new MetadataCommand.DeleteTopic(topicId("t" + i)));
     }
 

@@ -16,8 +16,9 @@ import org.jspecify.annotations.Nullable;
  * @param partitions the default partition count of new topics
  * @param retentionMs the default retention time of new topics, in milliseconds; -1 for unlimited
  * @param brokers the brokers, sorted by id
- * @param kafka the Kafka bootstrap servers, or the reason why they are unavailable; null if the
- *     cluster has no Kafka listeners
+ * @param kafkaAddress the Kafka bootstrap address; null if no Kafka port is open
+ * @param kafkaError why a Kafka port cannot be opened, or null
+ * @param isDefault whether a request without a cluster name refers to this cluster
  * @param createdAt the creation time, in ISO 8601
  * @param topics the topics, sorted by name; empty in a cluster listing
  * @param json the JSON returned by the server
@@ -32,7 +33,9 @@ public record ClusterDescription(
     int partitions,
     long retentionMs,
     List<Broker> brokers,
-    @Nullable String kafka,
+    @Nullable String kafkaAddress,
+    @Nullable String kafkaError,
+    boolean isDefault,
     String createdAt,
     List<Topic> topics,
     String json) {
@@ -73,7 +76,9 @@ public record ClusterDescription(
         fields.integer("partitions"),
         fields.number("retention_ms"),
         fields.objects("brokers", Broker::of),
-        fields.optionalText("kafka"),
+        fields.optionalText("kafka_address"),
+        fields.optionalText("kafka_error"),
+        fields.isTrue("is_default"),
         fields.text("created_at"),
         fields.objects("topics", Topic::of),
         fields.json());

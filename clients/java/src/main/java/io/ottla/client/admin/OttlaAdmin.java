@@ -137,7 +137,7 @@ public final class OttlaAdmin implements AutoCloseable {
   /**
    * Creates a queue.
    *
-   * @param cluster the cluster name; may be null if unambiguous
+   * @param cluster the cluster name; null to let the server choose
    * @param queue the queue name
    * @param topics the source topics
    * @param settings the settings accepted by {@code POST /queue}
@@ -161,7 +161,7 @@ public final class OttlaAdmin implements AutoCloseable {
   /**
    * {@return a description of the queue}
    *
-   * @param cluster the cluster name; may be null if unambiguous
+   * @param cluster the cluster name; null to let the server choose
    * @param queue the queue name
    */
   public QueueDescription describeQueue(@Nullable String cluster, String queue) {
@@ -171,7 +171,7 @@ public final class OttlaAdmin implements AutoCloseable {
   /**
    * Changes a queue.
    *
-   * @param cluster the cluster name; may be null if unambiguous
+   * @param cluster the cluster name; null to let the server choose
    * @param queue the queue name
    * @param changes the settings accepted by {@code PATCH /queue/NAME}
    * @return the queue after the change
@@ -184,7 +184,7 @@ public final class OttlaAdmin implements AutoCloseable {
   /**
    * Deletes a queue, but not its topics.
    *
-   * @param cluster the cluster name; may be null if unambiguous
+   * @param cluster the cluster name; null to let the server choose
    * @param queue the queue name
    */
   public void deleteQueue(@Nullable String cluster, String queue) {
@@ -194,7 +194,7 @@ public final class OttlaAdmin implements AutoCloseable {
   /**
    * {@return the operations on jobs, which are usable until this client is closed}
    *
-   * @param cluster the cluster name; may be null if unambiguous
+   * @param cluster the cluster name; null to let the server choose
    */
   public Jobs jobs(@Nullable String cluster) {
     return new Jobs(new ClusterClient(transport, cluster));
@@ -203,7 +203,7 @@ public final class OttlaAdmin implements AutoCloseable {
   /**
    * {@return the operations on outgoing webhooks, which are usable until this client is closed}
    *
-   * @param cluster the cluster name; may be null if unambiguous
+   * @param cluster the cluster name; null to let the server choose
    */
   public Webhooks webhooks(@Nullable String cluster) {
     return new Webhooks(new ClusterClient(transport, cluster));
@@ -212,7 +212,7 @@ public final class OttlaAdmin implements AutoCloseable {
   /**
    * {@return the operations on incoming webhooks, which are usable until this client is closed}
    *
-   * @param cluster the cluster name; may be null if unambiguous
+   * @param cluster the cluster name; null to let the server choose
    */
   public IncomingWebhooks incomingWebhooks(@Nullable String cluster) {
     return new IncomingWebhooks(new ClusterClient(transport, cluster));
@@ -230,7 +230,7 @@ public final class OttlaAdmin implements AutoCloseable {
   /**
    * Creates a topic and waits until all its partitions are writable.
    *
-   * @param cluster the cluster name; null to use the only cluster, or to create {@code main} if
+   * @param cluster the cluster name; null to use the default cluster, or to create {@code main} if
    *     none exists
    * @param name up to 249 letters, digits, dots, hyphens and underscores
    * @param settings the settings accepted by {@code POST /topic}
@@ -253,7 +253,7 @@ public final class OttlaAdmin implements AutoCloseable {
   /**
    * {@return a description of the topic with its partitions and their replicas}
    *
-   * @param cluster the cluster name; may be null if unambiguous
+   * @param cluster the cluster name; null to let the server choose
    * @param topic the topic name
    */
   public TopicDescription describeTopic(@Nullable String cluster, String topic) {
@@ -263,7 +263,7 @@ public final class OttlaAdmin implements AutoCloseable {
   /**
    * Changes a topic.
    *
-   * @param cluster the cluster name; may be null if unambiguous
+   * @param cluster the cluster name; null to let the server choose
    * @param topic the topic name
    * @param changes the settings to change
    * @return the topic after the changes
@@ -277,7 +277,7 @@ public final class OttlaAdmin implements AutoCloseable {
    * Deletes a topic and its records. Fails with {@code data_loss_not_allowed} while a queue has
    * unfinished jobs or dead letters in it.
    *
-   * @param cluster the cluster name; may be null if unambiguous
+   * @param cluster the cluster name; null to let the server choose
    * @param topic the topic name
    */
   public void deleteTopic(@Nullable String cluster, String topic) {
@@ -287,7 +287,7 @@ public final class OttlaAdmin implements AutoCloseable {
   /**
    * Deletes a topic and its records, even if queues have unfinished jobs or dead letters in it.
    *
-   * @param cluster the cluster name; may be null if unambiguous
+   * @param cluster the cluster name; null to let the server choose
    * @param topic the topic name
    */
   public void forceDeleteTopic(@Nullable String cluster, String topic) {
@@ -297,7 +297,7 @@ public final class OttlaAdmin implements AutoCloseable {
   /**
    * Permanently deletes the oldest events of a partition. Their offsets are not reused.
    *
-   * @param cluster the cluster name; may be null if unambiguous
+   * @param cluster the cluster name; null to let the server choose
    * @param topic the topic name
    * @param partition the partition number
    * @param beforeOffset the first offset to keep
@@ -312,7 +312,7 @@ public final class OttlaAdmin implements AutoCloseable {
   /**
    * Permanently deletes all current events of a topic or partition. Their offsets are not reused.
    *
-   * @param cluster the cluster name; may be null if unambiguous
+   * @param cluster the cluster name; null to let the server choose
    * @param topic the topic name
    * @param partition the partition number; null for all partitions
    * @return the remaining offset ranges
@@ -341,7 +341,7 @@ public final class OttlaAdmin implements AutoCloseable {
   /**
    * {@return a description of the consumer group with its members, offsets and lag}
    *
-   * @param cluster the cluster name; may be null if unambiguous
+   * @param cluster the cluster name; null to let the server choose
    * @param group the group name
    */
   public GroupDescription describeGroup(@Nullable String cluster, String group) {
@@ -351,7 +351,7 @@ public final class OttlaAdmin implements AutoCloseable {
   /**
    * Deletes a consumer group that has no active members, and its committed offsets.
    *
-   * @param cluster the cluster name; may be null if unambiguous
+   * @param cluster the cluster name; null to let the server choose
    * @param group the group name
    */
   public void deleteGroup(@Nullable String cluster, String group) {
@@ -370,7 +370,7 @@ public final class OttlaAdmin implements AutoCloseable {
   /**
    * Aborts an open transaction, and fences its producer.
    *
-   * @param cluster the cluster name; may be null if there is only one
+   * @param cluster the cluster name; null to let the server choose
    * @param transactionalId the producer's {@code transactional.id}
    */
   public void abortTransaction(@Nullable String cluster, String transactionalId) {
@@ -380,7 +380,7 @@ public final class OttlaAdmin implements AutoCloseable {
   /**
    * Deletes transactional ids that have no open transaction. Fails if none matches.
    *
-   * @param cluster the cluster name; may be null if there is only one
+   * @param cluster the cluster name; null to let the server choose
    * @param name a {@code transactional.id}, or a prefix
    * @param isPrefix whether to delete all ids that start with the name
    * @param minIdle how long an id must have been unused; zero for any
@@ -397,7 +397,7 @@ public final class OttlaAdmin implements AutoCloseable {
   /**
    * {@return the usage of each limit on replicated state}
    *
-   * @param cluster the cluster name; may be null if there is only one
+   * @param cluster the cluster name; null to let the server choose
    */
   public LimitsReport describeLimits(@Nullable String cluster) {
     return LimitsReport.of(send(Request.get("limits").query("cluster", cluster)));
@@ -406,7 +406,7 @@ public final class OttlaAdmin implements AutoCloseable {
   /**
    * Deletes an owner's idle HTTP producers, and the state of its idle Kafka producers.
    *
-   * @param cluster the cluster name; may be null if there is only one
+   * @param cluster the cluster name; null to let the server choose
    * @param owner the owner, such as {@code token:app}
    * @param minIdle the minimum idle time, which should exceed the time for which producers retry
    * @return the number of HTTP producers that were deleted
@@ -422,7 +422,7 @@ public final class OttlaAdmin implements AutoCloseable {
   /**
    * Deletes a consumer group's committed offsets in a topic to which no active member subscribes.
    *
-   * @param cluster the cluster name; may be null if unambiguous
+   * @param cluster the cluster name; null to let the server choose
    * @param group the group name
    * @param topic the topic name
    */
@@ -437,7 +437,7 @@ public final class OttlaAdmin implements AutoCloseable {
   /**
    * {@return the offsets and lag of a consumer group in a topic, by partition}
    *
-   * @param cluster the cluster name; may be null if unambiguous
+   * @param cluster the cluster name; null to let the server choose
    * @param group the group name
    * @param topic the topic name
    */
@@ -483,7 +483,7 @@ public final class OttlaAdmin implements AutoCloseable {
   /**
    * Sets the committed offsets of a consumer group that has no active members.
    *
-   * @param cluster the cluster name; may be null if unambiguous
+   * @param cluster the cluster name; null to let the server choose
    * @param group the group name; the group need not exist
    * @param topic the topic name
    * @param to the new position: {@code earliest}, {@code latest}, epoch milliseconds or an ISO 8601
@@ -499,7 +499,7 @@ public final class OttlaAdmin implements AutoCloseable {
   /**
    * Sets the committed offsets of some partitions, for a consumer group that has no active members.
    *
-   * @param cluster the cluster name; may be null if unambiguous
+   * @param cluster the cluster name; null to let the server choose
    * @param group the group name; the group need not exist
    * @param topic the topic name
    * @param offsets the next offset to read, by partition; must not be empty

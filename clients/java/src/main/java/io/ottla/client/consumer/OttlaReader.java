@@ -80,7 +80,7 @@ public final class OttlaReader implements AutoCloseable {
   /**
    * Looks up the end of a partition. A {@code read} grant is sufficient.
    *
-   * @param cluster the cluster name; may be null if unambiguous
+   * @param cluster the cluster name; null to let the server choose
    * @param topic the topic name
    * @param partition the partition number
    * @return the offsets, which may come from a follower if there is no leader

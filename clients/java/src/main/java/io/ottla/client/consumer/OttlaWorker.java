@@ -158,7 +158,7 @@ public final class OttlaWorker implements AutoCloseable {
   /**
    * Sets the queue's cluster.
    *
-   * @param name the cluster name; may be null if unambiguous
+   * @param name the cluster name; null to let the server choose
    * @return this worker
    */
   public OttlaWorker cluster(@Nullable String name) {

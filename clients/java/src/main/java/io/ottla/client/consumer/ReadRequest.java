@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The topic and fetch limits of an {@link OttlaReader} call. Immutable.
  *
- * @param cluster the cluster name; may be null if unambiguous
+ * @param cluster the cluster name; null to let the server choose
  * @param topic the topic name
  * @param maxEvents the maximum number of events, 1 to 100,000
  * @param maxBytes the maximum total size of the events, up to 16 MiB; the first event is returned

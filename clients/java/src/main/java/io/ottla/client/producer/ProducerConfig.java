@@ -112,7 +112,7 @@ public final class ProducerConfig {
     /**
      * Sets the cluster.
      *
-     * @param cluster the cluster name; may be null (the default) if topic names are unambiguous
+     * @param cluster the cluster name; null to let the server choose
      * @return this builder
      */
     public Builder cluster(@Nullable String cluster) {

@@ -80,14 +80,13 @@ public final class GetEvents implements RequestHandler {
         EventStream stream = RequestHandler.orProblem(openStream(query));
         yield Reply.lineStream(
             new StreamedEvents(stream, new NdjsonFormat(includeCursors, query.valuesAsText())),
-            consumerHeaders(stream));
+            streamHeaders(stream));
       }
       case SERVER_SENT_EVENTS -> {
         request.streamLimit().beginStream();
         EventStream stream = orErrorStream(openStream(query));
         yield Reply.eventStream(
-            new StreamedEvents(stream, new SseFormat(query.valuesAsText())),
-            consumerHeaders(stream));
+            new StreamedEvents(stream, new SseFormat(query.valuesAsText())), streamHeaders(stream));
       }
     };
   }
@@ -113,7 +112,7 @@ public final class GetEvents implements RequestHandler {
   private Reply fetchAsLines(EventsQuery query, boolean includeCursors)
       throws InvalidJsonException, ProblemException, InterruptedException {
     FetchResult result = RequestHandler.orProblem(reader.fetch(query.fetchRequest()));
-    Map<String, String> headers = scanHeaders(result.scan());
+    Map<String, String> headers = headers(result.cluster(), result.scan());
     headers.put("Ottla-Next-Offset", Long.toString(result.nextOffset()));
     headers.put("Ottla-Topic-Id", result.topic().id().toString());
     if (result.isBeyondEnd()) {
@@ -129,7 +128,7 @@ public final class GetEvents implements RequestHandler {
   private Reply pollAsLines(EventsQuery query, WaitingClient client, boolean includeCursors)
       throws InvalidJsonException, ProblemException, InterruptedException {
     PollResult result = RequestHandler.orProblem(reader.poll(query.pollRequest(), client));
-    Map<String, String> headers = scanHeaders(result.scan());
+    Map<String, String> headers = headers(result.cluster(), result.scan());
     headers.put("Ottla-Consumer-Id", Long.toString(result.consumerId()));
     headers.put("Ottla-Cursor", result.cursor());
     return Reply.lines(
@@ -146,7 +145,7 @@ public final class GetEvents implements RequestHandler {
       throws InvalidJsonException, ProblemException, InterruptedException {
     TopicEvents result = RequestHandler.orProblem(reader.poll(query.topicRequest()));
     String cursor = result.cursor().encode();
-    Map<String, String> headers = scanHeaders(result.scan());
+    Map<String, String> headers = headers(result.cluster(), result.scan());
     headers.put("Ottla-Cursor", cursor);
     return Reply.lines(
         ReadLines.encodePoll(
@@ -154,9 +153,10 @@ public final class GetEvents implements RequestHandler {
         headers);
   }
 
-  /** Returns a mutable map with the headers that report on the filter. */
-  private static Map<String, String> scanHeaders(ScanSummary scan) {
+  /** Returns a mutable map with the headers that name the cluster and report on the filter. */
+  private static Map<String, String> headers(String cluster, ScanSummary scan) {
     Map<String, String> headers = new LinkedHashMap<>();
+    headers.put("Ottla-Cluster", cluster);
     if (scan.errors() > 0) {
       headers.put("Ottla-Filter-Errors", Long.toString(scan.errors()));
     }
@@ -184,10 +184,13 @@ public final class GetEvents implements RequestHandler {
         : RequestHandler.orProblem(result);
   }
 
-  private static Map<String, String> consumerHeaders(EventStream stream) {
-    return stream.consumerId().isPresent()
-        ? Map.of("Ottla-Consumer-Id", Long.toString(stream.consumerId().getAsLong()))
-        : Map.of();
+  private static Map<String, String> streamHeaders(EventStream stream) {
+    Map<String, String> headers = new LinkedHashMap<>();
+    if (!(stream instanceof ErrorStream)) {
+      headers.put("Ottla-Cluster", stream.cluster());
+    }
+    stream.consumerId().ifPresent(id -> headers.put("Ottla-Consumer-Id", Long.toString(id)));
+    return headers;
   }
 
   /**
@@ -196,6 +199,11 @@ public final class GetEvents implements RequestHandler {
    * are sent in the stream. Immutable.
    */
   private record ErrorStream(ServiceError error) implements EventStream {
+    @Override
+    public String cluster() {
+      throw new IllegalStateException("the stream was not opened");
+    }
+
     @Override
     public OptionalLong consumerId() {
       return OptionalLong.empty();

@@ -123,7 +123,7 @@ public final class PostEvents implements RequestHandler {
       return switch (result.events().getFirst()) {
         case EventResult.Committed committed -> {
           JsonBuffer out = new JsonBuffer(BASE_RESPONSE_BYTES);
-          EventJson.writeCommitted(out, result.topic(), committed, result.idWindowMs());
+          EventJson.writeCommitted(out, result, committed);
           yield Reply.json(201, out);
         }
         case EventResult.Failed failed -> throw new ProblemException(Problem.of(failed.error()));

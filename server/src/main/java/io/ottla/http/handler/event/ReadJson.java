@@ -25,6 +25,7 @@ final class ReadJson {
   static JsonBuffer encodeFetch(FetchResult result, boolean asText) {
     JsonBuffer out = new JsonBuffer(RESPONSE_OVERHEAD_BYTES + estimateSize(result.records()));
     out.raw("{\"topic\":").string(result.topic().name());
+    out.raw(",\"cluster\":").string(result.cluster());
     out.raw(",\"partition\":").number(result.partition());
     out.raw(",\"events\":[");
     writeEvents(out, result.topic(), result.partition(), result.records(), false, asText);
@@ -41,6 +42,7 @@ final class ReadJson {
     JsonBuffer out = newBuffer(result.records());
     out.raw("{\"consumer_id\":").number(result.consumerId());
     out.raw(",\"group\":").string(result.group());
+    out.raw(",\"cluster\":").string(result.cluster());
     out.raw(",\"generation\":").number(result.generation());
     out.raw(",\"assignment\":");
     writePartitions(out, result.assignment());
@@ -54,6 +56,7 @@ final class ReadJson {
   static JsonBuffer encodeTopic(TopicEvents result, boolean asText) {
     JsonBuffer out = newBuffer(result.records());
     out.raw("{\"topic\":").string(result.topic());
+    out.raw(",\"cluster\":").string(result.cluster());
     writeEventsAndCursor(out, result.records(), result.cursor().encode(), result.skipped(), asText);
     writeScan(out, result.scan());
     return out.raw('}');

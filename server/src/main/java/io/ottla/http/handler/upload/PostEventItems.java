@@ -74,7 +74,7 @@ public final class PostEventItems implements RequestHandler {
     Optional<ServiceError> error = appendInChunks(valid.events(), stream).or(stream::finish);
     return error.isPresent()
         ? UploadReply.failed(Problem.of(error.get()), stream.progress())
-        : UploadReply.committed(query.streamRequest().topic(), stream.progress());
+        : UploadReply.committed(query.streamRequest().topic(), stream);
   }
 
   /** Appends any number of events, in chunks of the size that the stream accepts. */

@@ -88,7 +88,7 @@ public final class PostEventLines implements StreamingRequestHandler {
         Optional<Problem> problem = commitAll();
         return problem.isPresent()
             ? UploadReply.failed(problem.get(), stream.progress())
-            : UploadReply.committed(topic, stream.progress());
+            : UploadReply.committed(topic, stream);
       } finally {
         body.abandon();
         chunks.stop();

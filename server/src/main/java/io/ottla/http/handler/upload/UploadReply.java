@@ -4,6 +4,7 @@ import io.ottla.http.codec.PartitionsJson;
 import io.ottla.http.json.JsonBuffer;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.wire.response.Reply;
+import io.ottla.service.produce.ProduceStream;
 import io.ottla.service.produce.ProduceStream.CommittedRange;
 import io.ottla.service.produce.ProduceStream.Progress;
 import java.util.LinkedHashMap;
@@ -14,9 +15,9 @@ final class UploadReply {
   private UploadReply() {}
 
   /** Returns the response for an upload whose events were all committed. */
-  static Reply committed(String topic, Progress progress) {
+  static Reply committed(String topic, ProduceStream stream) {
     JsonBuffer out = new JsonBuffer(256);
-    PartitionsJson.write(out, topic, progress);
+    PartitionsJson.write(out, stream.cluster(), topic, stream.progress());
     return Reply.json(201, out);
   }
 

@@ -201,6 +201,7 @@ public final class PollEvents {
    * @param skipped offset ranges that were deleted before the consumer read them
    */
   public record PollResult(
+      String cluster,
       long consumerId,
       String group,
       int generation,

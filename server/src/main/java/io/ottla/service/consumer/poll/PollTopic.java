@@ -59,6 +59,7 @@ public final class PollTopic {
    * @param isFull whether a limit was reached, so that more events may be available immediately
    */
   public record TopicEvents(
+      String cluster,
       String topic,
       List<PartitionRecords> records,
       Cursor cursor,

@@ -201,6 +201,7 @@ public final class TopicTailer implements AutoCloseable {
     var ids = new EventCursors(cursor, completed, List.copyOf(completed.runs().keySet()));
     return ServiceResult.ok(
         new TopicEvents(
+            cluster.name(),
             topic.name(),
             records,
             cursor,
@@ -233,6 +234,11 @@ public final class TopicTailer implements AutoCloseable {
       subscriber.close();
       subscriber = null;
     }
+  }
+
+  /** Returns the name of the cluster that is read. */
+  public String cluster() {
+    return cluster.name();
   }
 
   @Override

@@ -126,6 +126,11 @@ final class ConsumerStream implements EventStream {
   }
 
   @Override
+  public String cluster() {
+    return consumerRef.cluster().name();
+  }
+
+  @Override
   public OptionalLong consumerId() {
     return OptionalLong.of(consumerRef.consumer().id());
   }

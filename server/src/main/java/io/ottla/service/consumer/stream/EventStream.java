@@ -49,6 +49,9 @@ public interface EventStream extends AutoCloseable {
    */
   record BeyondEnd(NamedPartition partition, long offset, long endOffset) {}
 
+  /** Returns the name of the cluster that serves the stream. */
+  String cluster();
+
   /** Returns the id of the stream's consumer, or empty for a partition stream. */
   OptionalLong consumerId();
 

@@ -73,6 +73,11 @@ final class PartitionStream implements EventStream {
   }
 
   @Override
+  public String cluster() {
+    return tailer.cluster();
+  }
+
+  @Override
   public OptionalLong consumerId() {
     return OptionalLong.empty();
   }

@@ -25,6 +25,11 @@ final class TopicStream implements EventStream {
   }
 
   @Override
+  public String cluster() {
+    return tailer.cluster();
+  }
+
+  @Override
   public OptionalLong consumerId() {
     return OptionalLong.empty();
   }

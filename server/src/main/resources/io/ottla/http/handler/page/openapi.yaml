@@ -1237,7 +1237,7 @@ paths:
               required: [name]
               properties:
                 name: {description: A human-readable label, $ref: '#/components/schemas/Label'}
-                cluster: {description: Optional if there is only one cluster, type: string}
+                cluster: {description: Omit it for the default cluster, type: string}
             example: {name: web-1}
       responses:
         '201':
@@ -1717,6 +1717,9 @@ paths:
               schema: {type: boolean}
             Ottla-Node:
               description: The URL of the node that served the request, if it was forwarded
+              schema: {type: string}
+            Ottla-Cluster:
+              description: 'NDJSON or streaming read: the cluster that served the request'
               schema: {type: string}
             Ottla-Consumer-Id:
               description: 'NDJSON or streaming consumer read: the consumer id'
@@ -2557,7 +2560,7 @@ paths:
                     Each entry of `schemas` declares one version, with `subject`, `schema`, and optionally `type`, `references`,
                     `compatibility`, `metadata`, `id` and `version`.
                   type: string
-                cluster: {description: Required if there are several clusters, type: string}
+                cluster: {description: Omit it for the default cluster, type: string}
                 dry_run: {description: 'Only validate, and return the changes, including those that can delete data. Default: `false`.', type: boolean}
                 allow_data_loss: {description: 'Allow changes that can delete data, such as a lower retention. Default: `false`.', type: boolean}
             example: {yaml: 'topics: [{name: shipments, partitions: 6}]', dry_run: true}
@@ -5327,7 +5330,9 @@ components:
     Cluster:
       name: cluster
       in: query
-      description: Optional if the cluster is unambiguous. Otherwise, omitting it returns `400 cluster_required` with `candidates`.
+      description: |
+        Omit it for the cluster that had the request's topic first or, in other requests, for the default cluster. Lists then cover all
+        clusters. No creation changes what its omission means. If the default cluster was deleted, the error is `400 cluster_required`.
       schema: {type: string}
     View:
       name: view
@@ -5948,11 +5953,9 @@ components:
         partitions: {description: The default partition count for new topics, type: integer}
         retention_ms: {description: 'The default retention time for topics, in milliseconds; -1 means unlimited', type: integer, format: int64}
         brokers: {type: array, items: {$ref: '#/components/schemas/Broker'}}
-        kafka:
-          description: |
-            The Kafka bootstrap address, such as `127.0.0.1:9092`; the reason why it is unavailable, such as `port 9092 is in use`; or
-            `null`
-          type: [string, 'null']
+        kafka_address: {description: 'The Kafka bootstrap address, such as `127.0.0.1:9092`, if a port is open', type: [string, 'null']}
+        kafka_error: {description: 'Why a Kafka port cannot be opened, such as `port 9092 is in use`', type: [string, 'null']}
+        is_default: {description: Whether a request without `cluster` refers to this cluster, type: boolean}
         created_at: {type: string, format: date-time}
         quarantined:
           x-stability: experimental
@@ -6162,7 +6165,7 @@ components:
       required: [name]
       properties:
         name: {$ref: '#/components/schemas/TopicName'}
-        cluster: {description: Optional if there is only one cluster, type: string}
+        cluster: {description: Omit it for the default cluster, type: string}
         partitions: {description: "Default: the cluster's `partitions` setting", type: integer, minimum: 1, maximum: 1000}
         retention_hours:
           description: |
@@ -6210,7 +6213,7 @@ components:
       type: object
       additionalProperties: false
       properties:
-        cluster: {description: Optional if only one cluster has the topic, type: string}
+        cluster: {description: Omit it for the cluster that had the topic first, type: string}
         partitions:
           description: 'The new partition count, which cannot be lower than the current one'
           type: integer
@@ -6472,7 +6475,7 @@ components:
       additionalProperties: false
       properties:
         topic: {description: Required unless it is in the query, $ref: '#/components/schemas/TopicName'}
-        cluster: {description: Optional if only one cluster has the topic, type: string}
+        cluster: {description: Omit it for the cluster that had the topic first, type: string}
         timeout_ms:
           description: 'Maximum time to wait for the commit, in milliseconds. Default: 10000.'
           type: integer
@@ -6534,10 +6537,11 @@ components:
     PublishResponse:
       description: Has `offset` for one event, `events` for a list of `events`, and `partitions` for NDJSON, arrays and `results=partitions`.
       type: object
-      required: [topic, committed]
+      required: [cluster, topic, committed]
       minProperties: 3
       dependentRequired: {offset: [partition, timestamp], partition: [offset], partitions: [count], count: [partitions]}
       properties:
+        cluster: {description: The cluster that served the request, type: string}
         topic: {type: string}
         committed: {description: Whether all events are committed, type: boolean}
         partition: {description: For one event, type: integer}
@@ -6652,13 +6656,14 @@ components:
         A read of one partition has the fields from `topic` to `from_leader`, and a consumer's poll those from `consumer_id` to `skipped`.
         A read with `partition=all` has `topic`, `cursor` and `skipped`.
       type: object
-      required: [events]
+      required: [cluster, events]
       dependentRequired:
         topic_id: [partition]
         partition: [topic, next_offset, end_offset, last_stable_offset, topic_id]
         group: [consumer_id]
         consumer_id: [group, generation, assignment, revoking, cursor]
       properties:
+        cluster: {description: The cluster that served the request, type: string}
         events: {type: array, items: {$ref: '#/components/schemas/Event'}}
         topic: {type: string}
         partition: {type: integer}
@@ -6694,8 +6699,9 @@ components:
 
     SearchResponse:
       type: object
-      required: [topic, events, scanned_events, remaining_events, next_cursor]
+      required: [cluster, topic, events, scanned_events, remaining_events, next_cursor]
       properties:
+        cluster: {description: The cluster that served the request, type: string}
         topic: {type: string}
         events: {description: 'The matches, newest first; may be empty', type: array, items: {$ref: '#/components/schemas/Event'}}
         scanned_events: {description: Approximate number of events scanned by this request, type: integer, format: int64}
@@ -6772,7 +6778,7 @@ components:
       required: [topics]
       properties:
         topics: {type: array, minItems: 1, maxItems: 100, uniqueItems: true, items: {type: string}}
-        cluster: {description: Optional if only one cluster has the first topic, type: string}
+        cluster: {description: Omit it to let the first topic select the cluster, type: string}
         group: {description: 'Default: a private group, `consumer-<id>`', $ref: '#/components/schemas/Label'}
         from:
           description: 'The start position in partitions for which the group has no committed offset. Default: `earliest`.'
@@ -7207,8 +7213,9 @@ components:
 
     CommittedTransaction:
       type: object
-      required: [committed, count]
+      required: [cluster, committed, count]
       properties:
+        cluster: {description: The cluster that served the request, type: string}
         committed: {type: boolean}
         count: {description: The number of events, type: integer}
         repeated: {description: Present if an earlier request with this key or sequence committed the transaction, type: boolean}
@@ -7245,7 +7252,7 @@ components:
       properties:
         name: {description: Must not be the name of a consumer group, $ref: '#/components/schemas/Label'}
         topics: {type: array, minItems: 1, maxItems: 100, items: {type: string}}
-        cluster: {description: Optional if only one cluster has the first topic, type: string}
+        cluster: {description: Omit it for the default cluster, type: string}
         from: {description: 'The start position. Default: `earliest`.', $ref: '#/components/schemas/StartFrom'}
         lease_ms:
           description: 'How long a worker holds an event before it can be redelivered, in milliseconds. Default for a new queue: 30000.'
@@ -7529,16 +7536,18 @@ components:
 
     AckResponse:
       type: object
-      required: [lost, lease_ms]
+      required: [cluster, lost, lease_ms]
       properties:
+        cluster: {description: The cluster that served the request, type: string}
         lost: {description: Leases that were lost. Their events have been or will be redelivered. A renewal of finished events is also listed., type: array, items: {type: string}}
         lease_ms: {description: 'The duration of new and renewed leases, in milliseconds', type: integer}
         time_limit_ms: {$ref: '#/components/schemas/TimeLimitMs'}
 
     TakeResponse:
       type: object
-      required: [lost, lease_ms, lease, events]
+      required: [cluster, lost, lease_ms, lease, events]
       properties:
+        cluster: {description: The cluster that served the request, type: string}
         lost: {description: Leases that were lost. Their events have been or will be redelivered. A renewal of finished events is also listed., type: array, items: {type: string}}
         lease_ms: {description: 'The duration of new and renewed leases, in milliseconds', type: integer}
         time_limit_ms: {$ref: '#/components/schemas/TimeLimitMs'}
@@ -7681,7 +7690,7 @@ components:
       properties:
         name: {description: Must not be the name of a consumer group, $ref: '#/components/schemas/Label'}
         topics: {type: array, minItems: 1, maxItems: 100, items: {type: string}}
-        cluster: {description: Optional if only one cluster has the first topic, type: string}
+        cluster: {description: Omit it for the default cluster, type: string}
         from: {description: 'The start position. Default: `latest`.', $ref: '#/components/schemas/StartFrom'}
         url:
           description: 'The endpoint. It must use HTTPS and a public address, unless a server setting allows its host.'

@@ -62,13 +62,15 @@ class PostEventsTest {
   private static ServiceResult<ProduceResult> partiallyCommitted() {
     return ServiceResult.ok(
         new ProduceResult(
+            "c1",
             "t",
             List.of(
                 new EventResult.Committed(1, 18, 5), new EventResult.Failed(0, NOT_COMMITTED))));
   }
 
   private static ServiceResult<ProduceResult> committed() {
-    return ServiceResult.ok(new ProduceResult("t", List.of(new EventResult.Committed(1, 18, 5))));
+    return ServiceResult.ok(
+        new ProduceResult("c1", "t", List.of(new EventResult.Committed(1, 18, 5))));
   }
 
   private static Request request(Map<String, String> query, String body) {

@@ -27,6 +27,11 @@ class StreamedEventsTest {
     }
 
     @Override
+    public String cluster() {
+      return "c1";
+    }
+
+    @Override
     public OptionalLong consumerId() {
       return OptionalLong.empty();
     }

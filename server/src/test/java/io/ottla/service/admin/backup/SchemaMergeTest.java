@@ -40,7 +40,7 @@ class SchemaMergeTest {
           apply(
               randomCluster(random),
               new MetadataCommand.CreateTopic(
-                  new UUID(3, 3), "live", 1, TopicConfig.defaults(-1), 1));
+                  new UUID(3, 3), "live", 1, TopicConfig.defaults(-1), 1, Precedence.FIRST));
       var commands = mergeAll(source, target).commands();
       ClusterView interrupted = target;
       for (var command : commands.subList(0, random.nextInt(commands.size() + 1))) {

@@ -1,0 +1,150 @@
+package io.ottla.http.api;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests that no creation changes what a request without a cluster name means. */
+class OmittedClusterTest {
+  private static final String HOOK =
+      "{'name':'hook','topic':'orders','verification':'gitlab','secret':'0123456789abcdef0123'%s}";
+
+  @TempDir private Path directory;
+
+  private static Api.Response post(Api api, String path, String body) {
+    return api.post(path, body.replace('\'', '"'));
+  }
+
+  private static String clusterOf(Api.Response response, int status) {
+    return response.ok(status).required("cluster").asString();
+  }
+
+  private static Api.Response publish(Api api, String topic) {
+    return post(api, "/events", "{'topic':'%s','value':1}".formatted(topic));
+  }
+
+  private static Api.Response createTopic(Api api, String topic, String cluster) {
+    return post(
+        api, "/topic", "{'name':'%s','cluster':'%s','partitions':1}".formatted(topic, cluster));
+  }
+
+  private static void delete(Api api, String path) {
+    assertThat(api.delete(path).status()).isEqualTo(204);
+  }
+
+  /** Creates "orders" in the older cluster first, and "tests" in the newer one first. */
+  private static void createNamesakes(Api api, int brokers) {
+    String cluster = "{'name':'%s','num_brokers':%s}";
+    post(api, "/cluster", cluster.formatted("live", brokers)).ok(201);
+    createTopic(api, "orders", "live").ok(201);
+    post(api, "/cluster", cluster.formatted("staging", brokers)).ok(201);
+    createTopic(api, "orders", "staging").ok(201);
+    createTopic(api, "tests", "staging").ok(201);
+    createTopic(api, "tests", "live").ok(201);
+  }
+
+  private static void assertFirstTopicsAreServed(Api api) {
+    assertThat(clusterOf(publish(api, "orders"), 201)).isEqualTo("live");
+    assertThat(clusterOf(publish(api, "tests"), 201)).isEqualTo("staging");
+    for (String query : List.of("", "&partition=0&offset=0")) {
+      assertThat(clusterOf(api.get("/events?topic=tests" + query), 200)).isEqualTo("staging");
+    }
+  }
+
+  @Test
+  void laterTopicNeverReceivesTheEventsOfTheFirst() throws Exception {
+    try (var server = EmbeddedDeployment.open(directory)) {
+      createNamesakes(server.api(), 1);
+      assertFirstTopicsAreServed(server.api());
+      delete(server.api(), "/topic/orders");
+    }
+
+    try (var server = EmbeddedDeployment.open(directory)) {
+      Api api = server.api();
+      await().until(() -> api.get("/health/ready").status() == 200);
+      assertThat(publish(api, "orders").problem(404, "topic_not_found").get("detail").asString())
+          .contains("staging");
+      delete(api, "/topic/tests?cluster=live");
+      createTopic(api, "tests", "live").ok(201);
+      assertThat(clusterOf(post(api, "/topic", "{'name':'orders'}"), 201)).isEqualTo("live");
+      assertFirstTopicsAreServed(api);
+
+      delete(api, "/cluster/live");
+      publish(api, "orders").problem(404, "topic_not_found");
+      assertThat(api.get("/events?topic=orders&cluster=staging").ok(200).get("events")).isEmpty();
+    }
+  }
+
+  @Test
+  void otherNamesAlwaysMeanTheDefaultCluster() throws Exception {
+    try (var server = EmbeddedDeployment.open(directory)) {
+      Api api = server.api();
+      createNamesakes(api, 1);
+      for (String cluster : List.of(",'cluster':'staging'", "")) {
+        post(api, "/queue", "{'name':'q','topics':['orders']%s}".formatted(cluster)).ok(201);
+        post(api, "/incoming-webhook", HOOK.formatted(cluster)).ok(201);
+      }
+
+      assertThat(clusterOf(post(api, "/queue/q/take", "{}"), 200)).isEqualTo("live");
+      assertThat(clusterOf(api.get("/incoming-webhook/hook"), 200)).isEqualTo("live");
+
+      delete(api, "/queue/q");
+      delete(api, "/incoming-webhook/hook");
+      post(api, "/queue/q/take", "{}").problem(404, "queue_not_found");
+      assertThat(post(api, "/ingest/hook", "{}").status()).isEqualTo(404);
+
+      delete(api, "/cluster/live");
+      assertThat(
+              post(api, "/queue/q/take", "{}").problem(400, "cluster_required").get("candidates"))
+          .hasToString("[\"staging\"]");
+      assertThat(post(api, "/ingest/hook", "{}").status()).isEqualTo(404);
+
+      post(api, "/cluster", "{'name':'live','num_brokers':1}").ok(201);
+      assertThat(clusterOf(post(api, "/topic", "{'name':'new'}"), 201)).isEqualTo("live");
+    }
+  }
+
+  @Test
+  void onlyOneOfTwoConcurrentTopicsIsEverServed() throws Exception {
+    try (var server = EmbeddedDeployment.open(directory)) {
+      Api api = server.api();
+      createNamesakes(api, 1);
+
+      Stream.of("live", "staging")
+          .map(
+              cluster ->
+                  CompletableFuture.runAsync(
+                      () -> createTopic(api, "t", cluster).ok(201), Thread::startVirtualThread))
+          .toList()
+          .forEach(CompletableFuture::join);
+      delete(api, "/topic/t");
+
+      publish(api, "t").problem(404, "topic_not_found");
+    }
+  }
+
+  @Test
+  @Tag("merge")
+  void allNodesAgree() throws Exception {
+    InstantSource clock = InstantSource.system();
+    try (var nodes = EmbeddedNodes.bootstrap(directory, clock, clock, clock)) {
+      nodes.awaitInSync();
+      createNamesakes(nodes.api(1), 3);
+      nodes.ids().forEach(node -> assertFirstTopicsAreServed(nodes.api(node)));
+
+      delete(nodes.api(2), "/topic/orders");
+
+      for (int node : nodes.ids()) {
+        publish(nodes.api(node), "orders").problem(404, "topic_not_found");
+      }
+    }
+  }
+}
