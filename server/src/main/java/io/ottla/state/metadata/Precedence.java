@@ -33,12 +33,13 @@ public record Precedence(@JsonProperty("clusters") List<String> clusters) {
     Set<String> names = new LinkedHashSet<>();
     existing.forEach(
         (name, other) -> {
+          // The first cluster may be deleted, and still have clients.
+          other.clusters.stream().findFirst().ifPresent(names::add);
           if (!other.follows(cluster)) {
-            // The first cluster may be deleted, and still have clients.
-            other.clusters.stream().findFirst().ifPresent(names::add);
             names.add(name);
           }
         });
+    names.remove(cluster);
     return new Precedence(List.copyOf(names));
   }
 

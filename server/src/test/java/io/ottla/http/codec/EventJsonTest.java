@@ -130,7 +130,7 @@ class EventJsonTest {
 
     assertThat(out.toString())
         .isEqualTo(
-            "{\"topic\":\"t\",\"committed\":false,\"events\":[{\"partition\":1,\"offset\":18},"
+            "{\"topic\":\"t\",\"cluster\":\"c1\",\"committed\":false,\"events\":[{\"partition\":1,\"offset\":18},"
                 + "{\"error\":{\"code\":\"not_committed\",\"retriable\":true,\"may_be_appended\":true}},"
                 + "{\"error\":{\"code\":\"no_leader\",\"retriable\":true,\"may_be_appended\":false}}]}");
   }
@@ -157,7 +157,7 @@ class EventJsonTest {
 
     assertThat(partial.toString())
         .isEqualTo(
-            "{\"topic\":\"t\",\"committed\":false,\"count\":3,\"partitions\":{"
+            "{\"topic\":\"t\",\"cluster\":\"c1\",\"committed\":false,\"count\":3,\"partitions\":{"
                 + "\"0\":{\"first_offset\":7,\"last_offset\":7,\"count\":1},"
                 + "\"2\":{\"error\":{\"code\":\"no_leader\",\"retriable\":true,\"may_be_appended\":false}},"
                 + "\"10\":{\"first_offset\":18,\"last_offset\":19,\"count\":2}}}");

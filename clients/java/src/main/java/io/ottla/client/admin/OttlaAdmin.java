@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Each call sends one request, or one for each page of a list, and, unless documented otherwise,
  * blocks for up to 60 s. Failed requests are not retried; they throw {@link OttlaException}.
- * Methods that take a topic, queue or group accept a null cluster name if the cluster is
- * unambiguous.
+ * Methods that take a topic, queue or group accept a null cluster name. It means the cluster that
+ * had the topic first, or else the default cluster.
  */
 @Experimental
 public final class OttlaAdmin implements AutoCloseable {

@@ -106,7 +106,7 @@ class PostEventsTest {
     assertThat(byEvent.status()).isEqualTo(207);
     assertThat(text(byEvent))
         .isEqualTo(
-            "{\"topic\":\"t\",\"committed\":false,\"events\":[{\"partition\":1,\"offset\":18},"
+            "{\"topic\":\"t\",\"cluster\":\"c1\",\"committed\":false,\"events\":[{\"partition\":1,\"offset\":18},"
                 + error
                 + "]}");
     assertThat(byPartition.status()).isEqualTo(207);
