@@ -112,7 +112,7 @@ class SchemaCommandsIT {
     assertThat(run("", "consume prices --raw --json")).contains("value_base64");
     assertThat(attempt("'int'", "schema check prices-value - --type avro --cluster c2").err())
         .contains("incompatible with");
-    assertThat(attempt("", "schema list").err()).contains("specify --cluster");
+    assertThat(run("", "schema list")).isEqualTo(run("", "schema list --cluster c1"));
   }
 
   @Test

@@ -47,7 +47,7 @@ class EventsTest {
             .ok(201);
 
     assertThat(first.propertyNames())
-        .containsExactly("topic", "partition", "offset", "timestamp", "committed");
+        .containsExactly("topic", "cluster", "partition", "offset", "timestamp", "committed");
     assertThat(first.get("committed").asBoolean()).isTrue();
     assertThat(second.get("partition")).isEqualTo(first.get("partition"));
     assertThat(second.get("offset").asLong()).isEqualTo(first.get("offset").asLong() + 1);

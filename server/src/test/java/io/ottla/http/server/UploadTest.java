@@ -148,7 +148,7 @@ class UploadTest {
     assertThat(response.status()).isEqualTo(201);
     assertThat(response.body())
         .isEqualTo(
-            "{\"topic\":\"t\",\"committed\":true,\"count\":4,\"partitions\":{"
+            "{\"topic\":\"t\",\"cluster\":\"c1\",\"committed\":true,\"count\":4,\"partitions\":{"
                 + "\"0\":{\"first_offset\":0,\"last_offset\":2,\"count\":3},"
                 + "\"2\":{\"first_offset\":0,\"last_offset\":0,\"count\":1}}}");
     assertThat(stream.values).containsExactly("{\"n\":1}", "2", "", "\"é\"");
