@@ -102,13 +102,13 @@ class MetadataCodecTest {
             {"id":1,"host":"127.0.0.1","port":8080,"created_at_ms":100},\
             {"id":2,"host":"127.0.0.1","port":8080,"created_at_ms":100},\
             {"id":3,"host":"127.0.0.1","port":8080,"created_at_ms":100}],"created_at_ms":100,\
-            "uses_cells":false,"previous_broker_counts":[],"restore":null}}\
+            "uses_cells":false,"previous_broker_counts":[],"restore":null,"precedence":{"clusters":[]}}}\
             """,
             """
             {"kind":"create_topic","id":"00000000-0000-0001-0000-000000000002","name":"liked","partitions":3,\
             "config":{"default_retention_ms":900000,"configs":{"cleanup.policy":"compact",\
             "compression.type":"zstd","max.message.bytes":"1000","retention.bytes":"1048576","segment.bytes":"4096"},\
-            "replication_factor":0},"first_group":2}\
+            "replication_factor":0},"first_group":2,"precedence":{"clusters":[]}}\
             """,
             """
             {"kind":"alter_topic","id":"00000000-0000-0001-0000-000000000002",\
@@ -130,7 +130,7 @@ class MetadataCodecTest {
             "group_of_partition":[1,2,1],"config":{"default_retention_ms":900000,"configs":{"cleanup.policy":"compact",\
             "compression.type":"zstd","max.message.bytes":"1000","retention.bytes":"1048576","segment.bytes":"4096"},\
             "replication_factor":0},"created_at_ms":17,\
-            "origins":[],"expansions":[]}]}\
+            "origins":[],"expansions":[],"precedence":{"clusters":[]}}]}\
             """,
             "{\"kind\":\"skip_ids\",\"consumers\":7,\"producers\":9}",
             "{\"kind\":\"set_backup_damage\",\"damage\":"
