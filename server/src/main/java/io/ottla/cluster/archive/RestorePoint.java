@@ -1,5 +1,7 @@
 package io.ottla.cluster.archive;
 
+import static io.ottla.replication.api.GroupSpec.METADATA_GROUP;
+
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.ottla.state.metadata.ClusterIdentity;
 import java.util.List;
@@ -173,5 +175,10 @@ public record RestorePoint(
         newest.counters.max(raised),
         groups,
         List.of());
+  }
+
+  /** Returns the cuts of all groups but the metadata group. */
+  public List<GroupCut> dataGroups() {
+    return groups.stream().filter(cut -> cut.group() != METADATA_GROUP).toList();
   }
 }

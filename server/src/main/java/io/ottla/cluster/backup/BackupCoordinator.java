@@ -1,5 +1,7 @@
 package io.ottla.cluster.backup;
 
+import static io.ottla.replication.api.GroupSpec.METADATA_GROUP;
+
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.GroupCut;
 import io.ottla.cluster.archive.RestorePoint;
@@ -179,14 +181,14 @@ final class BackupCoordinator {
 
   /** Otherwise the other nodes would report no lag during a long round, and then a failure. */
   private void repeatAnnouncement() {
-    if (host.localLeader(0).filter(leader -> leader.term() == term).isPresent()) {
+    if (host.localLeader(METADATA_GROUP).filter(leader -> leader.term() == term).isPresent()) {
       participants.repeatAnnouncement(status());
     }
   }
 
   private BackupSession openSession(boolean takesOver) throws IOException {
     if (!host.awaitCurrentView()) {
-      throw BackupException.noLeader(0); // Stale metadata would fence the cluster.
+      throw BackupException.noLeader(METADATA_GROUP); // Stale metadata would fence the cluster.
     }
     lease.reset(); // First, because a fenced cluster renews its lease too.
     RestorePointWriter writer = RestorePointWriter.open(host, settings.bucket(), term, takesOver);

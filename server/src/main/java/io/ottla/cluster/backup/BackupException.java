@@ -1,5 +1,7 @@
 package io.ottla.cluster.backup;
 
+import static io.ottla.replication.api.GroupSpec.METADATA_GROUP;
+
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.ottla.cluster.archive.DamagedArchiveException;
 import io.ottla.platform.result.ErrorCode;
@@ -68,6 +70,7 @@ final class BackupException extends IOException {
 
   static BackupException noLeader(int group) {
     return retriable(
-        (group == 0 ? "the metadata group" : "data group " + group) + " has no reachable leader");
+        (group == METADATA_GROUP ? "the metadata group" : "data group " + group)
+            + " has no reachable leader");
   }
 }

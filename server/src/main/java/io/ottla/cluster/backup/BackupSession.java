@@ -1,5 +1,7 @@
 package io.ottla.cluster.backup;
 
+import static io.ottla.replication.api.GroupSpec.METADATA_GROUP;
+
 import io.ottla.cluster.archive.GroupCut;
 import io.ottla.cluster.archive.ObjectRef;
 import io.ottla.cluster.archive.RestorePoint;
@@ -286,7 +288,7 @@ final class BackupSession {
     long timeMs = host.clock().millis();
     List<Position> cut = cuts.take(leaders);
     if (!host.awaitCurrentView()) {
-      throw BackupException.noLeader(0);
+      throw BackupException.noLeader(METADATA_GROUP);
     }
     if (groupCount() != cut.size()) {
       throw BackupException.retriable("the cluster is being split");

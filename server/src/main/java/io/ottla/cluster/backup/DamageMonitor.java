@@ -1,5 +1,7 @@
 package io.ottla.cluster.backup;
 
+import static io.ottla.replication.api.GroupSpec.METADATA_GROUP;
+
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.DamagedArchiveException;
 import io.ottla.cluster.backup.BackupException.Failure;
@@ -75,10 +77,11 @@ final class DamageMonitor {
   /** Does the work that is due, and returns how long to wait unless something is reported. */
   Duration runOnce() {
     List<CompletableFuture<BackupDamage>> demands = reports.takeDemands();
-    Optional<Long> currentTerm = host.localLeader(0).map(LeaderJournal::term);
+    Optional<Long> currentTerm = host.localLeader(METADATA_GROUP).map(LeaderJournal::term);
     try {
       if (currentTerm.isEmpty()) {
-        demands.forEach(demand -> demand.completeExceptionally(BackupException.noLeader(0)));
+        demands.forEach(
+            demand -> demand.completeExceptionally(BackupException.noLeader(METADATA_GROUP)));
         forwardSuspects();
       } else {
         beginTerm(currentTerm.get());
@@ -112,7 +115,7 @@ final class DamageMonitor {
       return;
     }
     if (!host.awaitCurrentView()) {
-      throw BackupException.noLeader(0);
+      throw BackupException.noLeader(METADATA_GROUP);
     }
     if (term != 0) {
       reports.reset();
@@ -217,7 +220,7 @@ final class DamageMonitor {
   private void commit(BackupDamage damage) throws IOException {
     if (!damage.equals(host.view().backupDamage())
         && !(host.setDamage(term, damage) && host.awaitCurrentView())) {
-      throw BackupException.noLeader(0);
+      throw BackupException.noLeader(METADATA_GROUP);
     }
   }
 

@@ -1,5 +1,7 @@
 package io.ottla.cluster.backup;
 
+import static io.ottla.replication.api.GroupSpec.METADATA_GROUP;
+
 import io.ottla.cluster.archive.BackupLease;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.RestorePoint;
@@ -172,7 +174,7 @@ final class LeaseRenewer {
         && !(host.awaitCurrentView()
             && host.setWriters(term, host.view().backupWriters().with(next))
             && host.awaitCurrentView())) {
-      throw BackupException.noLeader(0);
+      throw BackupException.noLeader(METADATA_GROUP);
     }
   }
 }

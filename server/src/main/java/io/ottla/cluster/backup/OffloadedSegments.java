@@ -1,5 +1,7 @@
 package io.ottla.cluster.backup;
 
+import static io.ottla.replication.api.GroupSpec.METADATA_GROUP;
+
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.EventRange;
 import io.ottla.cluster.archive.ObjectRef;
@@ -61,7 +63,7 @@ record OffloadedSegments(BackupHost host) {
    */
   LostEvents giveUpDamaged(ClusterArchive archive) throws IOException {
     if (!host.awaitCurrentView()) {
-      throw BackupException.noLeader(0);
+      throw BackupException.noLeader(METADATA_GROUP);
     }
     List<EventRange> lost = new ArrayList<>();
     List<LedSegment> segments = ledSegments();

@@ -1,6 +1,7 @@
 package io.ottla.cluster.backup;
 
 import static com.google.common.base.Preconditions.checkState;
+import static io.ottla.replication.api.GroupSpec.METADATA_GROUP;
 
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.DamagedArchiveException;
@@ -221,10 +222,11 @@ final class RestorePointWriter {
   }
 
   private static void requireLeadership(BackupHost host, long term) throws IOException {
-    Optional<LeaderJournal> leader = host.localLeader(0).filter(journal -> journal.term() == term);
+    Optional<LeaderJournal> leader =
+        host.localLeader(METADATA_GROUP).filter(journal -> journal.term() == term);
     try {
       if (leader.isEmpty() || !leader.get().confirm(0, CONFIRMATION_TIMEOUT)) {
-        throw BackupException.noLeader(0);
+        throw BackupException.noLeader(METADATA_GROUP);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -247,7 +249,7 @@ final class RestorePointWriter {
   private void setWriters(List<UUID> ids, long knownRestorePoint) throws IOException {
     BackupWriters writers = host.view().backupWriters().with(ids, knownRestorePoint);
     if (!host.setWriters(term.orElseThrow(), writers)) {
-      throw BackupException.noLeader(0);
+      throw BackupException.noLeader(METADATA_GROUP);
     }
   }
 
@@ -425,7 +427,7 @@ final class RestorePointWriter {
   }
 
   private static List<SnapshotRef> dataSnapshots(RestorePoint restorePoint) {
-    return restorePoint.groups().stream().skip(1).map(GroupCut::snapshot).toList();
+    return restorePoint.dataGroups().stream().map(GroupCut::snapshot).toList();
   }
 
   private boolean commit(RestorePoint restorePoint) throws IOException {

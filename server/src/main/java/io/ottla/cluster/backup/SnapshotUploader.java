@@ -1,5 +1,7 @@
 package io.ottla.cluster.backup;
 
+import static io.ottla.replication.api.GroupSpec.METADATA_GROUP;
+
 import io.ottla.cluster.archive.ArchiveMemory;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.DamagedArchiveException;
@@ -72,7 +74,7 @@ final class SnapshotUploader {
     turn.acquireUninterruptibly();
     try (var memory = new ArchiveMemory(archive)) {
       if (request.checksBase() && !host.awaitCurrentView()) {
-        throw BackupException.noLeader(0); // The known damage may be stale.
+        throw BackupException.noLeader(METADATA_GROUP); // The known damage may be stale.
       }
       var attempt =
           new Attempt(

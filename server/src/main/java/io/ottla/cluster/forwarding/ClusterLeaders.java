@@ -1,5 +1,7 @@
 package io.ottla.cluster.forwarding;
 
+import static io.ottla.replication.api.GroupSpec.METADATA_GROUP;
+
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.membership.BrokersStatus;
 import io.ottla.cluster.membership.BrokersStatus.ClusterStatus;
@@ -88,7 +90,7 @@ public final class ClusterLeaders implements AutoCloseable {
             transport,
             "leader/" + spec.id());
     groups.add(group);
-    if (spec.number() > 0) {
+    if (spec.number() != METADATA_GROUP) {
       dataGroups.add(new RemoteDataGroup(group, cluster, () -> localReplicas.apply(spec.number())));
     }
   }

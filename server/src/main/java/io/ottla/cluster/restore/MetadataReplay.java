@@ -1,5 +1,7 @@
 package io.ottla.cluster.restore;
 
+import static io.ottla.replication.api.GroupSpec.METADATA_GROUP;
+
 import io.ottla.cluster.archive.ObjectKeys;
 import io.ottla.cluster.archive.RestoreChain;
 import io.ottla.cluster.archive.Snapshot;
@@ -36,7 +38,7 @@ final class MetadataReplay {
   }
 
   void loadSnapshot() throws IOException {
-    Snapshot snapshot = chain.archive().snapshot(chain.restorePoint().groups().getFirst());
+    Snapshot snapshot = chain.archive().snapshot(chain.restorePoint().groups().get(METADATA_GROUP));
     String key = snapshot.checkpoint().key();
     if (snapshot.checkpoint().sizeBytes() > MAX_ENCODED_BYTES) {
       throw chain.archive().tooLarge(key);

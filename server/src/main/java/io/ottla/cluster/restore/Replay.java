@@ -1,5 +1,7 @@
 package io.ottla.cluster.restore;
 
+import static io.ottla.replication.api.GroupSpec.METADATA_GROUP;
+
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.DamagedArchiveException;
 import io.ottla.cluster.archive.GroupCut;
@@ -125,7 +127,7 @@ final class Replay implements AutoCloseable {
     var openFiles = new OpenFileCache(MAX_OPEN_FILES, RemoteLogStore.uncached(archive::open));
     for (int group : new TreeSet<>(groups)) {
       try {
-        if (group == 0) {
+        if (group == METADATA_GROUP) {
           metadata.loadSnapshot();
         } else {
           memory.enforce(() -> loadDataGroup(group, scope, openFiles, downloaded));
@@ -150,7 +152,7 @@ final class Replay implements AutoCloseable {
 
   private void applyWalEntry(int group, Entry entry) throws IOException {
     try {
-      if (group == 0) {
+      if (group == METADATA_GROUP) {
         metadata.apply(entry);
       } else {
         applyToDataGroup(group, entry);
@@ -344,7 +346,7 @@ final class Replay implements AutoCloseable {
 
   /** Applies a closing entry to the metadata group. */
   MetadataResult apply(MetadataCommand command) throws IOException {
-    return metadata().apply(closingEntry(0, MetadataCodec.encode(command)));
+    return metadata().apply(closingEntry(METADATA_GROUP, MetadataCodec.encode(command)));
   }
 
   private Entry closingEntry(int group, ByteBuffer payload) {

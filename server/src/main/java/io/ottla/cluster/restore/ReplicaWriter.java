@@ -1,5 +1,6 @@
 package io.ottla.cluster.restore;
 
+import static io.ottla.replication.api.GroupSpec.METADATA_GROUP;
 import static java.util.Objects.requireNonNull;
 
 import io.ottla.cluster.archive.FileDownloader;
@@ -81,7 +82,7 @@ final class ReplicaWriter {
       replay.fenceTransactionalIds();
       replay.fenceConsumers();
       for (GroupSpec group : groups) {
-        if (group.number() == 0) {
+        if (group.number() == METADATA_GROUP) {
           writeMetadataGroup(group, replay);
         } else {
           writeDataGroup(group, replay);

@@ -1,5 +1,7 @@
 package io.ottla.cluster.restore;
 
+import static io.ottla.replication.api.GroupSpec.METADATA_GROUP;
+
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.DamagedArchiveException;
 import io.ottla.cluster.archive.EventRange;
@@ -235,7 +237,7 @@ public record SelectedBackup(RestoreChain chain, RestorePoint newest, List<Objec
   public static ClusterView readMetadata(RestoreChain chain) throws IOException {
     var metadata = new MetadataReplay(chain);
     metadata.loadSnapshot();
-    chain.replay(Set.of(0), (_, entry) -> metadata.apply(entry));
+    chain.replay(Set.of(METADATA_GROUP), (_, entry) -> metadata.apply(entry));
     return metadata.stateMachine().view();
   }
 
@@ -373,7 +375,7 @@ public record SelectedBackup(RestoreChain chain, RestorePoint newest, List<Objec
     var examined = new ProgressCounter(progress, "looking for damage", summary().sizeBytes());
     Set<String> keys = new HashSet<>();
     List<EventRange> ranges = new ArrayList<>();
-    for (GroupCut group : chain.restorePoint().groups().stream().skip(1).toList()) {
+    for (GroupCut group : chain.restorePoint().dataGroups()) {
       Snapshot snapshot = archive.snapshot(group);
       var files = new SnapshotFiles(archive, snapshot, scope);
       for (CheckpointedLog log :

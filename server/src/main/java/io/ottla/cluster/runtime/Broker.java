@@ -1,5 +1,7 @@
 package io.ottla.cluster.runtime;
 
+import static io.ottla.replication.api.GroupSpec.METADATA_GROUP;
+
 import io.ottla.cluster.directory.identity.BrokerDirectoryException;
 import io.ottla.cluster.directory.space.Shortage;
 import io.ottla.platform.disk.Disk;
@@ -277,7 +279,7 @@ public final class Broker {
       PartitionDirectories directories,
       OpenFileCache files,
       Map<Integer, DataGroupStateMachine> stateMachines) {
-    if (group == 0) {
+    if (group == METADATA_GROUP) {
       return context.newMetadataStateMachine();
     }
     DataGroupStateMachine stateMachine = context.newDataStateMachine(group, directories, files);

@@ -1,5 +1,7 @@
 package io.ottla.cluster.runtime;
 
+import static io.ottla.replication.api.GroupSpec.METADATA_GROUP;
+
 import io.ottla.cluster.api.BrokerEndpoint;
 import io.ottla.cluster.api.KafkaEndpoints;
 import io.ottla.cluster.directory.layout.ClusterLayout;
@@ -227,9 +229,12 @@ public abstract class BrokerLocator implements KafkaEndpoints {
   @Override
   public SortedMap<Integer, Long> metadataCommitIndexes() {
     SortedMap<Integer, Long> indexes = new TreeMap<>();
-    for (int broker : network.groups().getFirst().memberBrokerIds()) {
+    for (int broker : network.groups().get(METADATA_GROUP).memberBrokerIds()) {
       ReplicaStatus status =
-          network.broker(broker).map(link -> link.status(0)).orElse(ReplicaStatus.ABSENT);
+          network
+              .broker(broker)
+              .map(link -> link.status(METADATA_GROUP))
+              .orElse(ReplicaStatus.ABSENT);
       indexes.merge(advertisedId(broker), status.commitIndex(), Math::max);
     }
     return indexes;
@@ -238,7 +243,7 @@ public abstract class BrokerLocator implements KafkaEndpoints {
   @Override
   public Optional<Leadership> metadataLeader() {
     return groups
-        .apply(0)
+        .apply(METADATA_GROUP)
         .leadership()
         .map(leader -> new Leadership(advertisedId(leader.brokerId()), leader.term()));
   }

@@ -1,5 +1,7 @@
 package io.ottla.cluster.runtime;
 
+import static io.ottla.replication.api.GroupSpec.METADATA_GROUP;
+
 import io.ottla.cluster.api.BrokerEndpoint;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.membership.BrokersStatus.ClusterStatus;
@@ -112,7 +114,7 @@ final class MultiNodeBrokers implements ReassignmentContext {
         brokersCache.get(this::brokerStatuses),
         reassignmentRunner.progressPercents(),
         endpoint.extraBindings(),
-        leaders.containsKey(0) ? Optional.of(metadataIndex) : Optional.empty());
+        leaders.containsKey(METADATA_GROUP) ? Optional.of(metadataIndex) : Optional.empty());
   }
 
   private Map<Integer, LeaderStatus> leaderStatuses() {
@@ -129,7 +131,7 @@ final class MultiNodeBrokers implements ReassignmentContext {
                       new LeaderStatus(
                           leader.brokerId(),
                           leader.term(),
-                          number == 0
+                          number == METADATA_GROUP
                               ? Optional.empty()
                               : members.dataGroup(number).diskFullReason())));
     }

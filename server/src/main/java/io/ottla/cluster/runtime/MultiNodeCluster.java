@@ -1,5 +1,7 @@
 package io.ottla.cluster.runtime;
 
+import static io.ottla.replication.api.GroupSpec.METADATA_GROUP;
+
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.PartitionWaiters;
 import io.ottla.cluster.api.ServingCluster;
@@ -74,7 +76,8 @@ final class MultiNodeCluster implements ClusterMode {
             group -> members.dataGroup(group).localReader(),
             components.onChange());
     this.metadata =
-        new MetadataGroup(group(0), ClusterView.empty(), _ -> components.onChange().run());
+        new MetadataGroup(
+            group(METADATA_GROUP), ClusterView.empty(), _ -> components.onChange().run());
     this.locator = new MultiNodeLocator(components, leaders::group, address, nodes);
     this.brokers = new MultiNodeBrokers(components, locator, nodes, disk);
   }
@@ -97,7 +100,7 @@ final class MultiNodeCluster implements ClusterMode {
             .identity()
             .filter(committed -> committed.dataGroupCount() < members.identity().dataGroupCount())
             .isPresent()
-        && components.network().group(0).leadership().isPresent()) {
+        && components.network().group(METADATA_GROUP).leadership().isPresent()) {
       var _ = cluster.submit(new MetadataCommand.SplitCells(members.identity()), COMMAND_TIMEOUT);
     }
   }
@@ -113,7 +116,7 @@ final class MultiNodeCluster implements ClusterMode {
   private void maybeAnnounceView() {
     long nowNanos = System.nanoTime();
     if (nowNanos - lastAnnouncedNanos >= ANNOUNCE_INTERVAL_NANOS
-        && components.network().group(0).leadership().isPresent()) {
+        && components.network().group(METADATA_GROUP).leadership().isPresent()) {
       lastAnnouncedNanos = nowNanos;
       nodes.announceStatusChange();
     }

@@ -1,5 +1,7 @@
 package io.ottla.cluster.runtime;
 
+import static io.ottla.replication.api.GroupSpec.METADATA_GROUP;
+
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.append.Accumulator;
 import io.ottla.cluster.append.AccumulatorLimits;
@@ -33,7 +35,8 @@ final class SingleNodeCluster implements ClusterMode {
     this.components = components;
     this.members = components.members();
     this.metadata =
-        new MetadataGroup(group(0), ClusterView.empty(), _ -> components.onChange().run());
+        new MetadataGroup(
+            group(METADATA_GROUP), ClusterView.empty(), _ -> components.onChange().run());
     this.locator = new SingleNodeLocator(components, address);
   }
 

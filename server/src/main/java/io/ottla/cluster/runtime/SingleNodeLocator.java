@@ -1,5 +1,7 @@
 package io.ottla.cluster.runtime;
 
+import static io.ottla.replication.api.GroupSpec.METADATA_GROUP;
+
 import io.ottla.cluster.api.BrokerEndpoint;
 import io.ottla.cluster.listener.ServerAddress;
 import io.ottla.cluster.membership.BrokerControl.BrokerAction;
@@ -86,7 +88,7 @@ final class SingleNodeLocator extends BrokerLocator {
 
   @Override
   public OptionalInt controller() {
-    return knownLeader(0);
+    return knownLeader(METADATA_GROUP);
   }
 
   @Override

@@ -18,6 +18,9 @@ public record GroupSpec(
     List<Integer> memberBrokerIds,
     int preferredBrokerId,
     boolean isControllerQuorum) {
+  /** The number of the metadata group. Data groups are numbered from 1. */
+  public static final int METADATA_GROUP = 0;
+
   public GroupSpec {
     memberBrokerIds = List.copyOf(memberBrokerIds);
     if (number < 0 || !memberBrokerIds.contains(preferredBrokerId)) {

@@ -1,5 +1,7 @@
 package io.ottla.service.monitoring;
 
+import static io.ottla.replication.api.GroupSpec.METADATA_GROUP;
+
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.directory.space.DiskSpaceMonitor;
 import io.ottla.cluster.membership.Nodes;
@@ -34,7 +36,6 @@ import java.util.UUID;
 
 /** Collects the statistics of all clusters in a deployment. Thread-safe and non-blocking. */
 public final class DeploymentStatsCollector {
-  private static final int METADATA_GROUP = 0;
 
   private final Deployment deployment;
   private final TimeLagSampler timeLagSampler;

@@ -137,7 +137,7 @@ class MetadataCodecTest {
                 + "{\"objects\":[],\"count\":0,\"checked_at_ms\":0,\"scrubbed_key\":\"\"}}",
             "{\"kind\":\"record_rejected_topic\",\"name\":\"t\"}",
             "{\"kind\":\"set_backup_writers\",\"writers\":"
-                + "{\"ids\":[],\"known_restore_point\":0,\"owner\":null}}",
+                + "{\"ids\":[],\"known_restore_point\":0,\"lease_holder\":null}}",
             "{\"kind\":\"set_limits\",\"limits\":{\"by_kind\":{\"queues\":5}}}",
             "{\"kind\":\"allocate_producer_ids\",\"count\":100}",
             "{\"kind\":\"begin_restore\",\"topics\":[]}",

@@ -1,5 +1,7 @@
 package io.ottla.cluster.directory.identity;
 
+import static io.ottla.replication.api.GroupSpec.METADATA_GROUP;
+
 import io.ottla.cluster.directory.identity.BrokerDirectories.Storage;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.recovery.UncleanRecovery;
@@ -172,7 +174,7 @@ public final class GroupRecovery {
     for (Path directory : partitionDirectories(validDirectories().get(sourceBroker))) {
       partitions.add(directory.getFileName().toString());
     }
-    if (spec.number() == 0) {
+    if (spec.number() == METADATA_GROUP) {
       lines.add("Topic creations, configuration changes and deletions may be lost, but no events.");
       lines.add(
           "After the next start, the events of a lost topic are available in topic"
@@ -210,7 +212,7 @@ public final class GroupRecovery {
   }
 
   private RecoveryFile begin(int sourceBroker) throws IOException {
-    if (spec.number() == 0) {
+    if (spec.number() == METADATA_GROUP) {
       adoption.beginRecovery();
     }
     for (int member : spec.memberBrokerIds()) {

@@ -1,5 +1,7 @@
 package io.ottla.cluster.directory.layout;
 
+import static io.ottla.replication.api.GroupSpec.METADATA_GROUP;
+
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.state.metadata.ClusterIdentity;
 import java.nio.charset.StandardCharsets;
@@ -36,7 +38,9 @@ public final class ClusterLayout {
     for (int id = 1; id <= (identity.usesCells() ? CELL_BROKERS : brokerCount); id++) {
       metadataMembers.add(id);
     }
-    groups.add(new GroupSpec(0, groupId(identity, 0), List.copyOf(metadataMembers), 1));
+    groups.add(
+        new GroupSpec(
+            METADATA_GROUP, groupId(identity, METADATA_GROUP), List.copyOf(metadataMembers), 1));
     for (int number = 1; number <= brokerCount; number++) {
       groups.add(
           new GroupSpec(number, groupId(identity, number), replicas(identity, number), number));
