@@ -273,7 +273,11 @@ class AppearanceIT {
         "groups",
         "No consumer groups");
     checkStubbedView(
-        "**/cluster", jsonResponse(200, "{\"clusters\":[]}"), "no-clusters", "", "No clusters yet");
+        "**/cluster?*",
+        jsonResponse(200, "{\"clusters\":[]}"),
+        "no-clusters",
+        "",
+        "No clusters yet");
     checkStubbedView(
         "**/search?*", route -> {}, "searching", "topic/c1/quakes", "0 events searched");
     String problem = "{\"code\":\"no_leader\",\"detail\":\"partition 0 of quakes has no leader\"}";
