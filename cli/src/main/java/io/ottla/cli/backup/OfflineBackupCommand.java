@@ -183,7 +183,7 @@ abstract class OfflineBackupCommand extends ConsoleCommand {
     ServiceResult<RestorePointSummary> run(
         ObjectStore store, Optional<String> name, Optional<Instant> at, RestoreProgress progress) {
       try (ObjectStore target = destination.open()) {
-        return BackupCopier.copy(store, target, name, at, progress);
+        return BackupCopier.copy(store, target, name, at, progress, _ -> {});
       }
     }
   }

@@ -25,7 +25,6 @@ import java.util.UUID;
 import java.util.concurrent.atomic.LongAccumulator;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
-import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -161,21 +160,13 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
   }
 
   /**
-   * Returns the last intact restore point whose time is at or before {@code timeMs}, or empty if
-   * all that have not expired are later. If the wall clock was set back, it may return an earlier
-   * one.
-   */
-  public Optional<RestorePoint> findAt(RestorePoint newest, long timeMs) throws IOException {
-    return findLast(newest, restorePoint -> restorePoint.timeMs() <= timeMs);
-  }
-
-  /**
    * Returns the last intact, unexpired restore point that satisfies a condition, by binary search.
    * The condition must hold for all earlier ones too. The result may lack its WAL.
    */
-  public Optional<RestorePoint> findLast(RestorePoint newest, Predicate<RestorePoint> condition)
+  public Optional<RestorePoint> findLast(
+      RestorePoint newest, ParallelIo.IoFunction<RestorePoint, Boolean> condition)
       throws IOException {
-    if (condition.test(newest)) {
+    if (condition.apply(newest)) {
       return Optional.of(newest);
     }
     Optional<RestorePoint> found = Optional.empty();
@@ -184,7 +175,7 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
     while (low <= high) {
       long middle = (low + high) >>> 1;
       Optional<RestorePoint> candidate = firstIntact(middle, high).map(RestorePoint::withoutWal);
-      if (candidate.isPresent() && condition.test(candidate.get())) {
+      if (candidate.isPresent() && condition.apply(candidate.get())) {
         found = candidate;
         low = candidate.get().number() + 1;
       } else {
@@ -323,8 +314,7 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
 
   /** Returns whether an object with this key and size exists. Does not read it. */
   public boolean contains(ObjectRef object) throws IOException {
-    String key = absolute(object.key());
-    return store.list(key, "", 1).contains(new ObjectInfo(key, object.sizeBytes()));
+    return sizeBytesOf(object.key()).equals(Optional.of(object.sizeBytes()));
   }
 
   /**
@@ -443,10 +433,7 @@ public record ClusterArchive(ObjectStore store, String name, UUID id) {
       }
     }
     long sizeBytes =
-        store.list(absolute(key), "", 1).stream()
-            .findFirst()
-            .orElseThrow(() -> new DamagedArchiveException(key, "is missing"))
-            .sizeBytes();
+        sizeBytesOf(key).orElseThrow(() -> new DamagedArchiveException(key, "is missing"));
     try (var _ = ArchiveMemory.reserveForParsing(this, key, sizeBytes);
         InputStream in = openUnverified(key)) {
       return ArchiveJson.decode(key, readExactly(in, key, sizeBytes), RestorePoint.class);

@@ -4,6 +4,7 @@ import static io.ottla.replication.api.GroupSpec.METADATA_GROUP;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.ottla.state.metadata.ClusterIdentity;
+import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
 
@@ -84,6 +85,10 @@ public record RestorePoint(
           Math.max(consumers, other.consumers),
           Math.max(producers, other.producers));
     }
+  }
+
+  public Instant time() {
+    return Instant.ofEpochMilli(timeMs);
   }
 
   /** Returns the time by the cluster's {@code GuardedClock}, which decides about expiry. */

@@ -196,13 +196,11 @@ final class BackupCoordinator {
       lease.onTakeOver();
     }
     long recentMs = host.clock().millis() - period.toMillis() / COLLECTION_RETRIES;
-    if (writer
-        .base()
-        .filter(newest -> newest.lowWaterMark() > 1 && newest.collectedAtMs() > recentMs)
-        .isPresent()) {
+    RestorePoint base = writer.base().orElse(null);
+    if (base != null && base.lowWaterMark() > 1 && base.collectedAtMs() > recentMs) {
       recollectAtMs = 0; // The previous coordinator may not have finished its collection.
     }
-    if (writer.base().filter(newest -> newest.kind() != RestorePoint.Kind.CONTINUOUS).isPresent()) {
+    if (base != null && base.kind() != RestorePoint.Kind.CONTINUOUS) {
       recollectAtMs = 0; // Finds missing offloaded segments, which a restore does not read.
     }
     return new BackupSession(participants, writer, Optional.empty(), this::announce);

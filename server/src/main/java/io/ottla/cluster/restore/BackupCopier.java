@@ -37,19 +37,6 @@ public final class BackupCopier {
    *
    * <p>A damaged segment is copied as it is. The copy then gets its restore point, but the result
    * is {@code DAMAGED_BACKUP}.
-   */
-  public static ServiceResult<RestorePointSummary> copy(
-      ObjectStore from,
-      ObjectStore to,
-      Optional<String> cluster,
-      Optional<Instant> at,
-      RestoreProgress progress) {
-    return copy(from, to, cluster, at, progress, _ -> {});
-  }
-
-  /**
-   * Like {@link #copy(ObjectStore, ObjectStore, Optional, Optional, RestoreProgress)}, for the
-   * server that writes the source.
    *
    * @param onDamaged receives the key of each damaged object, on several threads
    */

@@ -1,7 +1,6 @@
 package io.ottla.cluster.restore;
 
 import io.ottla.cluster.archive.ClusterArchive;
-import io.ottla.cluster.archive.RestoreChain;
 import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
@@ -106,7 +105,7 @@ public final class LastRestorePoint {
   private Contents contentsOf(long number) throws IOException {
     Contents contents = contentsByNumber.get(number);
     if (contents == null) {
-      ClusterView view = readMetadata(number);
+      ClusterView view = newest.useOther(number, SelectedBackup::readMetadata);
       contents = new Contents(new HashSet<>(), new HashMap<>());
       for (String topic : topics) {
         if (view.topic(topic).isPresent()) {
@@ -118,14 +117,5 @@ public final class LastRestorePoint {
       contentsByNumber.put(number, contents);
     }
     return contents;
-  }
-
-  private ClusterView readMetadata(long number) throws IOException {
-    if (number == newest.chain().restorePoint().number()) {
-      return newest.readMetadata();
-    }
-    try (RestoreChain chain = RestoreChain.load(archive, archive.restorePoint(number))) {
-      return SelectedBackup.readMetadata(chain);
-    }
   }
 }

@@ -36,9 +36,7 @@ public record OwnHistory(ClusterIdentity identity, BackupWriters writers) {
             .findLast(newest.newest(), this::mayBeOwn)
             .orElseThrow(() -> rejection(Optional.empty()))
             .number();
-    return number == newest.newest().number()
-        ? operation.run(newest)
-        : newest.useOther(number, operation);
+    return newest.useOther(number, operation);
   }
 
   /** Throws {@code BACKUP_FENCED}, and names an earlier one, unless a restore point is its own. */
@@ -67,27 +65,17 @@ public record OwnHistory(ClusterIdentity identity, BackupWriters writers) {
   /** Finds an own restore point that another server's follows, by binary search. */
   private Optional<RestorePoint> findBefore(SelectedBackup foreign) throws IOException {
     ClusterArchive archive = foreign.chain().archive();
-    Optional<RestorePoint> found = Optional.empty();
-    long low = Math.max(1, foreign.newest().lowWaterMark());
-    long high = foreign.chain().restorePoint().number() - 1;
-    while (low <= high) {
-      long middle = (low + high) >>> 1;
-      Optional<RestorePoint> candidate = archive.intactRestorePoint(middle);
-      if (candidate.isPresent() && isOwnCut(archive, candidate.get())) {
-        found = candidate.map(RestorePoint::withoutWal);
-        low = middle + 1;
-      } else {
-        high = middle - 1;
-      }
-    }
-    return found;
+    long number = foreign.chain().restorePoint().number();
+    return archive.findLast(
+        foreign.newest(), point -> point.number() < number && isOwnCut(archive, point));
   }
 
   private boolean isOwnCut(ClusterArchive archive, RestorePoint restorePoint) throws IOException {
     if (restorePoint.kind() != RestorePoint.Kind.CONTINUOUS || !mayBeOwn(restorePoint)) {
       return false;
     }
-    try (RestoreChain chain = RestoreChain.load(archive, restorePoint)) {
+    try (RestoreChain chain =
+        RestoreChain.load(archive, archive.restorePoint(restorePoint.number()))) {
       return descendsFrom(chain);
     }
   }
@@ -97,9 +85,7 @@ public record OwnHistory(ClusterIdentity identity, BackupWriters writers) {
         ErrorCode.BACKUP_FENCED,
         "the restore point is not from the history of cluster %s, but from another server's: "
                 .formatted(identity.name())
-            + earlier
-                .map(own -> "select an own one with --at " + SelectedBackup.timeOf(own) + ", or ")
-                .orElse("")
+            + earlier.map(own -> "select an own one with --at " + own.time() + ", or ").orElse("")
             + "restore it --into another cluster");
   }
 }

@@ -18,11 +18,6 @@ public record RestoreScope(
   /** Requires every object. */
   public static final RestoreScope ALL = new RestoreScope(Optional.empty(), Set.of(), List.of());
 
-  /** Returns a scope that requires the segments of only these topics. */
-  public static RestoreScope of(Set<UUID> topics) {
-    return new RestoreScope(Optional.of(topics), Set.of(), List.of());
-  }
-
   boolean includes(UUID topicId) {
     return topics.map(ids -> ids.contains(topicId)).orElse(true);
   }

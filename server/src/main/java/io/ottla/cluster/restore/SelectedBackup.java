@@ -116,7 +116,7 @@ public record SelectedBackup(RestoreChain chain, RestorePoint newest, List<Objec
     for (ClusterArchive archive : matches) {
       RestorePoint newest = newestOf(archive);
       String end = newest.kind() == RestorePoint.Kind.DELETED ? "deleted at" : "until";
-      descriptions.add("%s (%s %s)".formatted(archive.directory(), end, timeOf(newest)));
+      descriptions.add("%s (%s %s)".formatted(archive.directory(), end, newest.time()));
     }
     throw new RestoreRejectedException(
         ServiceError.of(
@@ -153,17 +153,17 @@ public record SelectedBackup(RestoreChain chain, RestorePoint newest, List<Objec
 
   private static long findAt(ClusterArchive archive, RestorePoint newest, Instant at)
       throws IOException {
-    if (at.isAfter(timeOf(newest))) {
+    if (at.isAfter(newest.time())) {
       return newest.number();
     }
-    Optional<RestorePoint> found =
-        at.isBefore(Instant.EPOCH) ? Optional.empty() : archive.findAt(newest, at.toEpochMilli());
+    // If the wall clock was set back, this may find an earlier one.
+    Optional<RestorePoint> found = archive.findLast(newest, point -> !point.time().isAfter(at));
     if (found.isEmpty()) {
       throw new RestoreRejectedException(
           ServiceError.of(
                   ErrorCode.BACKUP_NOT_FOUND,
                   "cluster %s has no restore point at or before %s: the oldest is from %s"
-                      .formatted(archive.name(), at, timeOf(archive.oldest(newest))))
+                      .formatted(archive.name(), at, archive.oldest(newest).time()))
               .inField("at"));
     }
     return found.get().number();
@@ -205,7 +205,7 @@ public record SelectedBackup(RestoreChain chain, RestorePoint newest, List<Objec
                 .indexOf(false);
         if (firstMissing < 0) {
           return "the last complete restore point before it is selected by --at "
-              + timeOf(chain.restorePoint());
+              + chain.restorePoint().time();
         }
         key = objects.get(firstMissing).key();
       } catch (DamagedArchiveException e) {
@@ -214,15 +214,11 @@ public record SelectedBackup(RestoreChain chain, RestorePoint newest, List<Objec
     }
   }
 
-  static Instant timeOf(RestorePoint restorePoint) {
-    return Instant.ofEpochMilli(restorePoint.timeMs());
-  }
-
   public RestorePointSummary summary() {
     return new RestorePointSummary(
         chain.archive().name(),
         chain.restorePoint().number(),
-        timeOf(chain.restorePoint()),
+        chain.restorePoint().time(),
         objects.size(),
         objects.stream().mapToLong(ObjectRef::sizeBytes).sum(),
         List.of());

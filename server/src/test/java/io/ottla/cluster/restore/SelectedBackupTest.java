@@ -464,7 +464,7 @@ class SelectedBackupTest {
 
   private static ServiceResult<RestorePointSummary> copy(
       ObjectStore from, ObjectStore to, Optional<Instant> at) {
-    return BackupCopier.copy(from, to, ONLY_CLUSTER, at, RestoreProgress.NONE);
+    return BackupCopier.copy(from, to, ONLY_CLUSTER, at, RestoreProgress.NONE, _ -> {});
   }
 
   private List<Long> endOffsets(ObjectStore store, Optional<Instant> at) {

@@ -248,7 +248,12 @@ class BucketDamageTest {
   private void copyTo(ObjectStore target) {
     assertThat(
             BackupCopier.copy(
-                bucket.objects, target, Optional.empty(), Optional.empty(), (_, _, _) -> {}))
+                bucket.objects,
+                target,
+                Optional.empty(),
+                Optional.empty(),
+                (_, _, _) -> {},
+                _ -> {}))
         .isInstanceOf(ServiceResult.Ok.class);
   }
 }

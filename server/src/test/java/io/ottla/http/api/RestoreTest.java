@@ -410,7 +410,12 @@ class RestoreTest {
     }
     value(
         BackupCopier.copy(
-            bucket, copy.open(), Optional.empty(), Optional.empty(), RestoreProgress.NONE));
+            bucket,
+            copy.open(),
+            Optional.empty(),
+            Optional.empty(),
+            RestoreProgress.NONE,
+            _ -> {}));
     value(
         BackupVerifier.verify(
             copy.open(), Optional.empty(), Optional.empty(), directory, RestoreProgress.NONE));

@@ -66,7 +66,8 @@ class SecondServerTest {
       createHistory(production.api());
     }
     assertThat(
-            BackupCopier.copy(store, copy, Optional.empty(), Optional.empty(), RestoreProgress.NONE)
+            BackupCopier.copy(
+                    store, copy, Optional.empty(), Optional.empty(), RestoreProgress.NONE, _ -> {})
                 .toOptional())
         .isPresent();
     List<ObjectInfo> before = copy.list("");

@@ -193,7 +193,8 @@ class TwoServersModelTest {
 
     private void copy(MemoryStore from, MemoryStore to) {
       var _ =
-          BackupCopier.copy(from, to, Optional.of(backup), Optional.empty(), RestoreProgress.NONE);
+          BackupCopier.copy(
+              from, to, Optional.of(backup), Optional.empty(), RestoreProgress.NONE, _ -> {});
     }
 
     private Optional<JsonNode> listed() {

@@ -285,7 +285,8 @@ class UnavailableRangeTest {
             new DirectoryStore(copy),
             Optional.empty(),
             Optional.empty(),
-            (_, _, _) -> {});
+            (_, _, _) -> {},
+            _ -> {});
 
     assertThat(result)
         .isInstanceOfSatisfying(

@@ -175,8 +175,8 @@ public record BackupListing(String bucket, List<Entry> clusters, Optional<String
           archive.name(),
           archive.id(),
           state,
-          timeOf(archive.oldest(newest.get())),
-          timeOf(newest.get()),
+          Optional.of(archive.oldest(newest.get()).time()),
+          newest.map(RestorePoint::time),
           OptionalLong.empty(),
           Optional.empty(),
           Optional.empty(),
@@ -186,10 +186,6 @@ public record BackupListing(String bucket, List<Entry> clusters, Optional<String
     } catch (UnsupportedArchiveException e) {
       return unusableEntry(archive, State.UNSUPPORTED, Optional.ofNullable(e.getMessage()));
     }
-  }
-
-  private static Optional<Instant> timeOf(RestorePoint restorePoint) {
-    return Optional.of(Instant.ofEpochMilli(restorePoint.timeMs()));
   }
 
   private static Entry unusableEntry(ClusterArchive archive, State state, Optional<String> error) {

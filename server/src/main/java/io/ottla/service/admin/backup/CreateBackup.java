@@ -49,24 +49,21 @@ public record CreateBackup(Deployment deployment, Backups backups) {
             .in(name)
             .with("take_over", takesOver)
             .with("accept_loss", Optional.of(true).filter(_ -> acceptsLoss));
-    Function<ClusterArchiver, ServiceResult<RestorePoint>> backUp =
-        archiver -> archiver.backUpNow(takesOver);
     return audit.end(
         deployment
             .resolveCluster(Optional.of(name))
             .then(
                 cluster ->
-                    acceptsLoss
-                        ? acceptLoss(cluster, backUp, takesOver)
-                        : upload(cluster, backUp)));
+                    acceptsLoss ? acceptLoss(cluster, takesOver) : backUpNow(cluster, takesOver)));
+  }
+
+  private ServiceResult<CompletedBackup> backUpNow(Cluster cluster, boolean takesOver) {
+    return upload(cluster, archiver -> archiver.backUpNow(takesOver));
   }
 
   /** Only a restore point or a take-over shows that an object is not merely in another bucket. */
-  private ServiceResult<CompletedBackup> acceptLoss(
-      Cluster cluster,
-      Function<ClusterArchiver, ServiceResult<RestorePoint>> backUp,
-      boolean takesOver) {
-    ServiceResult<CompletedBackup> first = upload(cluster, backUp);
+  private ServiceResult<CompletedBackup> acceptLoss(Cluster cluster, boolean takesOver) {
+    ServiceResult<CompletedBackup> first = backUpNow(cluster, takesOver);
     if (!(first instanceof ServiceResult.Rejected<CompletedBackup>(ServiceError error))
         || !(error.code() == ErrorCode.DAMAGED_BACKUP
             || (takesOver && error.code() == ErrorCode.BUCKET_UNAVAILABLE))) {
@@ -75,7 +72,7 @@ public record CreateBackup(Deployment deployment, Backups backups) {
     return cluster
         .backup()
         .giveUpUnavailable()
-        .then(lost -> withLost(upload(cluster, backUp), lost));
+        .then(lost -> withLost(backUpNow(cluster, takesOver), lost));
   }
 
   /** A repeated request would not list the events again, so an error lists them too. */
@@ -112,8 +109,7 @@ public record CreateBackup(Deployment deployment, Backups backups) {
                 return upload(cluster, archiver -> archiver.backUpTo(to.toString()));
               }
               // Offloaded segments exist only in the bucket, so the backup is copied from there.
-              ServiceResult<CompletedBackup> uploaded =
-                  upload(cluster, archiver -> archiver.backUpNow(false));
+              ServiceResult<CompletedBackup> uploaded = backUpNow(cluster, false);
               // Damage does not prevent the restore point, and the copy reports it too.
               return uploaded instanceof ServiceResult.Rejected<?>(ServiceError error)
                       && error.code() != ErrorCode.DAMAGED_BACKUP
@@ -127,7 +123,11 @@ public record CreateBackup(Deployment deployment, Backups backups) {
     ClusterArchiver archiver = cluster.backup();
     try (var _ =
         backups.track(cluster.name(), () -> BackupProgress.of(archiver.snapshotProgress()))) {
-      return backUp.apply(archiver).map(restorePoint -> completed(cluster.name(), restorePoint));
+      return backUp
+          .apply(archiver)
+          .map(
+              point ->
+                  new CompletedBackup(cluster.name(), point.number(), point.time(), List.of()));
     }
   }
 
@@ -148,10 +148,5 @@ public record CreateBackup(Deployment deployment, Backups backups) {
                   new CompletedBackup(
                       copied.cluster(), copied.restorePoint(), copied.time(), List.of()));
     }
-  }
-
-  private static CompletedBackup completed(String cluster, RestorePoint restorePoint) {
-    return new CompletedBackup(
-        cluster, restorePoint.number(), Instant.ofEpochMilli(restorePoint.timeMs()), List.of());
   }
 }

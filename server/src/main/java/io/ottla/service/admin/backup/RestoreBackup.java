@@ -39,6 +39,8 @@ import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.OptionalInt;
 import java.util.Random;
+import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -292,7 +294,9 @@ public final class RestoreBackup {
         var skip = new MetadataCommand.SkipIds(counters.consumers(), counters.producers());
         var _ = valueOrThrow(cluster.submit(skip, SUBMIT_TIMEOUT));
       }
-      requireSpace(cluster, backup, request);
+      List<Topic> topics = RestorePlan.select(backup.view(), request);
+      long sizeBytes = topics.stream().mapToLong(backup::sizeBytes).sum();
+      deployment.restorer().requireSpace(cluster, sizeBytes);
       return new RestoreJob(cluster, backup, request, progress)
           .run(coordinators, fence, deployment.creator());
     } catch (IOException e) {
@@ -310,11 +314,11 @@ public final class RestoreBackup {
       RestoreRequest request,
       RestoreProgress progress)
       throws IOException {
-    var scope =
-        RestoreScope.of(
-            RestorePlan.select(backup.readMetadata(), request).stream()
-                .map(Topic::id)
-                .collect(Collectors.toSet()));
+    Set<UUID> topics =
+        RestorePlan.select(backup.readMetadata(), request).stream()
+            .map(Topic::id)
+            .collect(Collectors.toSet());
+    var scope = new RestoreScope(Optional.of(topics), Set.of(), List.of());
     return deployment
         .restorer()
         .replay(
@@ -442,12 +446,6 @@ public final class RestoreBackup {
         throw e;
       }
     };
-  }
-
-  private void requireSpace(Cluster cluster, ReplayedCluster backup, RestoreRequest request)
-      throws IOException {
-    List<Topic> topics = RestorePlan.select(backup.view(), request);
-    deployment.restorer().requireSpace(cluster, topics.stream().mapToLong(backup::sizeBytes).sum());
   }
 
   /** Returns the target cluster, creating it if it does not exist. */
