@@ -14,8 +14,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that no creation changes what a request without a cluster name means. */
 class OmittedClusterTest {
-  private static final String HOOK =
-      "{'name':'hook','topic':'orders','verification':'gitlab','secret':'0123456789abcdef0123'%s}";
 
   @TempDir private Path directory;
 
@@ -90,7 +88,12 @@ class OmittedClusterTest {
       createNamesakes(api, 1);
       for (String cluster : List.of(",'cluster':'staging'", "")) {
         post(api, "/queue", "{'name':'q','topics':['orders']%s}".formatted(cluster)).ok(201);
-        post(api, "/incoming-webhook", HOOK.formatted(cluster)).ok(201);
+        post(
+                api,
+                "/incoming-webhook",
+                "{'name':'hook','topic':'orders','verification':'gitlab','secret':'%s'%s}"
+                    .formatted("s".repeat(20), cluster))
+            .ok(201);
       }
 
       assertThat(clusterOf(post(api, "/queue/q/take", "{}"), 200)).isEqualTo("live");
@@ -109,6 +112,31 @@ class OmittedClusterTest {
 
       post(api, "/cluster", "{'name':'live','num_brokers':1}").ok(201);
       assertThat(clusterOf(post(api, "/topic", "{'name':'new'}"), 201)).isEqualTo("live");
+    }
+  }
+
+  @Test
+  @Tag("merge")
+  void restoredClusterTakesNoRequestsFromAnExistingOne(@TempDir Path backup, @TempDir Path other)
+      throws Exception {
+    try (var server = EmbeddedDeployment.open(other)) {
+      post(server.api(), "/cluster", "{'name':'old','num_brokers':1}").ok(201);
+      createTopic(server.api(), "orders", "old").ok(201);
+      post(server.api(), "/cluster/old/backup", "{'to':'%s'}".formatted(backup)).ok(200);
+    }
+    try (var server = EmbeddedDeployment.open(directory)) {
+      Api api = server.api();
+      post(api, "/cluster", "{'name':'same-number','num_brokers':1}").ok(201);
+      delete(api, "/cluster/same-number");
+      post(api, "/cluster", "{'name':'live','num_brokers':1}").ok(201);
+      createTopic(api, "orders", "live").ok(201);
+
+      post(api, "/restore", "{'from':'%s'}".formatted(backup)).ok(201);
+
+      assertThat(clusterOf(publish(api, "orders"), 201)).isEqualTo("live");
+      assertThat(clusterOf(post(api, "/topic", "{'name':'new'}"), 201)).isEqualTo("live");
+      delete(api, "/topic/orders");
+      publish(api, "orders").problem(404, "topic_not_found");
     }
   }
 

@@ -68,6 +68,7 @@ class PermissionsTest {
       GET /restore | o
       POST /restore | o
       DELETE /cluster/none | o
+      DELETE /cluster?log_directory=none | o
       POST /cluster/c1/brokers/9/stop | o
       POST /cluster/c1/brokers/9/start | o
       POST /topic {"name":"orders"} | o

@@ -137,6 +137,7 @@ final class RouteSamples {
       POST /cluster {"name":"main"}
       PATCH /cluster/none {"kafka_port":0}
       DELETE /cluster/none
+      DELETE /cluster?log_directory=none
       GET /cluster/main/check
       POST /cluster/none/brokers/1/stop {"mode":"clean"}
       POST /cluster/none/brokers/1/start

@@ -181,6 +181,8 @@ class AuditedOperationsTest {
         changed broker.start c2/1
       DELETE /cluster/c2
         changed cluster.delete c2/c2
+      DELETE /cluster?log_directory=c2
+        failed cluster.delete / log_directory=c2 cluster_not_found
       POST /cluster/c1/backup?to=$backup
         changed backup.create c1/c1 to=$backup
       POST /cluster/c1/backup?to=s3://id:s3cr3t@bucket

@@ -72,6 +72,7 @@ class ForeignObjectsTest {
       POST /restore
       PATCH /cluster/c1 {}
       DELETE /cluster/c1
+      DELETE /cluster?log_directory=c1
       POST /cluster/c1/brokers/1/stop
       POST /cluster/c1/brokers/1/start
       POST /topic {'name':'victim-topic'}
