@@ -145,7 +145,11 @@ test('the Node client in a backend', async (suite) => {
   });
 
   await it('continues a resend when the queue has space again', async ({ t }) => {
-    const bodies = [{ count: 1000, pending: 0, next: 'a-1000' }, { code: 'too_many_queues' }, { count: 5, pending: 0, next: null }];
+    const bodies = [
+      { count: 1000, pending: 0, next_cursor: 'a-1000' },
+      { code: 'too_many_queues' },
+      { count: 5, pending: 0, next_cursor: null },
+    ];
     const url = await serve(t, (request, response) => {
       const body = bodies.shift();
       response.writeHead(body.code ? 429 : 200, { 'Content-Type': body.code ? 'application/problem+json' : 'application/json' });

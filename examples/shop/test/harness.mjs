@@ -65,7 +65,7 @@ export async function startOttla(t, options = [], token, port) {
       return response.json();
     },
     async events(topic) {
-      const { partitions } = await server.request(`/topic/${topic}`);
+      const { partition_details: partitions } = await server.request(`/topic/${topic}`);
       const read = ({ partition }) => server.request(`/events?topic=${topic}&partition=${partition}&max_events=100000&max_bytes=16000000`);
       return (await Promise.all(partitions.map(read))).flatMap((page) => page.events);
     },
