@@ -1,6 +1,7 @@
 package io.ottla.cli;
 
 import io.ottla.testkit.stability.Surface;
+import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.regex.Pattern;
@@ -76,7 +77,8 @@ final class CommandSurface {
     }
     Object fallback =
         argument.defaultValue() != null ? argument.defaultValue() : argument.initialValue();
-    if (fallback != null && argument.arity().max() > 0) {
+    boolean isMachineSpecific = Path.of(System.getProperty("java.io.tmpdir")).equals(fallback);
+    if (fallback != null && argument.arity().max() > 0 && !isMachineSpecific) {
       surface.guarantee(subject, "defaults to " + fallback);
     }
     for (var range : RANGE.matcher(help).results().toList()) {

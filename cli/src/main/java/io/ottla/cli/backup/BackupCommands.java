@@ -86,7 +86,10 @@ public final class BackupCommands {
         names = "--from",
         paramLabel = "URL",
         converter = LocationConverter.class,
-        description = "An s3:// URL, or a directory on the server. Default: the server's bucket.")
+        description = {
+          "An s3:// URL, or a directory on the server. Default: the server's bucket.",
+          "Stability: experimental."
+        })
     private @Nullable BucketUrl from;
 
     @Override
