@@ -192,7 +192,7 @@ class BrokerPortsTest {
               throw new BindException("Permission denied");
             });
 
-    assertThat(unwrap(create("c1", 1, OptionalInt.empty())).kafkaAddress())
+    assertThat(unwrap(create("c1", 1, OptionalInt.empty())).kafkaError())
         .contains(
             "port " + defaultPortSocket.getLocalPort() + " cannot be opened: Permission denied");
   }
