@@ -245,12 +245,13 @@ final class ClusterProvisioner {
     Cluster cluster = buildNew(identity, kafkaPort);
     try {
       createDirectories(cluster, _ -> true, false);
+      // Order matters: after a restart, a ready broker without journals has lost its data.
+      cluster.start();
       cluster.brokerDirectories().markReady();
     } catch (IOException e) {
       cluster.close();
       throw e;
     }
-    cluster.start();
     LOG.info(
         "cluster created: cluster={} brokers={} directory={}",
         identity.name(),

@@ -78,8 +78,8 @@ paths:
       x-stability: stable
       summary: Create a cluster and its brokers
       description: |
-        Responds once the cluster is ready for topics to be created. The server completes a creation that it has begun, even if the
-        request fails with `503` or the server restarts.
+        Responds once the cluster is ready for topics to be created. After a `503` or a restart of the server, the cluster either does not
+        exist, or the server completes its creation.
       requestBody:
         required: true
         content:
