@@ -43,9 +43,8 @@ import org.slf4j.LoggerFactory;
  * Deployment}.
  *
  * <p>Creation allocates a cluster number, which is never reused, writes {@code cluster.json} in the
- * state {@code creating}, and adds the cluster to the deployment's list. Once the broker
- * directories exist, the state becomes {@code ready}. The cluster is then permanent, and its
- * brokers start.
+ * state {@code creating}, and adds the cluster to the deployment's list. Once the brokers have
+ * created their journals, the state becomes {@code ready}, and the cluster is permanent.
  *
  * <p>Deletion sets the state {@code deleting}, stops the brokers, removes their files, removes the
  * cluster from the deployment's list, and finally removes the cluster-level files.
