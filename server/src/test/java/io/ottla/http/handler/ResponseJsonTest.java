@@ -336,7 +336,7 @@ class ResponseJsonTest {
   }
 
   @Test
-  void serializesTopicAndGroupSummaries() throws Exception {
+  void serializesTopicSummaries() throws Exception {
     var config =
         TopicConfig.defaults(-1)
             .withSegmentBytes(1 << 20)
@@ -362,14 +362,6 @@ class ResponseJsonTest {
             OptionalLong.empty(),
             OptionalDouble.empty(),
             OptionalDouble.empty());
-    var group =
-        new GroupSummary(
-            new Summary("g", "c1", GroupState.EMPTY, 3, 0),
-            List.of("liked", "seen"),
-            OptionalLong.of(5),
-            OptionalLong.of(70),
-            List.of(3L, 4L),
-            900);
 
     assertThat(
             json(
@@ -388,6 +380,19 @@ class ResponseJsonTest {
             "read_per_second":null}],\
             "next_cursor":null}
             """);
+  }
+
+  @Test
+  void serializesGroupSummaries() throws Exception {
+    var group =
+        new GroupSummary(
+            new Summary("g", "c1", GroupState.EMPTY, 3, 0),
+            List.of("liked", "seen"),
+            OptionalLong.of(5),
+            OptionalLong.of(70),
+            List.of(3L, 4L),
+            900);
+
     assertThat(
             json(
                 new GroupRoutes.GroupSummaryListJson(
