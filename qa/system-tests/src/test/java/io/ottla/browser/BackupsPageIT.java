@@ -50,7 +50,6 @@ class BackupsPageIT {
     console.open("backups");
     console.click("Back up now");
     assertThat(console.text("Cluster c1 is backed up as of")).isVisible();
-    assertThat(console.rows("Leases of c1")).containsText("(this deployment)");
     console.open("nowhere");
     console.api().delete("/topic/orders?force=true").expect(204);
     console.post("/cluster/c1/backup", "{}", 200);
@@ -100,6 +99,7 @@ class BackupsPageIT {
     assertThat(console.rows("Damaged objects of c1"))
         .containsText("old, partition 0, offsets 0 to");
     assertThat(console.stat("Last complete check")).hasText("none yet");
+    assertThat(console.rows("Leases of c1")).containsText("(this deployment)");
 
     Files.move(moved, segment);
     console.click("Back up now");

@@ -28,6 +28,7 @@ import io.ottla.storage.bucket.BucketUrl;
 import io.ottla.storage.bucket.FaultyStore;
 import io.ottla.storage.bucket.FaultyStore.Fault;
 import io.ottla.storage.bucket.MemoryStore;
+import io.ottla.storage.bucket.ObjectStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -408,17 +409,7 @@ class RestoreTest {
       assertThat(events(server.api(), "t").findValues("uid")).isNotEmpty().isEqualTo(uids);
       assertThat(events(server.api(), "u").findValues("uid")).isEqualTo(uids);
     }
-    value(
-        BackupCopier.copy(
-            bucket,
-            copy.open(),
-            Optional.empty(),
-            Optional.empty(),
-            RestoreProgress.NONE,
-            _ -> {}));
-    value(
-        BackupVerifier.verify(
-            copy.open(), Optional.empty(), Optional.empty(), directory, RestoreProgress.NONE));
+    copyAndVerify(bucket, copy.open());
 
     try (var withoutBucket = EmbeddedDeployment.open(directory.resolve("second"))) {
       var selector = new BackupSelector(Optional.of(copy), Optional.empty(), Optional.empty());
@@ -639,5 +630,11 @@ class RestoreTest {
 
   private static void eventually(Runnable assertion) {
     await().untilAsserted(assertion::run);
+  }
+
+  private void copyAndVerify(ObjectStore from, ObjectStore to) {
+    Optional<String> cluster = Optional.empty();
+    value(BackupCopier.copy(from, to, cluster, Optional.empty(), RestoreProgress.NONE, _ -> {}));
+    value(BackupVerifier.verify(to, cluster, Optional.empty(), directory, RestoreProgress.NONE));
   }
 }
