@@ -171,10 +171,10 @@ class JobsAndWebhooksIT {
   void resendContinuesAtItsCursorWhenTheQueueHasSpaceAgain() throws IOException {
     try (FakeServer full = FakeServer.start()) {
       String resend = "POST /webhook/hook/resend";
-      full.stub(resend, 200, "{\"count\":1000,\"pending\":0,\"next\":\"a-1000\"}")
+      full.stub(resend, 200, "{\"count\":1000,\"pending\":0,\"next_cursor\":\"a-1000\"}")
           .stub(
               resend, 429, "{\"code\":\"too_many_queues\",\"detail\":\"full\",\"retriable\":false}")
-          .stub(resend, 200, "{\"count\":5,\"pending\":0,\"next\":null}");
+          .stub(resend, 200, "{\"count\":5,\"pending\":0,\"next_cursor\":null}");
 
       assertThat(run("webhook resend hook --since 0 --json --url " + full.url()))
           .contains("\"count\":1005");

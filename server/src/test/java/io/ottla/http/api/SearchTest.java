@@ -123,7 +123,8 @@ class SearchTest {
     assertThat(first.get("scanned_events").asInt() + first.get("remaining_events").asInt())
         .isEqualTo(6);
     assertThat(empty.propertyNames())
-        .containsExactly("topic", "events", "scanned_events", "remaining_events", "next_cursor");
+        .containsExactly(
+            "topic", "cluster", "events", "scanned_events", "remaining_events", "next_cursor");
     assertThat(empty.get("remaining_events").asInt()).isZero();
   }
 

@@ -145,6 +145,7 @@ paths:
       operationId: deleteOfflineCluster
       tags: [Clusters]
       x-stability: stable
+      x-selectors: [log_directory]
       summary: Delete an offline cluster by its directory
       description: |
         For a cluster that `GET /cluster` lists under `offline`, and whose name is lost. Its files must have been moved away, unless an
