@@ -227,7 +227,7 @@ class ManifestsTest {
     assertThat(changes(send("", original))).isEmpty();
     API.post("/cluster", "{\"name\":\"copy\",\"num_brokers\":1,\"retention_hours\":1}").ok(201);
     try {
-      assertThat(send("", original).json().get("candidates")).hasSize(2);
+      assertThat(changes(send("", original))).isEmpty();
 
       send("cluster=copy", original).ok(200);
 
