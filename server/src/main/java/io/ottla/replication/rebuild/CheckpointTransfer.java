@@ -12,7 +12,7 @@ import java.util.List;
  * Presents the files of a checkpoint as a source with one file list. A file that is too short is
  * padded with zeros, which are detected and repaired as corruption. Not thread-safe.
  *
- * @param file list the destination of each file, in the order of the checkpoint's file list
+ * @param fileList the destination of each file, in the order of the checkpoint's file list
  */
 public record CheckpointTransfer(ReplicaSource source, List<TransferFile> fileList)
     implements TransferSource {
