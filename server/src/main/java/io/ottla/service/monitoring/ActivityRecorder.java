@@ -49,7 +49,7 @@ public final class ActivityRecorder implements AutoCloseable {
   private final TopicTraffic readTraffic;
   private final Clocks clocks;
   private final long startNanos;
-  private final ActivityHistory history = new ActivityHistory();
+  private final ActivityHistory history;
   private final ClusterSamples<Map<String, Long>> lagSamples = new ClusterSamples<>();
   private final CountDownLatch closed = new CountDownLatch(1);
 
@@ -104,6 +104,7 @@ public final class ActivityRecorder implements AutoCloseable {
     this.publishedTraffic = publishedTraffic;
     this.readTraffic = readTraffic;
     this.clocks = clocks;
+    this.history = new ActivityHistory(clocks.wall().millis());
     this.startNanos = clocks.nanos().getAsLong();
   }
 

@@ -23,8 +23,12 @@ public final class ActivityHistory {
   /** Memory limit for per-topic traffic and per-group lag, across all intervals. */
   public static final int MAX_DETAIL_BYTES = 2 * 1024 * 1024;
 
-  private volatile Snapshot snapshot =
-      new Snapshot(0, Collections.nCopies(INTERVAL_COUNT, Optional.empty()));
+  private volatile Snapshot snapshot;
+
+  /** Creates a history of empty intervals that ends at {@code nowMs}, in epoch milliseconds. */
+  public ActivityHistory(long nowMs) {
+    snapshot = new Snapshot(nowMs, Collections.nCopies(INTERVAL_COUNT, Optional.empty()));
+  }
 
   /**
    * An immutable snapshot of the history.

@@ -13,7 +13,13 @@ import org.junit.jupiter.api.Test;
 class ActivityHistoryTest {
   private static final UUID CLUSTER = new UUID(0, 1);
 
-  private final ActivityHistory history = new ActivityHistory();
+  private final ActivityHistory history = new ActivityHistory(5);
+
+  @Test
+  void endsAtItsCreationBeforeTheFirstInterval() {
+    assertThat(history.snapshot().untilMs()).isEqualTo(5);
+    assertThat(history.snapshot().intervals()).hasSize(360).allMatch(Optional::isEmpty);
+  }
 
   @Test
   void unrecordedIntervalsAreEmpty() {
