@@ -42,7 +42,7 @@ class ProduceCommandTest {
   private synchronized String handleProduce(String body) {
     long baseOffset = requestBodies.stream().mapToLong(ProduceCommandTest::countEvents).sum();
     requestBodies.add(body);
-    return "{\"topic\":\"liked\",\"committed\":true,\"partitions\":{\"0\":{\"first_offset\":"
+    return "{\"topic\":\"liked\",\"cluster\":\"c1\",\"committed\":true,\"partitions\":{\"0\":{\"first_offset\":"
         + baseOffset
         + ",\"last_offset\":"
         + (baseOffset + countEvents(body) - 1)
@@ -226,7 +226,7 @@ class ProduceCommandTest {
     assertThat(result.out())
         .isEqualTo(
             """
-            {"topic":"liked","committed":true,"count":3,\
+            {"topic":"liked","cluster":"c1","committed":true,"count":3,\
             "partitions":{"0":{"first_offset":0,"last_offset":2,"count":3}}}
             """);
   }

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 /** Aggregates the results of all sends. Thread-safe; the monitor guards all fields. */
 final class DeliveryTracker {
   private final Map<Integer, Range> partitions = new TreeMap<>();
+  private @Nullable String cluster;
   private long sent;
   private long committed;
   private long failed;
@@ -44,6 +45,7 @@ final class DeliveryTracker {
       long lineNumber, @Nullable RecordMetadata metadata, @Nullable OttlaException e) {
     if (metadata != null) {
       committed++;
+      cluster = metadata.cluster();
       long offset = metadata.offset();
       partitions.merge(
           metadata.partition(), new Range(offset, offset, 1), (range, _) -> range.with(offset));
@@ -56,6 +58,11 @@ final class DeliveryTracker {
         firstFailedLine = lineNumber;
       }
     }
+  }
+
+  /** Returns the cluster of the committed events, or null if there are none. */
+  synchronized @Nullable String cluster() {
+    return cluster;
   }
 
   synchronized long sent() {

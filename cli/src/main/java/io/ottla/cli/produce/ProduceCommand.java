@@ -337,6 +337,7 @@ public final class ProduceCommand extends ServerCommand {
             tracker.committed() / seconds),
         new JsonObject()
             .put("topic", topic)
+            .put("cluster", tracker.cluster())
             .put("committed", tracker.failed() == 0)
             .put("count", tracker.committed())
             .putJson("partitions", tracker.partitionsJson())

@@ -96,7 +96,7 @@ class StallReporterTest {
     }
     try (OttlaAdmin admin = new OttlaAdmin(url)) {
       deliveries.onSend();
-      deliveries.onCompletion(1, new RecordMetadata("t", 0, 0, 0, false), null);
+      deliveries.onCompletion(1, new RecordMetadata("c", "t", 0, 0, 0, false), null);
 
       try (StallReporter _ = new StallReporter(console(), admin, deliveries, CHECK_INTERVAL)) {
         assertThat(stderr()).isEmpty();

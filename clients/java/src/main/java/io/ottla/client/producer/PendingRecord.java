@@ -61,8 +61,8 @@ final class PendingRecord {
     return encodedFields.length + OVERHEAD_BYTES;
   }
 
-  void complete(String topic, int storedPartition, long offset, boolean repeated) {
-    finish(new RecordMetadata(topic, storedPartition, offset, timestamp, repeated), null);
+  void complete(String cluster, String topic, int storedPartition, long offset, boolean repeated) {
+    finish(new RecordMetadata(cluster, topic, storedPartition, offset, timestamp, repeated), null);
   }
 
   void fail(OttlaException failure) {

@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 /** The metadata of an appended record. Immutable. */
 @Stable
 public final class RecordMetadata {
+  private final String cluster;
   private final String topic;
   private final int partition;
   private final long offset;
@@ -16,6 +17,7 @@ public final class RecordMetadata {
   /**
    * Creates the metadata, for example in a test of a {@link Callback}.
    *
+   * @param cluster the cluster name
    * @param topic the topic name
    * @param partition the partition number
    * @param offset the record's offset in the partition
@@ -23,12 +25,18 @@ public final class RecordMetadata {
    * @param repeated whether the record was a duplicate
    */
   public RecordMetadata(
-      String topic, int partition, long offset, long timestamp, boolean repeated) {
+      String cluster, String topic, int partition, long offset, long timestamp, boolean repeated) {
+    this.cluster = Objects.requireNonNull(cluster, "cluster");
     this.topic = Objects.requireNonNull(topic, "topic");
     this.partition = partition;
     this.offset = offset;
     this.timestamp = timestamp;
     this.repeated = repeated;
+  }
+
+  /** {@return the name of the cluster that stores the record} */
+  public String cluster() {
+    return cluster;
   }
 
   /** {@return the topic name} */
@@ -65,6 +73,7 @@ public final class RecordMetadata {
   @Override
   public boolean equals(@Nullable Object other) {
     return other instanceof RecordMetadata that
+        && cluster.equals(that.cluster)
         && topic.equals(that.topic)
         && partition == that.partition
         && offset == that.offset
@@ -74,12 +83,12 @@ public final class RecordMetadata {
 
   @Override
   public int hashCode() {
-    return Objects.hash(topic, partition, offset, timestamp, repeated);
+    return Objects.hash(cluster, topic, partition, offset, timestamp, repeated);
   }
 
   @Override
   public String toString() {
-    return "RecordMetadata[topic=%s, partition=%s, offset=%s, timestamp=%s, repeated=%s]"
-        .formatted(topic, partition, offset, timestamp, repeated);
+    return "RecordMetadata[cluster=%s, topic=%s, partition=%s, offset=%s, timestamp=%s, repeated=%s]"
+        .formatted(cluster, topic, partition, offset, timestamp, repeated);
   }
 }

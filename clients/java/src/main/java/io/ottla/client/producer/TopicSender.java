@@ -254,11 +254,12 @@ final class TopicSender {
      * and one per partition otherwise.
      */
     private void handleResponse(Fields document) {
+      String cluster = document.text("cluster");
       if (hasResultPerRecord) {
         List<Fields> results = document.objects("events");
         checkCount(results.size(), records);
         for (int i = 0; i < results.size(); i++) {
-          handleResult(List.of(records.get(i)), results.get(i));
+          handleResult(cluster, List.of(records.get(i)), results.get(i));
         }
       } else {
         Fields results = document.object("partitions");
@@ -266,11 +267,11 @@ final class TopicSender {
             .collect(Collectors.groupingBy(record -> String.valueOf(record.partition)))
             .forEach(
                 (partition, partitionRecords) ->
-                    handleResult(partitionRecords, results.object(partition)));
+                    handleResult(cluster, partitionRecords, results.object(partition)));
       }
     }
 
-    private void handleResult(List<PendingRecord> partitionRecords, Fields result) {
+    private void handleResult(String cluster, List<PendingRecord> partitionRecords, Fields result) {
       if (result.members().containsKey("error")) {
         handleError(partitionRecords, OttlaException.of(207, result.object("error").members()));
         return;
@@ -287,7 +288,7 @@ final class TopicSender {
           // Later records with this key and no id must go to the same partition.
           partitionCount = 0;
         }
-        record.complete(topic, partition, offset++, repeated);
+        record.complete(cluster, topic, partition, offset++, repeated);
       }
     }
 

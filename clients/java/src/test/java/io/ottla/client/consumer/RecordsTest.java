@@ -112,12 +112,13 @@ class RecordsTest {
     assertValueEquality(
         () ->
             List.of(
-                new RecordMetadata("t", 0, 0, 0, false),
-                new RecordMetadata("u", 0, 0, 0, false),
-                new RecordMetadata("t", 1, 0, 0, false),
-                new RecordMetadata("t", 0, 1, 0, false),
-                new RecordMetadata("t", 0, 0, 1, false),
-                new RecordMetadata("t", 0, 0, 0, true)));
+                new RecordMetadata("c", "t", 0, 0, 0, false),
+                new RecordMetadata("d", "t", 0, 0, 0, false),
+                new RecordMetadata("c", "u", 0, 0, 0, false),
+                new RecordMetadata("c", "t", 1, 0, 0, false),
+                new RecordMetadata("c", "t", 0, 1, 0, false),
+                new RecordMetadata("c", "t", 0, 0, 1, false),
+                new RecordMetadata("c", "t", 0, 0, 0, true)));
   }
 
   @Test

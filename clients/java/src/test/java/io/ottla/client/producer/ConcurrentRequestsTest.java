@@ -194,7 +194,7 @@ class ConcurrentRequestsTest {
     for (Map<String, Object> event : request.events()) {
       results.add(store(Map.of("key", "encoded " + event.get("key"), "value", event.get("value"))));
     }
-    return Reply.of(201, Map.of("events", results));
+    return Reply.of(201, Map.of("cluster", "c1", "events", results));
   }
 
   private static ProducerRecord keyed(int value) {
@@ -262,7 +262,7 @@ class ConcurrentRequestsTest {
       Map<?, ?> event = (Map<?, ?>) element;
       results.add(positionsById.computeIfAbsent(event.get("id"), id -> store(event)));
     }
-    return Reply.of(201, Map.of("events", results));
+    return Reply.of(201, Map.of("cluster", "c1", "events", results));
   }
 
   private Map<String, Object> store(Map<?, ?> event) {

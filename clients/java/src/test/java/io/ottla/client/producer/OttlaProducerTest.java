@@ -320,7 +320,7 @@ class OttlaProducerTest {
           } else {
             server.append(request, 2, results);
           }
-          return Reply.of(207, Map.of("committed", false, "partitions", results));
+          return Reply.of(207, Map.of("cluster", "c1", "committed", false, "partitions", results));
         });
     openProducer(config().linger(LONG_WAIT));
 
@@ -617,7 +617,7 @@ class OttlaProducerTest {
               server.append(request, partition, results);
             }
           }
-          return Reply.of(207, Map.of("committed", false, "partitions", results));
+          return Reply.of(207, Map.of("cluster", "c1", "committed", false, "partitions", results));
         });
     openProducer(config().linger(LONG_WAIT).enableIdempotence(false));
 
@@ -795,7 +795,11 @@ class OttlaProducerTest {
               ? Reply.disconnect()
               : Reply.of(
                   201,
-                  Map.of("events", List.of(Map.of("partition", 0, "offset", 4, "repeated", true))));
+                  Map.of(
+                      "cluster",
+                      "c1",
+                      "events",
+                      List.of(Map.of("partition", 0, "offset", 4, "repeated", true))));
         });
     openProducer(config());
 
@@ -817,7 +821,9 @@ class OttlaProducerTest {
     server.stub(
         POST_EVENTS,
         (request, number) ->
-            Reply.of(201, Map.of("events", List.of(Map.of("partition", 7, "offset", 0)))));
+            Reply.of(
+                201,
+                Map.of("cluster", "c1", "events", List.of(Map.of("partition", 7, "offset", 0)))));
     openProducer(config());
     ProducerRecord record = ProducerRecord.ofJson("t", "k", "1");
 
@@ -840,7 +846,11 @@ class OttlaProducerTest {
           sizes.add(size);
           return Reply.of(
               201,
-              Map.of("events", Collections.nCopies(size, Map.of("partition", 0, "offset", 0))));
+              Map.of(
+                  "cluster",
+                  "c1",
+                  "events",
+                  Collections.nCopies(size, Map.of("partition", 0, "offset", 0))));
         });
     openProducer(config().linger(LONG_WAIT));
 

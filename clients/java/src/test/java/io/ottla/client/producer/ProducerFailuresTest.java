@@ -113,7 +113,7 @@ class ProducerFailuresTest {
             "" + partition, Map.of("error", InMemoryServer.error("no_leader", true, false)));
       }
     }
-    return Reply.of(207, Map.of("committed", false, "partitions", results));
+    return Reply.of(207, Map.of("cluster", "c1", "committed", false, "partitions", results));
   }
 
   /**

@@ -177,7 +177,7 @@ public final class InMemoryServer implements AutoCloseable {
   public Reply append(RecordedRequest request) {
     Map<String, Object> results = new LinkedHashMap<>();
     eventsByPartition(request).forEach((partition, events) -> append(request, partition, results));
-    return Reply.of(201, Map.of("committed", true, "partitions", results));
+    return Reply.of(201, Map.of("cluster", "c1", "committed", true, "partitions", results));
   }
 
   /**

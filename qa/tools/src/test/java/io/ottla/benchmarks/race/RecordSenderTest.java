@@ -17,7 +17,8 @@ class RecordSenderTest {
   /** Serves both as the description of a topic and as the registration of a producer. */
   private static final String TOPIC = "{\"cluster\":\"c\",\"partitions\":1,\"producer_id\":1}";
 
-  private static final String RESULT = "{\"partitions\":{\"0\":{\"first_offset\":0,\"count\":1}}}";
+  private static final String RESULT =
+      "{\"cluster\":\"c\",\"partitions\":{\"0\":{\"first_offset\":0,\"count\":1}}}";
 
   @Test
   void ottlaProducerKeepsItsDefaultCompression() throws IOException {
