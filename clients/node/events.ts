@@ -41,7 +41,7 @@ export interface StoredEvent<T = unknown> extends NewEvent {
 }
 
 /** The position of a published event. `repeated` is true if it was a duplicate of an event that an earlier request appended. @stable */
-export type Receipt = { partition: number; offset: number; repeated: boolean };
+export type Receipt = { cluster: string; partition: number; offset: number; repeated: boolean };
 
 /** Returns the last value of a header, if it is text. */
 export function headerOf(event: NewEvent, name: string): string | undefined {

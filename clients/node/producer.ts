@@ -15,7 +15,7 @@ export interface ProducerOptions {
 
 type TopicResponse = { partitions: number; schema_validation?: string };
 
-type PublishResponse = { events: { partition: number; offset: number; repeated?: boolean; error?: Problem }[] };
+type PublishResponse = { cluster: string; events: { partition: number; offset: number; repeated?: boolean; error?: Problem }[] };
 
 interface PendingEvent extends Routed {
   json: string;
@@ -152,7 +152,7 @@ export class Producer {
       batch.forEach((event, index) => {
         const { error, partition, offset, repeated = false } = response.events[index];
         if (error) failed.set(event, new OttlaError({ ...error, status: 207 }));
-        else event.resolve({ partition, offset, repeated });
+        else event.resolve({ cluster: response.cluster, partition, offset, repeated });
         if (!error && !repeated && this.#lanes.isMisrouted(event, partition)) this.#partitionCountExpiresAtMs = -Infinity;
       });
     } catch (error) {

@@ -29,6 +29,8 @@ export interface PageOptions extends StreamOptions {
 
 /** The events of one response, in order within each partition. @stable */
 export interface Page<T = unknown> {
+  /** The cluster that was read. */
+  cluster: string;
   events: StoredEvent<T>[];
   /** The position after this page. It can be stored, and works on any node. */
   cursor: string;

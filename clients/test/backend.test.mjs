@@ -161,7 +161,8 @@ test('the Node client in a backend', async (suite) => {
   await it('filters reads, streams and consumers', async ({ ottla, name, warnings, stop }) => {
     await fill(name, [{ n: 1 }, { n: 5 }, {}, { n: 6 }]);
     const filter = 'value.n > 2';
-    const { events, cursor } = await ottla.read(name, { filter, maxEvents: 1 });
+    const { cluster, events, cursor } = await ottla.read(name, { filter, maxEvents: 1 });
+    assert.equal(cluster, 'main');
     assert.deepEqual(events.map((event) => event.offset), [1]);
     assert.equal((await ottla.stream(name, { filter, cursor }).next()).value.offset, 3);
 

@@ -200,7 +200,7 @@ class BackendTest(unittest.IsolatedAsyncioTestCase):
     async def test_filters_reads_and_streams(self):
         await self.fill([{}, {"n": 5}, {"n": 1}, {"n": 6}])
         page = await self.ottla.read(self.name, filter="value.n > 2", max_events=1)
-        self.assertEqual(([event.offset for event in page.events], page.filter_errors), ([1], 1))
+        self.assertEqual(([event.offset for event in page.events], page.filter_errors, page.cluster), ([1], 1, "main"))
         self.assertEqual((await anext(self.ottla.stream(self.name, filter="value.n > 2", cursor=page.cursor))).offset, 3)
 
         error = await self.error_of(self.ottla.read(self.name, filter="key == absent"))

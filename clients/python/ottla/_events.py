@@ -69,6 +69,7 @@ class Receipt:
     Stability: stable.
     """
 
+    cluster: str
     partition: int
     offset: int
     repeated: bool

@@ -74,7 +74,8 @@ class Sender:
                 if "error" in result:
                     failed[event] = OttlaError(**result["error"] | {"status": 207})
                 else:
-                    event.future.set_result(Receipt(result["partition"], result["offset"], result.get("repeated", False)))
+                    receipt = Receipt(response["cluster"], result["partition"], result["offset"], result.get("repeated", False))
+                    event.future.set_result(receipt)
         except OttlaError as error:
             failed = dict.fromkeys(batch, error)
         for event, failure in failed.items():

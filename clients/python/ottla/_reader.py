@@ -17,6 +17,8 @@ _MAX_QUERY_CURSOR_CHARS = 2000
 class Page:
     """The events of one response, in order within each partition. Stability: stable."""
 
+    #: The cluster that was read.
+    cluster: str
     events: list[Event]
     #: The position after this page. It can be stored, and works on any node.
     cursor: str
@@ -34,6 +36,7 @@ def fetch_page(transport: Transport, **query: object) -> Page:
     body = {"cursor": query.pop("cursor")} if len(str(query["cursor"])) > _MAX_QUERY_CURSOR_CHARS else None
     page = transport.request("GET", transport.path("events", **query), body, parse=parse_events)
     return Page(
+        cluster=page["cluster"],
         events=[parse_event(event) for event in page["events"]],
         cursor=page["cursor"],
         scan_limit_reached=page.get("scan_limit_reached", False),
