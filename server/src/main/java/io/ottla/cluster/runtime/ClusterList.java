@@ -185,7 +185,7 @@ record ClusterList(List<Cluster> clusters, List<OfflineCluster> offlineClusters)
         .view()
         .topic(name)
         .map(topic -> ServiceResult.ok(new ResolvedTopic(cluster, topic)))
-        .orElseGet(() -> topicNotFound(name, List.of()));
+        .orElseGet(() -> topicNotFound(name, " in cluster " + cluster.name(), List.of()));
   }
 
   /** Finds the topic that had the name first, among the clusters that a principal may use. */
@@ -243,6 +243,7 @@ record ClusterList(List<Cluster> clusters, List<OfflineCluster> offlineClusters)
     }
     return topicNotFound(
         name,
+        "",
         clusters.stream()
             .filter(cluster -> cluster.view().topic(name).isPresent())
             .map(Cluster::name)
@@ -250,10 +251,11 @@ record ClusterList(List<Cluster> clusters, List<OfflineCluster> offlineClusters)
             .toList());
   }
 
-  private static <T> ServiceResult<T> topicNotFound(String name, List<String> laterClusters) {
+  private static <T> ServiceResult<T> topicNotFound(
+      String name, String place, List<String> laterClusters) {
     String detail =
-        "topic %s does not exist; create it with POST /topic"
-                .formatted(ServiceError.abbreviate(name))
+        "topic %s does not exist%s; create it with POST /topic"
+                .formatted(ServiceError.abbreviate(name), place)
             + (laterClusters.isEmpty()
                 ? ""
                 : ", or specify the cluster to use the one in "

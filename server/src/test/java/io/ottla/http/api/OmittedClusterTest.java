@@ -82,6 +82,20 @@ class OmittedClusterTest {
   }
 
   @Test
+  void missingTopicOfAQueueNamesTheClusterThatWasSearched() throws Exception {
+    try (var server = EmbeddedDeployment.open(directory)) {
+      Api api = server.api();
+      createNamesakes(api, 1);
+      createTopic(api, "drafts", "staging").ok(201);
+
+      var reply = post(api, "/queue", "{'name':'q','topics':['drafts']}");
+
+      assertThat(reply.problem(404, "topic_not_found").get("detail").asString())
+          .startsWith("topic drafts does not exist in cluster live;");
+    }
+  }
+
+  @Test
   void otherNamesAlwaysMeanTheDefaultCluster() throws Exception {
     try (var server = EmbeddedDeployment.open(directory)) {
       Api api = server.api();
