@@ -50,7 +50,7 @@ public final class Client {
     expect(1, cluster.getNumBrokers());
     expect(36_000_000, cluster.getRetentionMs().intValue());
     var topic = new TopicsApi(client).createTopic(new NewTopic().name(TOPIC).cluster(CLUSTER));
-    expect(1, topic.getNumPartitions());
+    expect(1, topic.getPartitions());
 
     var publishing = new PublishingApi(client);
     var single = new NewEvents().topic(TOPIC).key("u42").value(Map.of("status", "paid"));
@@ -68,13 +68,14 @@ public final class Client {
         new OffsetsApi(client).commitOffsets(new Commit().consumerId(poll.getConsumerId()));
     expect(2L, commit.getCommitted().getFirst().getOffset());
     var consumer = new ConsumersApi(client).getConsumer(poll.getConsumerId());
-    expect("earliest", consumer.getFrom().getString());
+    expect("earliest", consumer.getFrom());
     var page = reading.read().topic(TOPIC).partition("0").from("earliest").execute();
     expect(2L, page.getNextOffset());
   }
 
   private static void workQueue(QueuesApi queues) throws ApiException {
-    queues.createQueue(new NewQueue().name(QUEUE).addTopicsItem(TOPIC).from("earliest"));
+    queues.createQueue(
+        new NewQueue().name(QUEUE).cluster(CLUSTER).addTopicsItem(TOPIC).from("earliest"));
     var changed = queues.updateQueue(QUEUE, CLUSTER, new QueueChange().maxDeliveries(5));
     expect(List.of(TOPIC), changed.getTopics());
 
@@ -87,7 +88,8 @@ public final class Client {
     expect(List.of(), queues.ackEvents(QUEUE, CLUSTER, ack).getLost());
     var queue = queues.getQueue(QUEUE, CLUSTER);
     expect(List.of(1L, 1L), List.of(queue.getAccepted(), queue.getDead()));
-    expect(1L, queues.redriveDeadLetters(QUEUE, CLUSTER, new DeadLetterSelection()).getCount());
+    DeadLetterSelection all = new DeadLetterSelection().all(true);
+    expect(1L, queues.redriveDeadLetters(QUEUE, all, CLUSTER).getCount());
   }
 
   private static void createTopicWithSettings(TopicsApi topics) throws ApiException {
@@ -101,7 +103,7 @@ public final class Client {
                 .compression("lz4")
                 .putConfigsItem("segment.ms", "600000"));
     expect(7_200_000, topic.getRetentionMs().intValue());
-    expect("compact,delete", topic.getCleanupPolicy().getValue());
+    expect("compact,delete", topic.getCleanupPolicy());
     expect("lz4", topic.getCompression());
     expect("600000", topic.getConfigs().get("segment.ms"));
   }

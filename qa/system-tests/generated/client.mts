@@ -31,8 +31,8 @@ async function makeFiveRequests() {
 
 async function workQueue() {
   const name = 'typescript-jobs';
-  const params = { path: { name } };
-  await ok(client.POST('/queue', { body: { name, topics: [topic], from: 'earliest' } }));
+  const params = { path: { name }, query: { cluster: 'typescript' } };
+  await ok(client.POST('/queue', { body: { name, cluster: 'typescript', topics: [topic], from: 'earliest' } }));
 
   const { events } = await ok(client.POST('/queue/{name}/take', { params, body: { max_events: 2, wait_ms: 50_000 } }));
   const body = { accept: [events[0].lease!], reject: [events[1].lease!] };

@@ -30,15 +30,18 @@ def make_five_requests():
 
 
 def work_queue():
-    queues.create_queue(ottla.NewQueue(name="python-jobs", topics=[TOPIC], var_from="earliest"))
-    assert queues.update_queue("python-jobs", queue_change=ottla.QueueChange(max_deliveries=5)).topics == [TOPIC]
+    queues.create_queue(ottla.NewQueue(name="python-jobs", cluster="python", topics=[TOPIC], var_from="earliest"))
+    change = ottla.QueueChange(max_deliveries=5)
+    assert queues.update_queue("python-jobs", cluster="python", queue_change=change).topics == [TOPIC]
 
-    first, second = queues.take_events("python-jobs", take_request=ottla.TakeRequest(max_events=2, wait_ms=50_000)).events
+    take = ottla.TakeRequest(max_events=2, wait_ms=50_000)
+    first, second = queues.take_events("python-jobs", cluster="python", take_request=take).events
     ack = ottla.AckRequest(accept=[first.lease], reject=[second.lease])
-    assert queues.ack_events("python-jobs", ack_request=ack).lost == []
-    queue = queues.get_queue("python-jobs")
+    assert queues.ack_events("python-jobs", cluster="python", ack_request=ack).lost == []
+    queue = queues.get_queue("python-jobs", cluster="python")
     assert (queue.accepted, queue.dead) == (1, 1), queue
-    assert queues.redrive_dead_letters("python-jobs", dead_letter_selection=ottla.DeadLetterSelection()).count == 1
+    selection = ottla.DeadLetterSelection(all=True)
+    assert queues.redrive_dead_letters("python-jobs", cluster="python", dead_letter_selection=selection).count == 1
 
 
 def create_topic_with_settings():
