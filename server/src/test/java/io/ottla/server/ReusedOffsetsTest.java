@@ -222,7 +222,7 @@ class ReusedOffsetsTest {
 
     try (var replacement =
         InProcessServer.start(
-            directory.resolve("data"), "--dev", "--kafka-port=" + FreePorts.find(3).getFirst())) {
+            directory.resolve("data"), "--kafka-port=" + FreePorts.find(3).getFirst())) {
       replacement.post("/restore?from=" + directory.resolve("copy"), "{}").expect(201);
 
       assertThat(
