@@ -16,8 +16,6 @@ import io.ottla.kafka.server.KafkaServer;
 import io.ottla.platform.disk.Descriptors;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.memory.MemoryBudget;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.tls.HostNames;
 import io.ottla.server.config.Configuration;
 import io.ottla.server.config.Settings;
@@ -277,10 +275,8 @@ final class Wiring {
                 securitySetup.replicateTokens(nodes, configuration.get(Settings.MAX_VIEW_AGE)));
 
     preloadCodecs();
-    if (configuration.get(Settings.CREATE_CLUSTER)
-        && deployment.creator().createAtStartup()
-            instanceof ServiceResult.Rejected<?>(ServiceError error)) {
-      LOG.warn("cannot create the cluster main at startup: {}", error.detail());
+    if (configuration.get(Settings.CREATE_CLUSTER)) {
+      deployment.creator().createAtStartup();
     }
     KafkaServerSetup kafka =
         KafkaServerSetup.start(

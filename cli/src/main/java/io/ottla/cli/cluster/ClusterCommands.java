@@ -84,8 +84,8 @@ public final class ClusterCommands {
         paramLabel = "PORT",
         description =
             "Kafka port of the first broker; 0 picks free ports, off disables the Kafka"
-                + " listeners. Default: the server's default ports, unless another cluster uses"
-                + " them.")
+                + " listeners. Default: the server's default ports for the default cluster,"
+                + " and off for others.")
     private @Nullable String kafkaPort;
 
     @Override

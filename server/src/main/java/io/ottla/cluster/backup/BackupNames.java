@@ -34,6 +34,8 @@ public final class BackupNames {
   /** Longer, because a timeout rejects the request, and the S3 client may still have to load. */
   private static final Duration DEFAULT_CLUSTER_TIMEOUT = Duration.ofSeconds(15);
 
+  private static final String HAS_BACKUP = " has a backup: run 'ottla restore'";
+
   private BackupNames() {}
 
   /**
@@ -55,7 +57,7 @@ public final class BackupNames {
     String detail =
         ("bucket %s has the backup of a running or lost cluster %s, and this restore would add a"
                 + " second one of that name: set bucket to another location, delete that backup,"
-                + " or use --drill or --into")
+                + " or use \"drill\" or \"into\"")
             .formatted(bucket.location(), name);
     return checkNoLiveBackup(bucket, name, ServiceError.of(ErrorCode.CLUSTER_EXISTS, detail));
   }
@@ -83,7 +85,7 @@ public final class BackupNames {
       if (!start(() -> hasClusterToRestore(bucket), DEFAULT_CLUSTER_TIMEOUT).join()) {
         return Optional.empty();
       }
-      obstacle = "bucket %s has a backup: run 'ottla restore'".formatted(bucket.location());
+      obstacle = "bucket " + bucket.location() + HAS_BACKUP;
     } catch (CompletionException e) {
       LOG.debug("the bucket is unavailable", e);
       Optional<ServiceError> uninitialized = checkInitialized(e);
@@ -100,6 +102,11 @@ public final class BackupNames {
             + obstacle
             + ", or start anew with 'ottla cluster create'";
     return Optional.of(ServiceError.of(ErrorCode.NOT_READY, detail));
+  }
+
+  /** Returns whether {@link #checkNothingToRestore} failed because it did find a backup. */
+  public static boolean reportsBackup(ServiceError error) {
+    return error.detail().contains(HAS_BACKUP);
   }
 
   private static Optional<ServiceError> checkInitialized(CompletionException failure) {

@@ -38,12 +38,14 @@ public record PortAllocator(
   }
 
   /**
-   * Returns the port setting for a cluster that specifies none. It gets the server's default ports
-   * unless another cluster uses them, even if another program currently has them bound.
+   * Returns the port setting for a cluster that specifies none. Only the default cluster gets the
+   * server's default ports, so that their clients never reach another one. It does so unless
+   * another cluster uses them, even if another program currently has them bound.
    */
-  public int defaultSetting() {
+  public int defaultSetting(boolean isDefaultCluster) {
     OptionalInt defaultPort = address.defaultPort();
-    return defaultPort.isPresent()
+    return isDefaultCluster
+            && defaultPort.isPresent()
             && otherClusters.stream()
                 .noneMatch(other -> other.ports().setting() == KafkaPorts.DEFAULT)
             && findConflictingCluster(defaultPort.getAsInt()).isEmpty()

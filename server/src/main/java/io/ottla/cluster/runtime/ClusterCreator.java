@@ -25,9 +25,12 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Creates clusters, on the controller or the only node. Thread-safe.
@@ -43,6 +46,8 @@ public final class ClusterCreator {
   /** The default topic retention of any cluster, in hours. */
   public static final double RETENTION_HOURS = 168;
 
+  private static final Logger LOG = LoggerFactory.getLogger(ClusterCreator.class);
+  private static final Duration RETRY_INTERVAL = Duration.ofSeconds(2);
   private static final Duration READY_TIMEOUT = Duration.ofSeconds(60);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
@@ -53,7 +58,17 @@ public final class ClusterCreator {
   private final ClusterRegistry registry;
 
   /** The clusters that a request to this node has submitted, and still waits for. */
-  private final Map<UUID, ClusterIdentity> pending = new ConcurrentHashMap<>();
+  private final Map<UUID, Creation> pending = new ConcurrentHashMap<>();
+
+  /** Why {@link #createAtStartup} has not created a cluster so far. */
+  private volatile Optional<String> startupFailure = Optional.empty();
+
+  /**
+   * The creation of a cluster.
+   *
+   * @param isSubmitted completes when the submission ends, with whether it succeeded
+   */
+  private record Creation(ClusterIdentity identity, CompletableFuture<Boolean> isSubmitted) {}
 
   ClusterCreator(
       Deployment deployment,
@@ -98,14 +113,46 @@ public final class ClusterCreator {
 
   /**
    * Creates {@value #MAIN} unless a cluster exists or the bucket may have one to restore. On a node
-   * other than the controller, waits for the controller to do so. Gives up after a minute.
+   * other than the controller, waits up to a minute for the controller to do so. After a temporary
+   * failure, such as an unreachable bucket, returns and keeps trying in the background.
    *
    * @throws UncheckedIOException if a disk operation fails
    */
-  public ServiceResult<Done> createAtStartup() {
-    return hasNoCluster()
-        ? checkNothingToRestore().then(_ -> createMainOnController())
-        : ServiceResult.ok(Done.DONE);
+  public void createAtStartup() {
+    if (attemptAtStartup()) {
+      Thread.ofVirtual().name("create-cluster").start(this::retryAtStartup);
+    }
+  }
+
+  /** Returns why {@link #createAtStartup} has failed, as long as there is no cluster. */
+  public Optional<String> startupFailure() {
+    return startupFailure.filter(_ -> hasNoCluster());
+  }
+
+  private void retryAtStartup() {
+    try {
+      do {
+        LockSupport.parkNanos(RETRY_INTERVAL.toNanos());
+      } while (!deployment.isStopping() && attemptAtStartup());
+    } catch (UncheckedIOException e) {
+      LOG.error("cannot create the cluster main", e);
+      startupFailure = Optional.of("a disk operation failed: see the log, and restart the server");
+    }
+  }
+
+  /** Returns whether another attempt should follow. A backup in the bucket ends the attempts. */
+  private boolean attemptAtStartup() {
+    if (!hasNoCluster()
+        || !(checkNothingToRestore().then(_ -> createMainOnController())
+            instanceof ServiceResult.Rejected<?>(ServiceError error))) {
+      startupFailure = Optional.empty();
+      return false;
+    }
+    if (!startupFailure.equals(Optional.of(error.detail()))) {
+      LOG.warn("cannot create the cluster main: {}", error.detail());
+    }
+    startupFailure = Optional.of(error.detail());
+    return error.code().retriable() && !BackupNames.reportsBackup(error);
   }
 
   private ServiceResult<Done> createMainOnController() {
@@ -299,9 +346,11 @@ public final class ClusterCreator {
       ClusterIdentity identity, List<Integer> nodes, OptionalInt kafkaPort) {
     PortAllocator ports = mode.portAllocator(deployment.snapshot(), identity.name(), nodes.size());
     boolean isSubmitted = false;
-    pending.put(identity.clusterId(), identity);
+    var creation = new Creation(identity, new CompletableFuture<>());
+    pending.put(identity.clusterId(), creation);
     try {
-      var result = registry.create(identity, nodes, kafkaPort.orElseGet(ports::defaultSetting));
+      int portSetting = kafkaPort.orElseGet(() -> ports.defaultSetting(isDefault(identity)));
+      var result = registry.create(identity, nodes, portSetting);
       isSubmitted = result instanceof ServiceResult.Ok;
       return result.map(_ -> identity);
     } catch (IOException e) {
@@ -310,7 +359,12 @@ public final class ClusterCreator {
       if (!isSubmitted) {
         pending.remove(identity.clusterId());
       }
+      creation.isSubmitted().complete(isSubmitted);
     }
+  }
+
+  private static boolean isDefault(ClusterIdentity identity) {
+    return identity.precedence().equals(Precedence.FIRST);
   }
 
   /** Returns whether a request to this node still waits for the cluster that it has created. */
@@ -319,12 +373,10 @@ public final class ClusterCreator {
   }
 
   private ServiceResult<Done> awaitPending(Optional<String> requested) {
-    for (ClusterIdentity identity : pending.values()) {
-      if (requested
-              .map(identity.name()::equals)
-              .orElse(identity.precedence().equals(Precedence.FIRST))
-          // Its submission may still be running, and then fail.
-          && deployment.underProvisioningLock(() -> pending.containsKey(identity.clusterId()))) {
+    for (Creation creation : pending.values()) {
+      ClusterIdentity identity = creation.identity();
+      if (requested.map(identity.name()::equals).orElse(isDefault(identity))
+          && creation.isSubmitted().join()) {
         return awaitReady(identity).map(_ -> Done.DONE);
       }
     }

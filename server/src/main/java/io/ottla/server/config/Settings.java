@@ -106,8 +106,8 @@ public final class Settings {
           STABLE,
           ValueType.portOrOff(),
           "9092",
-          "The first Kafka port; each broker uses one port. Applies to the first cluster that"
-              + " does not specify its own port. Use 0 for any free ports.");
+          "The first Kafka port; each broker uses one port. Applies to the default cluster,"
+              + " unless it specifies its own port. Use 0 for any free ports.");
 
   public static final Setting<List<AdvertisedAddress>> KAFKA_ADVERTISED =
       defineOptional(

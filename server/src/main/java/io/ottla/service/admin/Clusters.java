@@ -41,7 +41,7 @@ public final class Clusters {
    *
    * @param retentionHours the retention in hours, possibly fractional; -1 means unlimited
    * @param kafkaPort the first Kafka port, or a special value defined by {@link KafkaPorts}. If
-   *     empty, the first cluster gets the default ports
+   *     empty, only the default cluster gets the default ports
    */
   public record NewCluster(
       String name,

@@ -92,6 +92,10 @@ public final class Readiness {
   public List<String> warnings() {
     List<String> warnings = new ArrayList<>();
     deployment.safeMode().describe().ifPresent(warnings::add);
+    deployment
+        .creator()
+        .startupFailure()
+        .ifPresent(reason -> warnings.add("Kafka clients cannot connect: " + reason));
     for (Cluster cluster : deployment.onlineClusters()) {
       cluster
           .diskFullReason()

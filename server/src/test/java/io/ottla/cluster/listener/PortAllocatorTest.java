@@ -25,17 +25,19 @@ class PortAllocatorTest {
   }
 
   @Test
-  void onlyFirstClusterGetsDefaultPorts() {
-    assertThat(choice(DEFAULT_ADDRESS, List.of()).defaultSetting()).isEqualTo(KafkaPorts.DEFAULT);
+  void onlyTheDefaultClusterGetsDefaultPortsAndOnlyIfTheyAreUnused() {
+    assertThat(choice(DEFAULT_ADDRESS, List.of()).defaultSetting(false)).isEqualTo(KafkaPorts.NONE);
+    assertThat(choice(DEFAULT_ADDRESS, List.of()).defaultSetting(true))
+        .isEqualTo(KafkaPorts.DEFAULT);
     assertThat(
             choice(DEFAULT_ADDRESS, List.of(), otherCluster(KafkaPorts.DEFAULT, 1))
-                .defaultSetting())
+                .defaultSetting(true))
         .isEqualTo(KafkaPorts.NONE);
-    assertThat(choice(DEFAULT_ADDRESS, List.of(), otherCluster(9094, 1)).defaultSetting())
+    assertThat(choice(DEFAULT_ADDRESS, List.of(), otherCluster(9094, 1)).defaultSetting(true))
         .isEqualTo(KafkaPorts.NONE);
-    assertThat(choice(DEFAULT_ADDRESS, List.of(), otherCluster(9095, 1)).defaultSetting())
+    assertThat(choice(DEFAULT_ADDRESS, List.of(), otherCluster(9095, 1)).defaultSetting(true))
         .isEqualTo(KafkaPorts.DEFAULT);
-    assertThat(choice(KafkaAddress.withoutDefaultPort("127.0.0.1"), List.of()).defaultSetting())
+    assertThat(choice(KafkaAddress.withoutDefaultPort("127.0.0.1"), List.of()).defaultSetting(true))
         .isEqualTo(KafkaPorts.NONE);
   }
 

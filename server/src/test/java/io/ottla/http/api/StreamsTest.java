@@ -218,6 +218,19 @@ class StreamsTest {
   }
 
   @Test
+  void headerNamesTheClusterOfAPageAndOfAStream() throws IOException {
+    publish(0, 1);
+    String path = "/events?topic=" + topic;
+    String cluster = api.get(path).ok(200).get("cluster").asString();
+
+    for (String query : List.of("", "&partition=0", "&follow=true", "&partition=0&follow=true")) {
+      try (LineStream lines = openNdjson(path + query)) {
+        assertThat(lines.header("Ottla-Cluster")).as(query).contains(cluster);
+      }
+    }
+  }
+
+  @Test
   void reportsOffsetBeyondEndInEveryFormat() throws IOException {
     publish(0, 1, 2);
     String path = "/events?topic=" + topic + "&partition=0&offset=5";
