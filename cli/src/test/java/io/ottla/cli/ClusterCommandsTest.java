@@ -64,6 +64,30 @@ class ClusterCommandsTest {
   }
 
   @Test
+  void deleteSelectsAnOfflineClusterByItsLogDirectory() {
+    shell.server.stub("DELETE /cluster?log_directory=c1", 204, "");
+
+    Result result = shell.run("cluster", "delete", "--log-directory=c1");
+
+    assertThat(result).isEqualTo(new Result(0, "", "deleted the offline cluster in c1\n"));
+    assertThat(shell.run("cluster", "delete", "c1", "--log-directory=c1").exitCode()).isEqualTo(2);
+    assertThat(shell.run("cluster", "delete").exitCode()).isEqualTo(2);
+    assertThat(shell.server.received()).hasSize(1);
+  }
+
+  @Test
+  void errorOfARestoreNamesOptionsInsteadOfFields() {
+    shell.server.stub(
+        "POST /restore",
+        409,
+        """
+        {"code":"cluster_exists","detail":"retry with \\"topics\\", \\"into\\" or \\"take_over\\""}\
+        """);
+
+    assertThat(shell.run("restore").err()).contains("retry with --topic, --into or --take-over");
+  }
+
+  @Test
   void alterChangesKafkaPort() {
     shell.server.stub("PATCH /cluster/c1", 200, CLUSTER);
 

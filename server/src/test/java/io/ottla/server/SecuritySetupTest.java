@@ -93,7 +93,8 @@ class SecuritySetupTest {
 
   @Test
   void allJwtsOfASubjectShareItsRateLimitsInBothProtocols() throws Exception {
-    String[] flags = flags(PROVIDER + " --create-cluster --oidc-rate-limits=received_bytes_per_second=1024");
+    String[] flags =
+        flags(PROVIDER + " --create-cluster --oidc-rate-limits=received_bytes_per_second=1024");
     try (var server = InProcessServer.start(directory.resolve("data"), flags);
         Admin admin = adminWith(server, jwt("ada", expiresAt))) {
       // The names use the allowance of more than ten minutes.

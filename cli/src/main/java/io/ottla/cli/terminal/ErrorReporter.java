@@ -109,6 +109,13 @@ public final class ErrorReporter
       REPLACEMENTS.put("\"log_directory\"", "--log-directory");
       REPLACEMENTS.put("\"kafka_port\"", "--kafka-port");
       REPLACEMENTS.put("\"cluster\"", "--cluster");
+      REPLACEMENTS.put("\"into\"", "--into");
+      REPLACEMENTS.put("\"drill\"", "--drill");
+      REPLACEMENTS.put("\"take_over\"", "--take-over");
+      REPLACEMENTS.put("with \"topics\"", "with --topic");
+      REPLACEMENTS.put("with \"from\"", "with --from");
+      REPLACEMENTS.put("with \"to\"", "with --to");
+      REPLACEMENTS.put("with \"at\"", "with --at");
     }
 
     private MessageTranslator() {}

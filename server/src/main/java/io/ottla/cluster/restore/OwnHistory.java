@@ -85,7 +85,7 @@ public record OwnHistory(ClusterIdentity identity, BackupWriters writers) {
         ErrorCode.BACKUP_FENCED,
         "the restore point is not from the history of cluster %s, but from another server's: "
                 .formatted(identity.name())
-            + earlier.map(own -> "select an own one with --at " + own.time() + ", or ").orElse("")
-            + "restore it --into another cluster");
+            + earlier.map(own -> "select an own one with \"at\" " + own.time() + ", or ").orElse("")
+            + "restore it to another cluster with \"into\"");
   }
 }

@@ -19,7 +19,8 @@ public final class RestoreRejectedException extends IOException {
   private static final long serialVersionUID = 1L;
 
   /** Ends the message about a damaged segment. */
-  static final String ACCEPT_LOSS_HINT = ". A restore with --accept-loss leaves out damaged events";
+  static final String ACCEPT_LOSS_HINT =
+      ". A restore with accept_loss (--accept-loss) leaves out damaged events";
 
   private final transient ServiceError error;
 

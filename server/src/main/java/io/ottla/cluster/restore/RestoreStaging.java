@@ -112,7 +112,7 @@ public final class RestoreStaging implements AutoCloseable {
         () ->
             new RestoreRejectedException(
                 ErrorCode.NO_BUCKET,
-                "the server has no bucket: start it with --bucket, or restore with --from"));
+                "the server has no bucket: start it with --bucket, or restore with \"from\""));
   }
 
   /**

@@ -204,7 +204,8 @@ public record SelectedBackup(RestoreChain chain, RestorePoint newest, List<Objec
                     object -> !object.key().equals(damagedKey) && archive.contains(object))
                 .indexOf(false);
         if (firstMissing < 0) {
-          return "the last complete restore point before it is selected by --at "
+          return "the last complete restore point before it is selected by the field at, or by --at"
+              + " "
               + chain.restorePoint().time();
         }
         key = objects.get(firstMissing).key();
@@ -326,7 +327,7 @@ public record SelectedBackup(RestoreChain chain, RestorePoint newest, List<Objec
     return new RestoreRejectedException(
         ErrorCode.BACKUP_RUNNING,
         ("another server still writes the backup of cluster %s: stop it, fence it with"
-                + " --take-over, or leave it alone with --drill")
+                + " \"take_over\", or leave it alone with \"drill\"")
             .formatted(chain.archive().name()));
   }
 

@@ -370,7 +370,7 @@ class SelectedBackupTest {
     backup.cut();
 
     assertThatThrownBy(() -> selected.takeOver(UUID.randomUUID(), 9000, false))
-        .hasMessageContaining("--take-over");
+        .hasMessageContaining("take_over");
     assertThat(backup.archive.newestNumber()).isEqualTo(4);
     selected.takeOver(UUID.randomUUID(), 9000, true);
 

@@ -73,7 +73,8 @@ class SecondServerTest {
     List<ObjectInfo> before = copy.list("");
 
     try (var replacement = open("replacement", copy)) {
-      assertThat(replacement.api().post("/restore", "{}").text()).contains("--from", "expire");
+      assertThat(replacement.api().post("/restore", "{}").text())
+          .contains("\\\"from\\\"", "expire");
       assertThat(copy.list("")).isEqualTo(before);
 
       replacement.api().post("/restore?take_over=true", "{}").ok(201);
@@ -130,7 +131,7 @@ class SecondServerTest {
         var staging = open("staging", store)) {
       createHistory(production.api());
 
-      assertThat(staging.api().post("/restore", "{}").text()).contains("heartbeat", "--take-over");
+      assertThat(staging.api().post("/restore", "{}").text()).contains("heartbeat", "take_over");
 
       production.api().post("/cluster/c/backup", "{}").ok(200);
       staging.api().post("/restore?take_over=true", "{}").ok(201);
@@ -212,7 +213,7 @@ class SecondServerTest {
       api.post("/cluster/c/backup?take_over=true", "{}").ok(200);
       Api.Response undo = api.post("/restore?topics=t", "{}");
       undo.problem(409, "backup_fenced");
-      String ownTime = undo.text().replaceFirst("(?s).*--at (\\S+Z).*", "$1");
+      String ownTime = undo.text().replaceFirst("(?s).*with \\W+at\\W+ (\\S+Z).*", "$1");
       api.post("/restore?topics=t&at=" + ownTime, "{}").ok(201);
       assertHistoryIsReadable(api);
     }
@@ -225,7 +226,7 @@ class SecondServerTest {
       createHistory(production.api());
 
       assertThat(staging.api().post("/restore?topics=t", "{}").text())
-          .contains("cluster_exists", "--into");
+          .contains("cluster_exists", "\\\"into\\\"");
       staging.api().post("/restore?topics=t&into=test", "{}").ok(201);
       staging.api().post("/cluster/test/backup", "{}").ok(200);
 

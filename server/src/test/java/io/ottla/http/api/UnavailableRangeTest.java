@@ -264,7 +264,7 @@ class UnavailableRangeTest {
     copied.problem(422, "damaged_backup");
     assertThat(copied.text()).contains("incomplete", "offsets 10 to " + (endOfLoss - 1));
     String restore = "/restore?topics=t&as=copy&from=" + copy;
-    assertThat(api.post(restore, "{}").text()).contains("A restore with --accept-loss");
+    assertThat(api.post(restore, "{}").text()).contains("A restore with accept_loss");
     api.post(restore + "&accept_loss=true", "{}").ok(201);
     assertThat(valuesOf(new TieredTopic(api, "copy").read("offset=0")))
         .isEqualTo(allEventsExcept(10, endOfLoss));

@@ -203,9 +203,13 @@ public final class RestoreBackup {
     SelectedBackup.Operation<RestoreResult> select =
         backup -> useRestorePoint(backup, selector, request, restore);
     ServiceResult<RestoreResult> result = run(selector, select);
-    if (result instanceof ServiceResult.Rejected<?>(ServiceError error)
-        && error.code() == ErrorCode.CLUSTER_REQUIRED) {
-      result = selectOwnBackup(selector, request).map(own -> run(own, select)).orElse(result);
+    if (isRejected(result, ErrorCode.CLUSTER_REQUIRED)) {
+      result =
+          selectOwnBackup(selector, request)
+              .map(own -> run(own, select))
+              .filter(
+                  own -> selector.from().isEmpty() || !isRejected(own, ErrorCode.BACKUP_NOT_FOUND))
+              .orElse(result);
     }
     result
         .toOptional()
@@ -213,26 +217,30 @@ public final class RestoreBackup {
     return result;
   }
 
-  /** Returns the backup of the only local cluster that a request for named topics can mean. */
+  private static boolean isRejected(ServiceResult<?> result, ErrorCode code) {
+    return result instanceof ServiceResult.Rejected<?>(ServiceError error) && error.code() == code;
+  }
+
+  /**
+   * Selects among several backups that of the named local cluster, or else of the default cluster.
+   * Among backups of one name, only a cluster that restores named topics of its own has a choice.
+   */
   private Optional<BackupSelector> selectOwnBackup(
       BackupSelector selector, RestoreRequest request) {
-    List<Cluster> meant =
-        deployment.onlineClusters().stream()
-            .filter(cluster -> selector.cluster().orElse(cluster.name()).equals(cluster.name()))
-            .toList();
-    if (selector.from().isPresent() || request.topics().isEmpty() || meant.size() != 1) {
+    Optional<Cluster> meant = deployment.resolveCluster(selector.cluster()).toOptional();
+    if (meant.isEmpty()) {
       return Optional.empty();
     }
-    ClusterIdentity own = meant.getFirst().identity();
-    return Optional.of(own)
-        .filter(_ -> request.cluster().orElse(own.name()).equals(own.name()))
-        .map(
-            _ ->
-                new BackupSelector(
-                    Optional.empty(),
-                    Optional.of(ClusterArchive.directoryOf(own.name(), own.backupId())),
-                    selector.at(),
-                    selector.acceptsLoss()));
+    ClusterIdentity own = meant.get().identity();
+    boolean restoresOwnTopics =
+        selector.from().isEmpty()
+            && !request.topics().isEmpty()
+            && request.cluster().orElse(own.name()).equals(own.name());
+    String backup =
+        restoresOwnTopics ? ClusterArchive.directoryOf(own.name(), own.backupId()) : own.name();
+    return Optional.of(
+        new BackupSelector(
+            selector.from(), Optional.of(backup), selector.at(), selector.acceptsLoss()));
   }
 
   /** A cluster takes only its own restore points from its backup in the server's bucket. */
@@ -351,7 +359,7 @@ public final class RestoreBackup {
           ServiceError.of(
                   ErrorCode.CLUSTER_EXISTS,
                   ("the name %s belongs to the cluster whose backup is in the bucket: choose"
-                          + " another name with --into, or restore that whole cluster")
+                          + " another name with \"into\", or restore that whole cluster")
                       .formatted(name))
               .inField("into"));
     }

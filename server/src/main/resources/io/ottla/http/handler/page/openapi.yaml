@@ -683,7 +683,7 @@ paths:
       parameters:
         - name: cluster
           in: query
-          description: 'The cluster in the backup, as `NAME` or `NAME-ID`. Optional if there is only one.'
+          description: 'The cluster in the backup, as `NAME` or `NAME-ID`. Optional if there is only one. Otherwise, topics are restored from the default cluster.'
           schema: {type: string}
         - name: from
           in: query
@@ -5886,7 +5886,7 @@ components:
     KafkaPort:
       description: |
         The Kafka port of broker 1; the other brokers use consecutive ports. 0 selects free ports, and `null` disables the Kafka listeners.
-        If omitted, a new cluster uses the server's default ports, unless another cluster already does.
+        If omitted, the default cluster uses the server's default ports unless they are taken, and any other cluster has no Kafka listeners.
       type: [integer, 'null']
       minimum: 0
       maximum: 65535
