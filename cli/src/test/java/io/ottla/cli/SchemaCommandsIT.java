@@ -56,6 +56,23 @@ class SchemaCommandsIT {
   }
 
   @Test
+  void missingSelectorChangesNothing() throws IOException {
+    run("'int'", "schema register kept - --type avro --cluster c2");
+
+    Result deletion = attempt("", "schema delete kept --cluster c2");
+    // The two spaces enclose an empty subject.
+    Result change = attempt("", "schema compatibility  --set none --cluster c2");
+
+    assertThat(deletion.exitCode()).isEqualTo(2);
+    assertThat(deletion.err()).contains("VERSION or --all");
+    assertThat(change.err()).contains("a name must not be empty");
+    assertThat(attempt("", "schema compatibility --cluster c2").out())
+        .content()
+        .doesNotContain("NONE");
+    run("", "schema delete kept --all --cluster c2");
+  }
+
+  @Test
   void addingAPropertyToAnOpenSchemaHasAWayOut() throws IOException {
     String register = "schema register people - --type json --cluster c2";
     String wider = "{'properties':{'name':{},'phone':{'type':'string'}}}";

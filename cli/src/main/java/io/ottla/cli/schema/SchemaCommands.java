@@ -300,8 +300,11 @@ public final class SchemaCommands {
         index = "1",
         arity = "0..1",
         paramLabel = "VERSION",
-        description = "Version number. Default: all.")
+        description = "Version number.")
     private @Nullable Integer version;
+
+    @Option(names = "--all", description = "Delete the subject with all its versions.")
+    private boolean all;
 
     @Option(
         names = "--permanent",
@@ -312,6 +315,9 @@ public final class SchemaCommands {
 
     @Override
     void runOn(Schemas schemas) {
+      if (all == (version != null)) {
+        throw CommandFailure.usage("specify either VERSION or --all");
+      }
       String target = (version == null ? "" : "version " + version + " of ") + "subject " + subject;
       confirm(
           confirmation,

@@ -42,6 +42,10 @@ public final class ErrorReporter
         printError(e.getMessage());
         yield e.exitCode();
       }
+      case IllegalArgumentException e -> { // the client library has refused an argument
+        printError(e.getMessage());
+        yield ExitCode.USAGE;
+      }
       case IOException e -> {
         printError("I/O error: " + e.getMessage());
         yield ExitCode.FAILED;

@@ -28,6 +28,10 @@ public final class Request {
   private Duration timeout = DEFAULT_TIMEOUT;
 
   private Request(String method, String... segments) {
+    if (List.of(segments).contains("")) {
+      // The path would otherwise address the whole collection.
+      throw new IllegalArgumentException("a name must not be empty");
+    }
     this.method = method;
     this.path = "/" + String.join("/", Stream.of(segments).map(Request::urlEncode).toList());
   }
