@@ -120,7 +120,9 @@ public final class HttpSurface {
       addAcceptedValues(subject, schema);
       required.forEach(name -> surface.require(subject, name));
     } else {
-      // The values of an enum are not listed, because they are open-ended.
+      // An enum is open-ended, so values may be added, but none may be removed or renamed.
+      ApiDescription.knownValues(schema)
+          .forEach(value -> surface.guarantee(subject, "may be " + value));
       surface.guarantee(subject, "is " + texts(schema.path("type")).stream().sorted().toList());
       required.stream()
           .filter(name -> isStable(api.resolve(schema.path("properties").path(name))))

@@ -73,6 +73,7 @@ class HttpSurfaceTest {
           Cursor ~ Next ~ header Cursor
           [exists, busy] ~ [exists] ~ code "busy"
           state: ~ status: ~ Thing.state
+          [up, down] ~ [up, failed] ~ may be "down"
           size: ~ bytes: ~ Thing.parts[].size
           type: number ~ type: string ~ size is [number]
           type: number ~ type: [number, 'null'] ~ size is [number]
