@@ -19,6 +19,11 @@ public record Paging(String list) {
   private static final int DEFAULT_LIMIT = 100;
   private static final int MAX_LIMIT = 1_000;
 
+  /** Returns the paging of this list in one queue or webhook, whose cursors no other accepts. */
+  public Paging of(String name) {
+    return new Paging(list + "/" + name);
+  }
+
   /** Returns the {@code limit} field, or its default. */
   public static int parseLimit(Fields fields) throws InvalidJsonException {
     return fields.integer("limit", 1, MAX_LIMIT).orElse(DEFAULT_LIMIT);

@@ -115,7 +115,7 @@ class AlternatingSchemasTest {
         .ok(201);
     long before = TestSchemas.parseCount();
 
-    String cursor = new Paging("jobs").cursorOf(new QueuePosition("jobs", 0, 20_000).key());
+    String cursor = new Paging("jobs").of("q").cursorOf(new QueuePosition("jobs", 0, 20_000).key());
     JsonNode page = DEPLOYMENT.api().get("/queue/q/jobs?state=unscanned&cursor=" + cursor).ok(200);
 
     assertThat(TestSchemas.parseCount() - before).isBetween(1L, MAX_PARSES);

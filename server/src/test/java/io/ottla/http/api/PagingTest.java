@@ -2,6 +2,8 @@ package io.ottla.http.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.http.codec.Paging;
+import io.ottla.service.queue.QueuePosition;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
@@ -81,6 +83,14 @@ class PagingTest {
     String cursor = api.get("/queue?limit=1").ok(200).get("next_cursor").asString();
 
     api.get("/topic?cursor=" + cursor).invalid("cursor");
+  }
+
+  @Test
+  void cursorOfAnotherQueueIsRejected() {
+    String cursor = new Paging("jobs").of("a").cursorOf(new QueuePosition("b", 0, 0).key());
+
+    api.get("/queue/a/jobs?cluster=c&state=dead&cursor=" + cursor).ok(200);
+    api.get("/queue/b/jobs?cluster=c&state=dead&cursor=" + cursor).invalid("cursor");
   }
 
   private static void create(String path, String body) {

@@ -325,21 +325,23 @@ public final class WebhookRoutes {
     Fields fields =
         request.fields(
             Set.of("cluster", "outcome", "id", "topic", "partition", "offset", "limit", "cursor"));
-    AttemptQuery query = parseAttemptQuery(fields);
+    Paging paging = ATTEMPTS.of(request.pathParameter(0));
+    AttemptQuery query = parseAttemptQuery(fields, paging);
     // A search by id would reveal the ids of events.
     ServedQueue queue = find(request, fields, fields.has("id") ? MANAGE_WEBHOOK : DESCRIBE);
     boolean isManager = managedQueues(request).mayManage(queue);
     AttemptPage page = orProblem(AttemptLogs.search(selectPartitions(queue, fields), query));
     Optional<String> next =
         page.total() > page.newest().size()
-            ? Optional.of(ATTEMPTS.cursorOf(page.newest().getLast().position().key()))
+            ? Optional.of(paging.cursorOf(page.newest().getLast().position().key()))
             : Optional.empty();
     List<AttemptJson> attempts =
         page.newest().stream().map(match -> AttemptJson.of(queue, match, isManager)).toList();
     return Reply.json(200, new AttemptListJson(attempts, next));
   }
 
-  private static AttemptQuery parseAttemptQuery(Fields fields) throws InvalidJsonException {
+  private static AttemptQuery parseAttemptQuery(Fields fields, Paging paging)
+      throws InvalidJsonException {
     Optional<String> outcome = fields.text("outcome");
     if (outcome.isPresent() && !Set.of("succeeded", "failed").contains(outcome.get())) {
       throw fields.invalid("outcome", "must be succeeded or failed");
@@ -348,7 +350,7 @@ public final class WebhookRoutes {
         outcome.map("succeeded"::equals),
         fields.longInteger("offset", 0, Long.MAX_VALUE),
         fields.eventId(),
-        ATTEMPTS.parseCursor(fields, AttemptPosition::parse),
+        paging.parseCursor(fields, AttemptPosition::parse),
         Paging.parseLimit(fields));
   }
 
@@ -386,7 +388,7 @@ public final class WebhookRoutes {
         new ResentJson(
             resent.count(),
             resent.pending(),
-            resent.next().map(QueuePosition::key).map(RESEND::cursorOf)));
+            resent.next().map(QueuePosition::key).map(RESEND.of(queue.queue().name())::cursorOf)));
   }
 
   private static ServiceResult<ResendEvents.Resent> resendOne(ServedQueue queue, Fields fields)
@@ -412,7 +414,10 @@ public final class WebhookRoutes {
       throw fields.invalid("since", "must be before \"until\"");
     }
     QueuePosition from =
-        RESEND.parseCursor(fields, QueuePosition::parse).orElse(QueuePosition.START);
+        RESEND
+            .of(queue.queue().name())
+            .parseCursor(fields, QueuePosition::parse)
+            .orElse(QueuePosition.START);
     return ResendEvents.range(queue, sinceMs, untilMs, from, Paging.parseLimit(fields));
   }
 
