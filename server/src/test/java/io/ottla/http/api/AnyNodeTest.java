@@ -112,7 +112,7 @@ class AnyNodeTest {
   void everyNodeReportsTheReplicatedLimitsAndDeletesProducers() {
     for (int node : nodes.ids()) {
       JsonNode report = get("/limits");
-      assertThat(report.findValuesAsString("group"))
+      assertThat(report.findValuesAsString("raft_group"))
           .as("request %d", node)
           .containsOnly("0", "1", "2", "3");
       assertThat(report.findValues("limit")).allMatch(limit -> limit.asLong() < 1L << 30);

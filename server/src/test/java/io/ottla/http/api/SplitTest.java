@@ -123,7 +123,7 @@ class SplitTest {
                 assertThat(
                         send("POST", "/events?topic=t" + query, batch)
                             .json()
-                            .findValuesAsString("last"))
+                            .findValuesAsString("last_offset"))
                     .hasSize(PARTITIONS)
                     .containsOnly("" + offset));
   }

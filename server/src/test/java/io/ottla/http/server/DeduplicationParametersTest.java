@@ -100,8 +100,11 @@ class DeduplicationParametersTest {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
       socket.getOutputStream().write(request.getBytes(UTF_8));
       String response = new String(socket.getInputStream().readAllBytes(), UTF_8);
-      if (!response.contains("\"status\":400")
-          || !response.contains("\"field\":\"" + name + "\"")) {
+      String reason =
+          head.startsWith("DELETE") && !body.isEmpty()
+              ? "must not have a body"
+              : "\"field\":\"" + name + "\"";
+      if (!response.contains("\"status\":400") || !response.contains(reason)) {
         ignored.add(head.replace("\r\n", " ") + " " + body);
       }
     }

@@ -1,14 +1,12 @@
 package io.ottla.service.queue;
 
 import static io.ottla.cluster.runtime.Interceptors.intercept;
-import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.cluster.runtime.TestDeployment;
-import io.ottla.platform.result.ErrorCode;
 import io.ottla.state.metadata.Queue.QueueSettings;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -19,7 +17,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 class QueueLookupTest {
   @Test
-  void aStartingClusterDoesNotMakeAQueueAmbiguous(@TempDir Path directory) throws IOException {
+  void aStartingClusterDoesNotHideAQueueOfTheDefaultCluster(@TempDir Path directory)
+      throws IOException {
     try (TestDeployment fixture = TestDeployment.open(directory)) {
       TopicResolver deployment = fixture.deployment();
       fixture.createCluster("c1", 1);
@@ -45,8 +44,8 @@ class QueueLookupTest {
               deployment,
               (method, result) -> method.equals("clusters") ? clusters : result);
 
-      assertThat(error(new Queues(resolver).find(Optional.empty(), "q")).code())
-          .isEqualTo(ErrorCode.NOT_READY);
+      assertThat(value(new Queues(resolver).find(Optional.empty(), "q")).cluster().name())
+          .isEqualTo("c1");
     }
   }
 }
