@@ -137,7 +137,7 @@ var HistoryDocument;
 var MetricLine;
 
 /**
- * @typedef {{group: string, cluster: string, state: string, members: number, lag: ?number, lag_ms: ?number, recent_lags: !Array<number>,
+ * @typedef {{group: string, cluster: string, state: string, active_members: number, lag: ?number, lag_ms: ?number, recent_lags: !Array<number>,
  *   idle_ms: number, topics: !Array<string>}}
  */
 var GroupSummary;

@@ -41,7 +41,7 @@ class GroupCommandsTest {
   void listsGroups() {
     String response =
         "{\"groups\":[{\"group\":\"g1\",\"cluster\":\"c1\",\"state\":\"empty\","
-            + "\"generation\":4,\"members\":0}]}";
+            + "\"generation\":4,\"active_members\":0}]}";
     shell.server.stub("GET /group", 200, response);
 
     assertThat(shell.run("group", "list").out())

@@ -43,7 +43,7 @@ class QueueCommandsTest {
   @Test
   void listFollowsTheNextCursor() {
     String page =
-        "{\"groups\":[{\"group\":\"%s\",\"cluster\":\"c\",\"state\":\"empty\",\"generation\":1,\"members\":0}],\"next_cursor\":%s}";
+        "{\"groups\":[{\"group\":\"%s\",\"cluster\":\"c\",\"state\":\"empty\",\"generation\":1,\"active_members\":0}],\"next_cursor\":%s}";
     shell.server.stub("GET /group", 200, page.formatted("first", "\"c\""));
     shell.server.stub("GET /group?cursor=c", 200, page.formatted("second", "null"));
 

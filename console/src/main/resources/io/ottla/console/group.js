@@ -61,7 +61,7 @@ function Summary({ group }) {
   const members = group.members.filter((member) => member.active).length;
   return h(Stats, {
     stats: [
-      ['Status', h(Badge, groupStatus({ members, lag: group.lag, lag_ms: group.lag_ms, recent_lags: [] }))],
+      ['Status', h(Badge, groupStatus({ active_members: members, lag: group.lag, lag_ms: group.lag_ms, recent_lags: [] }))],
       ['Lag', number(group.lag), group.lag === 1 ? 'event' : 'events'],
       ['Behind by', age(group.lag_ms)],
       ['Active members', members, group.state === 'balancing' && 'rebalancing'],

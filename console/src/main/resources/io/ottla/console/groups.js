@@ -14,10 +14,10 @@ const BEHIND_MS = 60_000;
 /**
  * Returns the status badge of a group.
  *
- * @param {{members: number, lag: ?number, lag_ms: ?number, recent_lags: !Array<number>}} group `members` counts the active ones
+ * @param {{active_members: number, lag: ?number, lag_ms: ?number, recent_lags: !Array<number>}} group
  * @return {{tone: string, text: string}}
  */
-export function groupStatus({ members, lag, lag_ms: lagMs, recent_lags: recent }) {
+export function groupStatus({ active_members: members, lag, lag_ms: lagMs, recent_lags: recent }) {
   if (members === 0) {
     return { tone: 'idle', text: 'No consumers' };
   }
@@ -36,7 +36,7 @@ export function groupStatus({ members, lag, lag_ms: lagMs, recent_lags: recent }
 
 /** Sorts groups by urgency: lagging groups, then other active groups, then groups without consumers. */
 export function byUrgency(groups) {
-  const rank = (group) => (group.members === 0 ? 2 : groupStatus(group).tone === 'warning' ? 0 : 1);
+  const rank = (group) => (group.active_members === 0 ? 2 : groupStatus(group).tone === 'warning' ? 0 : 1);
   return [...groups].sort((one, other) => rank(one) - rank(other) || other.lag - one.lag);
 }
 
@@ -63,13 +63,13 @@ export const GROUP_COLUMNS = [
     name: 'lag',
     isNumber: true,
     value: (group) => group.lag,
-    show: (group) => h('span', { class: group.members ? '' : 'muted' }, number(group.lag)),
+    show: (group) => h('span', { class: group.active_members ? '' : 'muted' }, number(group.lag)),
   },
   {
     name: 'trend',
     isMinor: true,
     value: (group) => group.lag - (group.recent_lags[0] ?? group.lag),
-    show: (group) => group.members > 0 && h(Trend, { group }),
+    show: (group) => group.active_members > 0 && h(Trend, { group }),
   },
 ];
 
@@ -82,7 +82,7 @@ const DETAILS = [
     value: (group) => group.lag_ms,
     show: (group) => age(group.lag_ms || null),
   },
-  { name: 'members', isNumber: true, isMinor: true, value: (group) => group.members },
+  { name: 'members', isNumber: true, isMinor: true, value: (group) => group.active_members },
   {
     name: 'idle',
     title: 'last active',

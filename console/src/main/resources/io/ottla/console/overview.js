@@ -78,7 +78,7 @@ export function Overview() {
 
 function GroupHealth({ groups }) {
   const behind = groups.filter((group) => groupStatus(group).tone === 'warning');
-  const stopped = groups.filter((group) => group.members === 0 && group.lag > 0 && group.idle_ms < ABANDONED_MS);
+  const stopped = groups.filter((group) => group.active_members === 0 && group.lag > 0 && group.idle_ms < ABANDONED_MS);
   return [
     behind.length > 0 &&
       h(
@@ -113,7 +113,7 @@ function Activity({ clusters, topics, groups, queues = [], webhooks = { total: 0
           'Lag of active groups',
           number(
             sum(
-              groups.value?.filter((group) => group.members > 0),
+              groups.value?.filter((group) => group.active_members > 0),
               'lag',
             ),
           ),

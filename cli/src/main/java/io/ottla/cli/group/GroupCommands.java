@@ -54,7 +54,11 @@ public final class GroupCommands {
       Table table = new Table("GROUP", "CLUSTER", "STATE", "MEMBERS", "GENERATION");
       for (GroupListing group : groups) {
         table.addRow(
-            group.group(), group.cluster(), group.state(), group.members(), group.generation());
+            group.group(),
+            group.cluster(),
+            group.state(),
+            group.activeMembers(),
+            group.generation());
       }
       if (names.isSet(json())) {
         groups.forEach(group -> console().printLine(group.group()));

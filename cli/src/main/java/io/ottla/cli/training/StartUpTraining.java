@@ -47,7 +47,7 @@ public final class StartUpTraining {
           + "]}]}";
   private static final String GROUPS =
       """
-      {"groups":[{"group":"g","cluster":"c1","state":"stable","generation":1,"members":1}]}\
+      {"groups":[{"group":"g","cluster":"c1","state":"stable","generation":1,"active_members":1}]}\
       """;
   private static final String OFFSETS =
       """

@@ -46,9 +46,10 @@ public final class GroupRoutes {
   /**
    * An entry in the group list.
    *
-   * @param members the number of active members
+   * @param activeMembers the number of active members
    */
-  record GroupEntryJson(String group, String cluster, String state, int generation, int members) {
+  record GroupEntryJson(
+      String group, String cluster, String state, int generation, int activeMembers) {
     static GroupEntryJson of(Summary group) {
       return new GroupEntryJson(
           group.group(),
@@ -72,7 +73,7 @@ public final class GroupRoutes {
       String cluster,
       String state,
       int generation,
-      int members,
+      int activeMembers,
       List<String> topics,
       OptionalLong lag,
       OptionalLong lagMs,
@@ -85,7 +86,7 @@ public final class GroupRoutes {
           entry.cluster,
           entry.state,
           entry.generation,
-          entry.members,
+          entry.activeMembers,
           group.topics(),
           group.lag(),
           group.lagMs(),

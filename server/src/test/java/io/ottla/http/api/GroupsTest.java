@@ -41,7 +41,7 @@ class GroupsTest {
 
     assertThat(allGroups).containsSubsequence("c1 list c/ü", "c1 list-a", "c1 list-b", "c2 list-a");
     assertThat(filteredGroups.get(0).propertyNames())
-        .containsExactly("group", "cluster", "state", "generation", "members");
+        .containsExactly("group", "cluster", "state", "generation", "active_members");
     assertThat(names(api.get("/group?cluster=c2").ok(200))).allMatch(row -> row.startsWith("c2 "));
     assertThat(api.get("/group/list%20c%2F%C3%BC?cluster=c1").ok(200).get("group").asString())
         .isEqualTo("list c/ü");
@@ -120,7 +120,7 @@ class GroupsTest {
         .asString()
         .startsWith(
             "{\"group\":\"summed\",\"cluster\":\"c1\",\"state\":\"stable\",\"generation\":1,"
-                + "\"members\":1,\"topics\":[\"likes\"],\"lag\":1,\"lag_ms\":")
+                + "\"active_members\":1,\"topics\":[\"likes\"],\"lag\":1,\"lag_ms\":")
         .endsWith("\"idle_ms\":0}");
     api.get("/group?view=full").invalid("view");
   }

@@ -329,8 +329,8 @@ class ResponseJsonTest {
                     Optional.empty())))
         .isEqualTo(
             """
-            {"groups":[{"group":"g","cluster":"c1","state":"balancing","generation":3,"members":2},\
-            {"group":"g","cluster":"c1","state":"balancing","generation":3,"members":2}],\
+            {"groups":[{"group":"g","cluster":"c1","state":"balancing","generation":3,"active_members":2},\
+            {"group":"g","cluster":"c1","state":"balancing","generation":3,"active_members":2}],\
             "next_cursor":null}
             """);
   }
@@ -399,7 +399,7 @@ class ResponseJsonTest {
                     List.of(GroupRoutes.GroupSummaryJson.of(group)), Optional.empty())))
         .isEqualTo(
             """
-            {"groups":[{"group":"g","cluster":"c1","state":"empty","generation":3,"members":0,\
+            {"groups":[{"group":"g","cluster":"c1","state":"empty","generation":3,"active_members":0,\
             "topics":["liked","seen"],"lag":5,"lag_ms":70,"recent_lags":[3,4],"idle_ms":900}],\
             "next_cursor":null}
             """);

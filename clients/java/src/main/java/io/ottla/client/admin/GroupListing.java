@@ -10,12 +10,12 @@ import io.ottla.client.wire.Fields;
  * @param cluster the cluster name
  * @param state the state, such as {@code stable} or {@code empty}
  * @param generation the generation, which increases whenever the assignment changes
- * @param members the number of members
+ * @param activeMembers the number of active members
  * @param json the JSON returned by the server
  */
 @Experimental
 public record GroupListing(
-    String group, String cluster, String state, long generation, int members, String json) {
+    String group, String cluster, String state, long generation, int activeMembers, String json) {
 
   static GroupListing of(Fields fields) {
     return new GroupListing(
@@ -23,7 +23,7 @@ public record GroupListing(
         fields.text("cluster"),
         fields.text("state"),
         fields.number("generation"),
-        fields.integer("members"),
+        fields.integer("active_members"),
         fields.json());
   }
 }

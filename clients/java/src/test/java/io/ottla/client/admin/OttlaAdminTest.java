@@ -261,7 +261,7 @@ class OttlaAdminTest {
         "GET /group",
         200,
         "{\"groups\":[{\"group\":\"g1\",\"cluster\":\"c1\",\"state\":\"stable\","
-            + "\"generation\":4,\"members\":1}]}");
+            + "\"generation\":4,\"active_members\":1}]}");
     server.stub("GET /group/g1?cluster=c1", 200, GROUP);
     server.stub("DELETE /group/g1", 204, "");
 
@@ -269,7 +269,7 @@ class OttlaAdminTest {
     GroupDescription group = admin.describeGroup("c1", "g1");
     admin.deleteGroup(null, "g1");
 
-    assertThat(groups).extracting(GroupListing::members).containsExactly(1);
+    assertThat(groups).extracting(GroupListing::activeMembers).containsExactly(1);
     assertThat(group.members())
         .containsExactly(
             new GroupDescription.Member(7, null, true, List.of(new TopicPartition("liked", 0))));

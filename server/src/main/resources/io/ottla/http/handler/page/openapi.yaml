@@ -2304,13 +2304,13 @@ paths:
                     type: array
                     items:
                       type: object
-                      required: [group, cluster, state, generation, members]
+                      required: [group, cluster, state, generation, active_members]
                       properties:
                         group: {type: string}
                         cluster: {type: string}
                         state: {$ref: '#/components/schemas/GroupState'}
                         generation: {type: integer}
-                        members: {description: The number of active members, type: integer}
+                        active_members: {description: The number of active members, type: integer}
                         topics:
                           x-stability: internal
                           description: 'With `view=summary`: the topics that the group reads'
@@ -2341,7 +2341,7 @@ paths:
                           type: integer
                           format: int64
                   next_cursor: {$ref: '#/components/schemas/NextCursor'}
-              example: {groups: [{group: g1, cluster: c1, state: stable, generation: 1, members: 1}], next_cursor: null}
+              example: {groups: [{group: g1, cluster: c1, state: stable, generation: 1, active_members: 1}], next_cursor: null}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -5927,7 +5927,8 @@ components:
         - partitions
         - retention_ms
         - brokers
-        - kafka
+        - kafka_address
+        - kafka_error
         - created_at
       properties:
         cluster_id: {type: string, format: uuid}
