@@ -149,7 +149,8 @@ test('the pages', async (suite) => {
     assert.deepEqual(worker.output.match(/^\d+$/gm).sort(), ['0', '1', '1', '1', '65']);
 
     writeFileSync('charge.sh', 'true');
-    assert.match(await run(t, ['sh', '-e', extract('redrive.sh', server)], env), /"reason":"exit code 1".*\n.*"reason":"exit code 65"/);
+    const listed = await run(t, ['sh', '-e', extract('redrive.sh', server)], env);
+    assert.match(listed, / o-1 .* dead +3 .* exit code 1\n.* o-65 .* dead +1 .* exit code 65\n/);
     await until(async () => (await accepted('billing')) === 3);
   });
 
