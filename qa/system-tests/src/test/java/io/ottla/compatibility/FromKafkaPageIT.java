@@ -80,7 +80,14 @@ class FromKafkaPageIT {
   private ServerProcess startServer(int port) throws IOException, InterruptedException {
     PackagedServer packaged = PackagedServer.find(Path.of("../.."));
     List<String> arguments =
-        List.of("--port", "" + port, "--kafka-port", "" + (port + 1), "--data-dir", "data");
+        List.of(
+            "--create-cluster",
+            "--port",
+            "" + port,
+            "--kafka-port",
+            "" + (port + 1),
+            "--data-dir",
+            "data");
     ServerProcess server =
         ServerProcess.start(
             new ServerProcess.Command(

@@ -96,6 +96,7 @@ record Deployment(Path directory, List<ServerProcess> servers, Api api, Endpoint
               "--tls-cert=certs/server.pem",
               "--tls-key=certs/server-key.pem",
               "--peer-tls=peers",
+              "--create-cluster",
               "--kafka-auto-create-topics");
       commands.add(command(directory, node, kafkaPort, options));
     }

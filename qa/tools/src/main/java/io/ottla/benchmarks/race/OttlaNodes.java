@@ -31,6 +31,7 @@ final class OttlaNodes extends SystemUnderTest implements JobQueues {
   @Override
   List<String> command(int node) {
     List<String> command = new ArrayList<>(List.of(launcher.toString(), "serve", "--insecure"));
+    command.add("--create-cluster");
     command.addAll(List.of("--host", network().address(node)));
     command.addAll(List.of("--port", Integer.toString(url(node).getPort())));
     command.addAll(List.of("--data-dir", dataDirectory(node).toString()));
