@@ -158,7 +158,6 @@ class DefaultTopicsIT {
         CLIENT_MACHINE,
         prelude
             + """
-            post cluster <<<'{"name":"main"}'
             post topic <<<'{"name":"by-http"}'
             ottla topic create by-cli
             # The commits of many partitions make a batch that is worth compressing.
