@@ -5,13 +5,14 @@ import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.Precedence;
 import io.ottla.state.metadata.Topic;
+import io.ottla.state.metadata.TopicClaims;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Resolves the cluster and topic names in client requests. {@link Precedence} defines what an
- * omitted cluster name means. Thread-safe.
+ * Resolves the cluster and topic names in client requests. {@link Precedence} and {@link
+ * TopicClaims} define what an omitted cluster name means. Thread-safe.
  */
 public interface TopicResolver {
   /** A topic and the cluster that it belongs to. */
@@ -25,7 +26,7 @@ public interface TopicResolver {
   ServiceResult<ServingCluster> cluster(Optional<String> cluster);
 
   /**
-   * Looks up a topic in the named cluster or, if no name is given, in the one that had it first.
+   * Looks up a topic in the named cluster or, if no name is given, in the one that its name means.
    * Fails with {@code TOPIC_NOT_FOUND} only if the topic definitely does not exist.
    */
   ServiceResult<TopicRef> topic(Optional<String> cluster, String topic);

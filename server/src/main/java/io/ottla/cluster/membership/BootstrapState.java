@@ -6,6 +6,7 @@ import io.ottla.cluster.placement.Topology;
 import io.ottla.cluster.placement.TopologyCommand;
 import io.ottla.platform.disk.Disk;
 import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.state.metadata.TopicClaims;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -44,7 +45,11 @@ record BootstrapState(
    * @param tokens the content of the token file
    */
   static BootstrapState create(
-      List<ClusterIdentity> clusters, int nextClusterNumber, int nodeCount, String tokens) {
+      List<ClusterIdentity> clusters,
+      int nextClusterNumber,
+      int nodeCount,
+      String tokens,
+      TopicClaims topicClaims) {
     List<Integer> nodeIds = IntStream.rangeClosed(1, nodeCount).boxed().toList();
     List<ClusterEntry> entries =
         clusters.stream()
@@ -60,7 +65,8 @@ record BootstrapState(
             List.of(),
             tokens,
             Topology.INITIAL,
-            QuorumHistory.INITIAL));
+            QuorumHistory.INITIAL,
+            topicClaims));
   }
 
   /**

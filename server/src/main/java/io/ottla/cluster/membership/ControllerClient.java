@@ -5,6 +5,7 @@ import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.placement.Placement;
 import io.ottla.cluster.placement.TopologyCommand;
 import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.state.metadata.TopicClaims;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -52,6 +53,11 @@ public final class ControllerClient {
     initializeFeatureLevel();
     var result = quorum.submit(DeploymentCommand.create(requested, kafkaPort, nodes));
     return ((DeploymentState.Created) result).identity();
+  }
+
+  /** Records a claim to topic names, and blocks until the local view includes it. */
+  public void claimTopics(TopicClaims.Claim claim) throws IOException, InterruptedException {
+    quorum.submit(DeploymentCommand.claimTopics(claim));
   }
 
   /** Changes a cluster's Kafka port setting on all nodes. */

@@ -6,6 +6,7 @@ import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.placement.TopologyCommand;
 import io.ottla.cluster.placement.TopologyCommand.AssignCluster;
 import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.state.metadata.TopicClaims;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
@@ -23,6 +24,7 @@ import java.util.UUID;
  * @param tokens the new content of the token file
  * @param kafkaPort the Kafka port setting, as defined by {@link KafkaPorts}
  * @param topologyCommand the topology change, such as the broker assignments of a new cluster
+ * @param claim the claim to topic names
  */
 record DeploymentCommand(
     @JsonProperty("kind") CommandKind kind,
@@ -31,7 +33,8 @@ record DeploymentCommand(
     @JsonProperty("node") int node,
     @JsonProperty("tokens") Optional<String> tokens,
     @JsonProperty("kafka_port") OptionalInt kafkaPort,
-    @JsonProperty("topology_command") Optional<TopologyCommand> topologyCommand) {
+    @JsonProperty("topology_command") Optional<TopologyCommand> topologyCommand,
+    @JsonProperty("claim") Optional<TopicClaims.Claim> claim) {
   /** The kinds of commands. */
   enum CommandKind {
     /** Adds a cluster, with a number that has never been used unless the cluster is restored. */
@@ -57,12 +60,22 @@ record DeploymentCommand(
     UPDATE_TOPOLOGY,
     /** Adds brokers to a cluster and starts splitting its cells. */
     @JsonProperty("split")
-    SPLIT
+    SPLIT,
+    /** Records a cluster's claim to topic names. */
+    @JsonProperty("claim_topics")
+    CLAIM_TOPICS
   }
 
   private static DeploymentCommand of(CommandKind kind, UUID id, int node) {
     return new DeploymentCommand(
-        kind, id, Optional.empty(), node, Optional.empty(), OptionalInt.empty(), Optional.empty());
+        kind,
+        id,
+        Optional.empty(),
+        node,
+        Optional.empty(),
+        OptionalInt.empty(),
+        Optional.empty(),
+        Optional.empty());
   }
 
   static DeploymentCommand create(ClusterIdentity identity, int kafkaPort, List<Integer> nodes) {
@@ -77,7 +90,8 @@ record DeploymentCommand(
         OptionalInt.of(kafkaPort),
         isDefaultPlacement
             ? Optional.empty()
-            : Optional.of(new AssignCluster(identity.clusterId(), nodes)));
+            : Optional.of(new AssignCluster(identity.clusterId(), nodes)),
+        Optional.empty());
   }
 
   static DeploymentCommand updateTopology(TopologyCommand topologyCommand) {
@@ -88,7 +102,8 @@ record DeploymentCommand(
         0,
         Optional.empty(),
         OptionalInt.empty(),
-        Optional.of(topologyCommand));
+        Optional.of(topologyCommand),
+        Optional.empty());
   }
 
   static DeploymentCommand split(ClusterIdentity newIdentity, TopologyCommand.BeginSplit begin) {
@@ -99,7 +114,8 @@ record DeploymentCommand(
         0,
         Optional.empty(),
         OptionalInt.empty(),
-        Optional.of(begin));
+        Optional.of(begin),
+        Optional.empty());
   }
 
   static DeploymentCommand setKafkaPort(UUID id, int kafkaPort) {
@@ -110,7 +126,20 @@ record DeploymentCommand(
         0,
         Optional.empty(),
         OptionalInt.of(kafkaPort),
+        Optional.empty(),
         Optional.empty());
+  }
+
+  static DeploymentCommand claimTopics(TopicClaims.Claim claim) {
+    return new DeploymentCommand(
+        CommandKind.CLAIM_TOPICS,
+        NodeFile.ZERO_UUID,
+        Optional.empty(),
+        0,
+        Optional.empty(),
+        OptionalInt.empty(),
+        Optional.empty(),
+        Optional.of(claim));
   }
 
   static DeploymentCommand delete(UUID id) {
@@ -133,6 +162,7 @@ record DeploymentCommand(
         0,
         Optional.of(updated),
         OptionalInt.empty(),
+        Optional.empty(),
         Optional.empty());
   }
 

@@ -109,6 +109,7 @@ final class DeploymentState implements ReplicatedState {
         }
       }
       case DELETE -> next = clusterExists(command) ? view.withoutCluster(command.id()) : view;
+      case CLAIM_TOPICS -> next = view.withClaim(command.claim().orElseThrow());
       case SET_KAFKA_PORT -> next = view.withKafkaPort(command.id(), command.kafkaPort());
       case MARK_PROVISIONED -> next = view.withProvisionedNode(command.id(), command.node());
       case REPLACE_NODE ->

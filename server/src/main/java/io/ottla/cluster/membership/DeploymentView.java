@@ -8,6 +8,7 @@ import io.ottla.cluster.placement.BrokerName;
 import io.ottla.cluster.placement.Reassignment;
 import io.ottla.cluster.placement.Topology;
 import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.state.metadata.TopicClaims;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -28,6 +29,7 @@ import java.util.function.UnaryOperator;
  * @param replacements the replacements of lost nodes, oldest first
  * @param tokens content of the token file that is replicated to all nodes; empty if there is none
  * @param history the recoveries of the quorum that this view descends from
+ * @param topicClaims what topic names mean in requests without a cluster name
  */
 public record DeploymentView(
     @JsonProperty("applied_index") long appliedIndex,
@@ -37,11 +39,20 @@ public record DeploymentView(
     @JsonProperty("replacements") List<Replacement> replacements,
     @JsonProperty("tokens") String tokens,
     @JsonProperty("topology") Topology topology,
-    @JsonProperty("history") QuorumHistory history) {
+    @JsonProperty("history") QuorumHistory history,
+    @JsonProperty("topic_claims") TopicClaims topicClaims) {
   /** The view before the first entry is applied. */
   public static final DeploymentView EMPTY =
       new DeploymentView(
-          -1, 0, List.of(), List.of(), List.of(), "", Topology.INITIAL, QuorumHistory.INITIAL);
+          -1,
+          0,
+          List.of(),
+          List.of(),
+          List.of(),
+          "",
+          Topology.INITIAL,
+          QuorumHistory.INITIAL,
+          TopicClaims.NONE);
 
   /** Records that the node with id {@code newNodeId} has taken over the number of a lost node. */
   public record Replacement(
@@ -93,7 +104,8 @@ public record DeploymentView(
         replacements,
         tokens,
         newTopology,
-        history);
+        history,
+        topicClaims);
   }
 
   /** Returns the cluster with this id. */
@@ -153,7 +165,8 @@ public record DeploymentView(
         replacements,
         tokens,
         topology,
-        newHistory);
+        newHistory,
+        topicClaims);
   }
 
   DeploymentView withAppliedIndex(long index) {
@@ -165,7 +178,8 @@ public record DeploymentView(
         replacements,
         tokens,
         topology,
-        history);
+        history,
+        topicClaims);
   }
 
   DeploymentView withCluster(ClusterIdentity identity, OptionalInt kafkaPort) {
@@ -179,7 +193,8 @@ public record DeploymentView(
         replacements,
         tokens,
         topology,
-        history);
+        history,
+        topicClaims);
   }
 
   DeploymentView withoutCluster(UUID id) {
@@ -195,7 +210,8 @@ public record DeploymentView(
         replacements,
         tokens,
         topology.withoutCluster(id),
-        history);
+        history,
+        topicClaims);
   }
 
   DeploymentView withProvisionedNode(UUID id, int node) {
@@ -232,7 +248,8 @@ public record DeploymentView(
         replacements,
         tokens,
         topology,
-        history);
+        history,
+        topicClaims);
   }
 
   DeploymentView withTokens(String newTokens) {
@@ -244,7 +261,21 @@ public record DeploymentView(
         replacements,
         newTokens,
         topology,
-        history);
+        history,
+        topicClaims);
+  }
+
+  DeploymentView withClaim(TopicClaims.Claim claim) {
+    return new DeploymentView(
+        appliedIndex,
+        nextClusterNumber,
+        clusters,
+        deletedClusterIds,
+        replacements,
+        tokens,
+        topology,
+        history,
+        topicClaims.with(claim));
   }
 
   DeploymentView withReplacement(int node, UUID newNodeId) {
@@ -258,6 +289,7 @@ public record DeploymentView(
         updated,
         tokens,
         topology.withReplacedNode(node),
-        history);
+        history,
+        topicClaims);
   }
 }

@@ -88,7 +88,8 @@ final class SingleNodeMigration {
                   localSource.clusters(),
                   localSource.nextClusterNumber(),
                   nodeCount,
-                  config.tokens().read())
+                  config.tokens().read(),
+                  localSource.topicClaims())
               .withFeatureLevel(localSource.featureLevel());
       UUID deploymentId = bootstrapState.write(config.disk(), config.primaryDirectory());
       LOG.info(

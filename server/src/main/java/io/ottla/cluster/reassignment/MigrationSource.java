@@ -10,6 +10,7 @@ import io.ottla.platform.disk.Disk;
 import io.ottla.replication.copy.TransferFile;
 import io.ottla.replication.copy.TransferSource;
 import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.state.metadata.TopicClaims;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -33,6 +34,7 @@ public final class MigrationSource implements TransferSource {
   private final Path bootstrapFile;
   private final int nextClusterNumber;
   private final int featureLevel;
+  private final TopicClaims topicClaims;
   private final List<IntactCluster> clusters;
   private final Map<Integer, FileList> fileLists = new ConcurrentHashMap<>();
 
@@ -42,6 +44,7 @@ public final class MigrationSource implements TransferSource {
     this.bootstrapFile = bootstrapFile;
     this.nextClusterNumber = files.nextClusterNumber();
     this.featureLevel = files.featureLevel();
+    this.topicClaims = files.topicClaims();
     this.clusters = List.copyOf(clusters);
   }
 
@@ -121,6 +124,11 @@ public final class MigrationSource implements TransferSource {
   /** Returns the clusters. They keep their identities and numbers in the new deployment. */
   public List<ClusterIdentity> clusters() {
     return clusters.stream().map(IntactCluster::identity).toList();
+  }
+
+  /** Returns what the topic names mean on this server. */
+  public TopicClaims topicClaims() {
+    return topicClaims;
   }
 
   /** Returns the number for the next cluster. Lower numbers are never reused. */

@@ -18,12 +18,10 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -278,34 +276,10 @@ public final class ClusterCreator {
             registry.replicatedClusters().stream())
         .forEach(other -> existing.put(other.name(), other.precedence()));
     for (OfflineCluster damaged : deployment.snapshot().damaged()) {
-      existing.putIfAbsent(damaged.displayName(), Precedence.FIRST);
+      // It may be the default cluster. If its name is lost, the directory is the best guess.
+      existing.putIfAbsent(damaged.name().orElse(damaged.logDirectory()), Precedence.FIRST);
     }
     return Precedence.after(existing, name);
-  }
-
-  /**
-   * Returns the precedence of a topic that is created now. Blocks on a read barrier in each other
-   * cluster. One whose metadata this node has never loaded is assumed to have the topic.
-   */
-  public Precedence precedenceOfTopic(Cluster cluster, String topic) {
-    ClusterList existing = deployment.snapshot();
-    Set<String> unknown = new LinkedHashSet<>();
-    existing.damaged().forEach(other -> unknown.add(other.displayName()));
-    Stream.concat(
-            existing.clusters().stream().map(Cluster::identity),
-            registry.replicatedClusters().stream())
-        .filter(other -> !pending.containsKey(other.clusterId()) || other.restore().isPresent())
-        .forEach(other -> unknown.add(other.name()));
-    unknown.remove(cluster.name());
-    for (Cluster other : existing.clusters()) {
-      if (unknown.contains(other.name())
-          && (other.awaitCurrentView() || other.view().identity().isPresent())) {
-        unknown.remove(other.name());
-      }
-    }
-    Map<String, Precedence> others = existing.topicsNamed(topic, cluster);
-    unknown.forEach(name -> others.putIfAbsent(name, Precedence.FIRST));
-    return Precedence.after(others, cluster.name());
   }
 
   private Optional<ServiceError> checkConflicts(ClusterSpec spec) {

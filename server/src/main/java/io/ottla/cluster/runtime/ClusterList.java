@@ -10,11 +10,8 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.Precedence;
-import io.ottla.state.metadata.Topic;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
+import io.ottla.state.metadata.TopicClaims;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Predicate;
@@ -28,7 +25,8 @@ import java.util.stream.Stream;
  * @param clusters the online clusters, ordered by cluster number
  * @param offlineClusters the clusters that exist in the data directories but are offline
  */
-record ClusterList(List<Cluster> clusters, List<OfflineCluster> offlineClusters) {
+record ClusterList(
+    List<Cluster> clusters, List<OfflineCluster> offlineClusters, TopicClaims topicClaims) {
   /** Returns the online cluster with this name. */
   Optional<Cluster> find(String name) {
     return clusters.stream().filter(cluster -> cluster.name().equals(name)).findFirst();
@@ -40,7 +38,7 @@ record ClusterList(List<Cluster> clusters, List<OfflineCluster> offlineClusters)
         .filter(
             other ->
                 other.state() != OfflineCluster.OfflineState.UNLISTED
-                    && other.displayName().equals(name))
+                    && other.name().equals(Optional.of(name)))
         .findFirst();
   }
 
@@ -110,7 +108,12 @@ record ClusterList(List<Cluster> clusters, List<OfflineCluster> offlineClusters)
   static ServiceError offlineError(OfflineCluster cluster) {
     return ServiceError.of(
             ErrorCode.CLUSTER_DAMAGED,
-            "cluster " + cluster.displayName() + " is offline: " + cluster.reason())
+            cluster
+                    .name()
+                    .map(name -> "cluster " + name)
+                    .orElse("the cluster in log_directory " + cluster.logDirectory())
+                + " is offline: "
+                + cluster.reason())
         .inField("cluster");
   }
 
@@ -154,30 +157,51 @@ record ClusterList(List<Cluster> clusters, List<OfflineCluster> offlineClusters)
         .toList();
   }
 
-  private <T> ServiceResult<T> offlineOrNotFound(String name) {
+  /** Returns a damaged cluster whose name matches, or is lost and so may match. */
+  Optional<OfflineCluster> findDamaged(Predicate<String> matches) {
+    return damaged().stream()
+        .filter(other -> other.name().map(matches::test).orElse(true))
+        .findFirst();
+  }
+
+  <T> ServiceResult<T> offlineOrNotFound(String name) {
     return findOffline(name)
+        .or(() -> findDamaged(name::equals))
         .map(cluster -> ServiceResult.<T>rejected(offlineError(cluster)))
         .orElseGet(() -> notFound(name));
   }
 
-  /** Returns the precedence of each other cluster's topic of this name, from cached metadata. */
-  Map<String, Precedence> topicsNamed(String name, Cluster except) {
-    Map<String, Precedence> found = new LinkedHashMap<>();
-    for (Cluster cluster : clusters) {
-      cluster.view().topic(name).ifPresent(topic -> found.put(cluster.name(), topic.precedence()));
-    }
-    found.remove(except.name());
-    return found;
-  }
-
-  /** Finds a topic in the given cluster or, if none is given, in the one that had it first. */
+  /** Finds a topic in the given cluster or, if none is given, in the one that its name means. */
   ServiceResult<ResolvedTopic> resolveTopic(Optional<String> cluster, String topic) {
     return cluster.isPresent()
-        ? resolveCluster(cluster).then(resolved -> topicIn(resolved, topic))
+        ? resolveCluster(cluster).then(resolved -> topicIn(resolved, topic, _ -> false))
         : resolveTopicAmong(_ -> true, topic);
   }
 
-  private static ServiceResult<ResolvedTopic> topicIn(Cluster cluster, String name) {
+  /** Finds a topic in the cluster that its name means, among those that a principal may use. */
+  ServiceResult<ResolvedTopic> resolveTopicAmong(Predicate<String> isUsable, String topic) {
+    Optional<String> claimed = topicClaims.clusterOf(topic, isUsable);
+    for (Cluster cluster : clusters) {
+      if (claimed.isPresent()
+          ? claimed.get().equals(cluster.name())
+          : isUsable.test(cluster.name()) && cluster.precedence().isFirstAmong(isUsable)) {
+        // The topic's own copy shows whether an entry has been lost, or has not arrived yet.
+        return topicIn(cluster, topic, isUsable)
+            .then(
+                found ->
+                    claimed.isPresent() || found.topic().precedence().isFirstAmong(isUsable)
+                        ? ServiceResult.ok(found)
+                        : topicNotFound(topic, "", isUsable));
+      }
+    }
+    // A 404 would prompt the client to create a damaged cluster's topic in another cluster.
+    return findDamaged(name -> claimed.map(name::equals).orElseGet(() -> isUsable.test(name)))
+        .map(damaged -> ServiceResult.<ResolvedTopic>rejected(offlineError(damaged)))
+        .orElseGet(() -> topicNotFound(topic, "", isUsable));
+  }
+
+  private ServiceResult<ResolvedTopic> topicIn(
+      Cluster cluster, String name, Predicate<String> isSuggested) {
     if (!cluster.canResolve(view -> view.topic(name).isPresent())) {
       return ServiceResult.rejected(cluster.staleViewError());
     }
@@ -185,74 +209,16 @@ record ClusterList(List<Cluster> clusters, List<OfflineCluster> offlineClusters)
         .view()
         .topic(name)
         .map(topic -> ServiceResult.ok(new ResolvedTopic(cluster, topic)))
-        .orElseGet(() -> topicNotFound(name, " in cluster " + cluster.name(), List.of()));
+        .orElseGet(() -> topicNotFound(name, " in cluster " + cluster.name(), isSuggested));
   }
 
-  /** Finds the topic that had the name first, among the clusters that a principal may use. */
-  ServiceResult<ResolvedTopic> resolveTopicAmong(Predicate<String> isUsable, String name) {
-    Optional<ResolvedTopic> cached = firstCached(isUsable, name);
-    List<Cluster> unconfirmed = new ArrayList<>();
-    for (Cluster cluster : clusters) {
-      // A read barrier across nodes is expensive, so a cached topic avoids it in all clusters.
-      boolean skipsBarrier = cached.isPresent() && cluster.isMultiNode();
-      if (isUsable.test(cluster.name())
-          && canDecide(cluster, cached)
-          && !cluster.canResolve(
-              view -> skipsBarrier ? view.identity().isPresent() : view.topic(name).isPresent())) {
-        unconfirmed.add(cluster);
-      }
-    }
-    Optional<ResolvedTopic> found = firstCached(isUsable, name);
-    for (Cluster cluster : unconfirmed) {
-      if (canDecide(cluster, found)) {
-        return ServiceResult.rejected(cluster.staleViewError());
-      }
-    }
-    return found.map(ServiceResult::ok).orElseGet(() -> missingAmong(isUsable, name));
-  }
-
-  /** Returns whether the cluster's metadata could change the result of a lookup. */
-  private static boolean canDecide(Cluster cluster, Optional<ResolvedTopic> result) {
-    return result.isEmpty()
-        || result.get().cluster() == cluster
-        || result.get().cluster().precedence().follows(cluster.name());
-  }
-
-  /** Of two topics that have not recorded each other, the older cluster's comes first. */
-  private Optional<ResolvedTopic> firstCached(Predicate<String> isUsable, String name) {
-    Optional<ResolvedTopic> first = Optional.empty();
-    for (Cluster cluster : clusters) {
-      Optional<Topic> topic = cluster.view().topic(name);
-      if (topic.isPresent()
-          && isUsable.test(cluster.name())
-          && topic.get().precedence().isFirstAmong(isUsable)
-          && canDecide(cluster, first)) {
-        first = Optional.of(new ResolvedTopic(cluster, topic.get()));
-      }
-    }
-    return first;
-  }
-
-  private ServiceResult<ResolvedTopic> missingAmong(Predicate<String> isUsable, String name) {
-    // A damaged cluster may have the topic. A 404 would prompt the client to create it in another
-    // cluster.
-    for (OfflineCluster damaged : damaged()) {
-      if (damaged.name().map(isUsable::test).orElse(true)) {
-        return ServiceResult.rejected(offlineError(damaged));
-      }
-    }
-    return topicNotFound(
-        name,
-        "",
+  private <T> ServiceResult<T> topicNotFound(String name, String place, Predicate<String> isSuggested) {
+    List<String> laterClusters =
         clusters.stream()
             .filter(cluster -> cluster.view().topic(name).isPresent())
             .map(Cluster::name)
-            .filter(isUsable)
-            .toList());
-  }
-
-  private static <T> ServiceResult<T> topicNotFound(
-      String name, String place, List<String> laterClusters) {
+            .filter(isSuggested)
+            .toList();
     String detail =
         "topic %s does not exist%s; create it with POST /topic"
                 .formatted(ServiceError.abbreviate(name), place)

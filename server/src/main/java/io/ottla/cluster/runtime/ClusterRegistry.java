@@ -3,6 +3,7 @@ package io.ottla.cluster.runtime;
 import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.state.metadata.TopicClaims;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -56,6 +57,15 @@ interface ClusterRegistry {
    * is given. May block on a read barrier.
    */
   ServiceResult<Done> confirmClusters(Optional<String> name);
+
+  /** Returns this node's copy of the claims to topic names. Never blocks. */
+  TopicClaims topicClaims();
+
+  /**
+   * Durably records a claim, and blocks until the reachable nodes have it. The caller must not hold
+   * the provisioning lock.
+   */
+  ServiceResult<Done> claim(TopicClaims.Claim claim);
 
   /** Stops following the changes of other nodes. */
   void close();

@@ -52,6 +52,7 @@ public final class Deployment implements TopicResolver, AutoCloseable {
   private final ClusterRegistry registry;
   private final ClusterCreator creator;
   private final ClusterRestorer restorer;
+  private final TopicClaimer topicClaimer;
   private volatile List<Cluster> clusters = List.of();
   private volatile List<OfflineCluster> offlineClusters = List.of();
   private volatile boolean isStopping;
@@ -68,6 +69,7 @@ public final class Deployment implements TopicResolver, AutoCloseable {
     this.registry = mode.newRegistry(provisioner, this);
     this.restorer = new ClusterRestorer(this, config, provisioner.restoreStaging());
     this.creator = new ClusterCreator(this, config, mode, provisioner, registry);
+    this.topicClaimer = new TopicClaimer(this, registry);
   }
 
   /**
@@ -206,6 +208,11 @@ public final class Deployment implements TopicResolver, AutoCloseable {
   /** Returns the creator of new clusters. */
   public ClusterCreator creator() {
     return creator;
+  }
+
+  /** Returns the recorder of what new topic names mean. */
+  public TopicClaimer topicClaimer() {
+    return topicClaimer;
   }
 
   /** Returns whether the server runs in development mode, in place of a single Kafka broker. */
@@ -426,13 +433,8 @@ public final class Deployment implements TopicResolver, AutoCloseable {
 
   /** A name never selects a log directory for deletion, because a cluster could take that name. */
   private ServiceResult<Done> deleteOffline(String name) throws IOException {
-    OfflineCluster offline = snapshot().findOffline(name).orElse(null);
-    if (offline == null) {
-      return ClusterList.notFound(name);
-    }
-    return offline.name().isPresent()
-        ? deleteOffline(offline)
-        : ServiceResult.rejected(ClusterList.offlineError(offline));
+    Optional<OfflineCluster> offline = snapshot().findOffline(name);
+    return offline.isPresent() ? deleteOffline(offline.get()) : snapshot().offlineOrNotFound(name);
   }
 
   private ServiceResult<Done> deleteOffline(OfflineCluster offline) throws IOException {
@@ -460,7 +462,7 @@ public final class Deployment implements TopicResolver, AutoCloseable {
   }
 
   ClusterList snapshot() {
-    return new ClusterList(clusters, offlineClusters);
+    return new ClusterList(clusters, offlineClusters, registry.topicClaims());
   }
 
   Optional<Cluster> find(String name) {
@@ -476,7 +478,7 @@ public final class Deployment implements TopicResolver, AutoCloseable {
   }
 
   /**
-   * Finds a topic in the given cluster or, if none is given, in the one that had it first. May
+   * Finds a topic in the given cluster or, if none is given, in the one that its name means. May
    * block on a read barrier.
    */
   public ServiceResult<ResolvedTopic> resolveTopic(Optional<String> cluster, String topic) {

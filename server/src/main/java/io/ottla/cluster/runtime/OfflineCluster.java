@@ -23,9 +23,4 @@ public record OfflineCluster(
     /** The deployment does not list the cluster, which may be a backup. */
     UNLISTED
   }
-
-  /** Returns the name, or the log directory if the name is not known. */
-  String displayName() {
-    return name.orElse(logDirectory);
-  }
 }

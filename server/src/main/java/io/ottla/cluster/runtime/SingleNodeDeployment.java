@@ -9,7 +9,9 @@ import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.state.metadata.TopicClaims;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.InstantSource;
 import java.util.Collections;
 import java.util.List;
@@ -148,6 +150,24 @@ final class SingleNodeDeployment implements DeploymentMode {
     @Override
     public ServiceResult<Done> confirmClusters(Optional<String> name) {
       return ServiceResult.ok(Done.DONE);
+    }
+
+    @Override
+    public TopicClaims topicClaims() {
+      return provisioner.deploymentFiles().topicClaims();
+    }
+
+    @Override
+    public ServiceResult<Done> claim(TopicClaims.Claim claim) {
+      return deployment.underProvisioningLock(
+          () -> {
+            try {
+              provisioner.deploymentFiles().claim(claim);
+              return ServiceResult.ok(Done.DONE);
+            } catch (IOException e) {
+              throw new UncheckedIOException("failed to record the names of new topics", e);
+            }
+          });
     }
 
     @Override

@@ -9,9 +9,8 @@ import java.util.function.Predicate;
 
 /**
  * The clusters that come first when a request does not name its cluster. A cluster records those
- * that existed when it was created, and a topic those that had a topic of its name. Neither serves
- * such a request from a principal that may use one of these clusters, even after they are deleted.
- * A creation therefore never redirects a request. Immutable.
+ * that existed when it was created. It is not the default cluster for a principal that may use one
+ * of them, even after they are deleted. For topic names, see {@link TopicClaims}. Immutable.
  *
  * @param clusters cluster names, beginning with the one that came first
  */
@@ -24,10 +23,10 @@ public record Precedence(@JsonProperty("clusters") List<String> clusters) {
   }
 
   /**
-   * Returns the precedence of a new cluster, or of a new topic in a cluster. One that is created
-   * again regains its place before those that have recorded it.
+   * Returns the precedence of a new cluster. One that is created again regains its place before
+   * those that have recorded it.
    *
-   * @param existing the precedence of each other cluster, or of its topic, by cluster name
+   * @param existing the precedence of each other cluster, by cluster name
    */
   public static Precedence after(Map<String, Precedence> existing, String cluster) {
     Set<String> names = new LinkedHashSet<>();

@@ -19,7 +19,8 @@ import java.util.stream.IntStream;
  *     event's offset, or else to this topic
  * @param expansions the most recent increases of the partition count, oldest first; at most {@value
  *     #MAX_EXPANSIONS}
- * @param precedence decides whether requests without a cluster name reach this topic
+ * @param precedence a copy of the deployment's {@link TopicClaims} to the name when the topic was
+ *     created. It is read only if the deployment has no entry, as after the loss of all disks
  */
 public record Topic(
     @JsonProperty("id") UUID id,

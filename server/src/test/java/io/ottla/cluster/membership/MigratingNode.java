@@ -17,6 +17,7 @@ import io.ottla.replication.copy.TransferSource;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
 import io.ottla.state.metadata.Precedence;
+import io.ottla.state.metadata.TopicClaims;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.NotDirectoryException;
@@ -186,6 +187,18 @@ final class MigratingNode {
     List<UUID> nodes = new ArrayList<>(file.nodes());
     nodes.set(node - 1, replacement.file.uuid());
     file = file.memberOf(file.deploymentId(), nodes, List.of(node));
+  }
+
+  /** Records a claim in the files of the standalone server. */
+  void claim(TopicClaims.Claim claim) throws IOException {
+    List<Path> directories = List.of(DATA_DIRECTORY);
+    DeploymentFiles.open(disk, directories, new ClusterFiles(disk, directories)).claim(claim);
+  }
+
+  /** Returns the view that the controller quorum would start with if this node were the source. */
+  DeploymentView proposedView() throws IOException {
+    return BootstrapState.read(disk, DATA_DIRECTORY, status().migration().proposedDeploymentId())
+        .orElseThrow();
   }
 
   void createCluster(String logDirectory, int number, int brokers) throws IOException {

@@ -11,11 +11,13 @@ import io.ottla.replication.api.Entry;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
 import io.ottla.state.metadata.Precedence;
+import io.ottla.state.metadata.TopicClaims;
 import io.ottla.testkit.Golden;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -73,6 +75,15 @@ class NodeFormatsTest {
                   new BrokerAssignment(3, 0))),
           new TopologyCommand.ReturnVoter(24));
 
+  private static final DeploymentCommand CLAIM =
+      DeploymentCommand.claimTopics(
+          new TopicClaims.Claim(
+              "c1",
+              false,
+              Map.of("t", new Precedence(List.of("c0"))),
+              List.of("c2"),
+              Map.of("u", 1L)));
+
   private static ClusterIdentity cluster() {
     var brokers = List.of(new BrokerIdentity(1, "10.0.0.1", 8080, 100));
     return new ClusterIdentity(
@@ -105,7 +116,8 @@ class NodeFormatsTest {
     golden.add("the state in a checkpoint", state.capture().state());
     SimulatedDisk disk = new SimulatedDisk();
     Path data = Path.of("/");
-    DeploymentView initialView = BootstrapState.create(List.of(cluster()), 2, 3, "{}").view();
+    DeploymentView initialView =
+        BootstrapState.create(List.of(cluster()), 2, 3, "{}", TopicClaims.NONE).view();
     new BootstrapState(new UUID(0, 5), initialView).write(disk, data);
     golden.add(".bootstrap-state", disk.readAll(BootstrapState.path(data)));
 
@@ -139,6 +151,11 @@ class NodeFormatsTest {
           .isNotInstanceOf(DeploymentState.Rejected.class);
       state.restore(Optional.of(state.capture().state()));
     }
+    ByteBuffer claim = ByteBuffer.wrap(NodeJson.write(CLAIM));
+    golden.add("entry " + ++index, claim);
+    state.apply(new Entry(index, 1, 1_000, claim));
+    state.restore(Optional.of(state.capture().state()));
+    golden.add("the state after it", state.capture().state());
     golden.verify();
   }
 
@@ -150,7 +167,7 @@ class NodeFormatsTest {
                 SPLIT_COMMANDS.stream().flatMap(command -> command.topologyCommand().stream())))
         .<Class<?>>map(Object::getClass)
         .containsOnly(TopologyCommand.class.getPermittedSubclasses());
-    assertThat(Stream.concat(COMMANDS.stream(), SPLIT_COMMANDS.stream()))
+    assertThat(Stream.of(COMMANDS, SPLIT_COMMANDS, List.of(CLAIM)).flatMap(List::stream))
         .map(DeploymentCommand::kind)
         .containsOnly(DeploymentCommand.CommandKind.values());
   }

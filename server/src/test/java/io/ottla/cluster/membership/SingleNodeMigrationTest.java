@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.platform.disk.SimulatedDisk;
+import io.ottla.state.metadata.Precedence;
+import io.ottla.state.metadata.TopicClaims;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -68,6 +70,19 @@ class SingleNodeMigrationTest {
     assertThat(locations)
         .as(context)
         .allSatisfy((_, addresses) -> assertThat(addresses).hasSize(1));
+  }
+
+  @Test
+  void keepsTheClaimsToTopicNames() throws IOException {
+    var source = new MigratingNode(JOIN_LIST.getFirst(), JOIN_LIST, nodes);
+    source.createCluster("c1", 0, 3);
+    var claim =
+        new TopicClaims.Claim("c2", false, Map.of("t", Precedence.FIRST), List.of(), Map.of());
+    source.claim(claim);
+
+    source.start();
+
+    assertThat(source.proposedView().topicClaims()).isEqualTo(TopicClaims.NONE.with(claim));
   }
 
   @Test

@@ -15,6 +15,7 @@ import io.ottla.service.admin.Clusters.StopMode;
 import io.ottla.service.admin.DescribeClusters;
 import io.ottla.service.admin.DescribeTopics;
 import io.ottla.service.admin.Readiness;
+import io.ottla.service.admin.TopicRequest;
 import io.ottla.service.admin.Topics;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -355,6 +356,7 @@ class LostDirectoriesTest {
     createCluster(1, data);
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c2", 1);
+      value(new Topics(deployment.deployment()).create(TopicRequest.of(Optional.of("c2"), "u")));
     }
     for (String name : List.of("c2/cluster.json", "c2/cluster.copy", "c2/broker-1/broker.json")) {
       Files.write(data.resolve(name), "{}".getBytes(StandardCharsets.UTF_8));
@@ -389,7 +391,9 @@ class LostDirectoriesTest {
     assertThat(error(describe.describe(Optional.empty(), "u")).code())
         .isEqualTo(ErrorCode.CLUSTER_DAMAGED);
     var topics = new Topics(deployment.deployment());
-    assertThat(value(topics.create(TestDeployment.topicRequest("u", 1))).cluster()).isEqualTo("c1");
+    assertThat(error(topics.create(TopicRequest.of(Optional.empty(), "u"))).code())
+        .isEqualTo(ErrorCode.CLUSTER_REQUIRED);
+    value(topics.create(TopicRequest.of(Optional.of("c1"), "u")));
     assertThat(error(describe.describe(Optional.empty(), "u")).code())
         .isEqualTo(ErrorCode.CLUSTER_DAMAGED);
     value(topics.delete(Optional.of("c1"), "u"));

@@ -3,6 +3,7 @@ package io.ottla.http.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
@@ -155,6 +156,147 @@ class OmittedClusterTest {
   }
 
   @Test
+  void nameOutlivesAllOfItsTopics() throws Exception {
+    try (var server = EmbeddedDeployment.open(directory)) {
+      Api api = server.api();
+      createNamesakes(api, 1);
+      delete(api, "/topic/orders");
+      delete(api, "/topic/orders?cluster=staging");
+
+      createTopic(api, "orders", "staging").ok(201);
+      publish(api, "orders").problem(404, "topic_not_found");
+      createTopic(api, "orders", "live").ok(201);
+      assertFirstTopicsAreServed(api);
+    }
+  }
+
+  @Test
+  void creationThatLaterRequestsWouldMissIsRejected() throws Exception {
+    try (var server = EmbeddedDeployment.open(directory)) {
+      Api api = server.api();
+      createNamesakes(api, 1);
+      createTopic(api, "c", "staging").ok(201);
+
+      for (String topic : List.of("c", "tests")) {
+        post(api, "/topic", "{'name':'%s'}".formatted(topic)).problem(400, "cluster_required");
+        for (String path : List.of("/manifest", "/manifest?dry_run=true")) {
+          post(api, path, "{'yaml':'topics: [{name: %s}]'}".formatted(topic))
+              .problem(400, "cluster_required");
+        }
+      }
+      api.get("/topic/c?cluster=live").problem(404, "topic_not_found");
+    }
+  }
+
+  @Test
+  void newClusterCanUseTheNamesOfADeletedOne() throws Exception {
+    try (var server = EmbeddedDeployment.open(directory)) {
+      Api api = server.api();
+      createNamesakes(api, 1);
+      delete(api, "/cluster/live");
+      delete(api, "/topic/orders?cluster=staging");
+      createTopic(api, "orders", "staging").ok(201);
+      publish(api, "orders").problem(404, "topic_not_found");
+
+      post(api, "/cluster", "{'name':'next','num_brokers':1}").ok(201);
+      createTopic(api, "orders", "next").ok(201);
+
+      assertThat(clusterOf(publish(api, "orders"), 201)).isEqualTo("next");
+    }
+  }
+
+  @Test
+  void lostClusterAffectsOnlyItsOwnNames(@TempDir Path elsewhere) throws Exception {
+    try (var server = EmbeddedDeployment.open(directory)) {
+      post(server.api(), "/cluster", "{'name':'live','num_brokers':1}").ok(201);
+      post(server.api(), "/cluster", "{'name':'lost','log_directory':'zz','num_brokers':1}")
+          .ok(201);
+      createTopic(server.api(), "tests", "lost").ok(201);
+    }
+    Files.move(directory.resolve("zz"), elsewhere.resolve("zz"));
+
+    try (var server = EmbeddedDeployment.open(directory)) {
+      Api api = server.api();
+      post(api, "/topic", "{'name':'new'}").ok(201);
+      assertThat(clusterOf(publish(api, "new"), 201)).isEqualTo("live");
+      publish(api, "tests").problem(500, "cluster_damaged");
+      post(api, "/cluster", "{'name':'zz','log_directory':'other','num_brokers':1}").ok(201);
+
+      delete(api, "/cluster?log_directory=zz");
+      post(api, "/topic", "{'name':'tests'}").ok(201);
+      assertThat(clusterOf(publish(api, "tests"), 201)).isEqualTo("live");
+    }
+  }
+
+  @Test
+  @Tag("merge")
+  void restoreNeverServesANameThatMeansAnotherCluster(@TempDir Path backup) throws Exception {
+    try (var server = EmbeddedDeployment.open(directory)) {
+      Api api = server.api();
+      post(api, "/cluster", "{'name':'live','num_brokers':1}").ok(201);
+      createTopic(api, "orders", "live").ok(201);
+      post(api, "/cluster", "{'name':'staging','num_brokers':1}").ok(201);
+      post(api, "/cluster/live/backup", "{'to':'%s'}".formatted(backup)).ok(200);
+      delete(api, "/cluster/live");
+      createTopic(api, "orders", "staging").ok(201);
+
+      var restore =
+          CompletableFuture.runAsync(
+              () -> post(api, "/restore", "{'from':'%s'}".formatted(backup)).ok(201),
+              Thread::startVirtualThread);
+      while (!restore.isDone()) {
+        assertThat(clusterOf(publish(api, "orders"), 201)).isEqualTo("staging");
+      }
+      restore.join();
+      assertThat(clusterOf(publish(api, "orders"), 201)).isEqualTo("staging");
+    }
+  }
+
+  @Test
+  @Tag("merge")
+  void namesRegainTheirMeaningAfterTheLossOfAllDisks(@TempDir Path backups, @TempDir Path disks)
+      throws Exception {
+    List<String> clusters = List.of("live", "staging");
+    try (var server = EmbeddedDeployment.open(directory)) {
+      createNamesakes(server.api(), 1);
+      for (String name : clusters) {
+        post(
+                server.api(),
+                "/cluster/" + name + "/backup",
+                "{'to':'%s'}".formatted(backups.resolve(name)))
+            .ok(200);
+      }
+    }
+
+    for (List<String> order : List.of(clusters, clusters.reversed())) {
+      try (var server = EmbeddedDeployment.open(disks.resolve(order.getFirst()))) {
+        Api api = server.api();
+        post(api, "/restore", "{'from':'%s'}".formatted(backups.resolve(order.getFirst()))).ok(201);
+        publish(api, order.getFirst().equals("live") ? "tests" : "orders")
+            .problem(404, "topic_not_found");
+        post(api, "/restore", "{'from':'%s'}".formatted(backups.resolve(order.getLast()))).ok(201);
+        assertFirstTopicsAreServed(api);
+      }
+    }
+  }
+
+  @Test
+  @Tag("merge")
+  void lossOfTheDeploymentFileRedirectsNoRequest() throws Exception {
+    try (var server = EmbeddedDeployment.open(directory)) {
+      createNamesakes(server.api(), 1);
+    }
+    Files.delete(directory.resolve("deployment.json"));
+    Files.delete(directory.resolve("deployment.copy"));
+
+    try (var server = EmbeddedDeployment.open(directory)) {
+      await().until(() -> server.api().get("/health/ready").status() == 200);
+      assertThat(clusterOf(publish(server.api(), "orders"), 201)).isEqualTo("live");
+      publish(server.api(), "tests").problem(404, "topic_not_found");
+    }
+  }
+
+  @Test
   void onlyOneOfTwoConcurrentTopicsIsEverServed() throws Exception {
     try (var server = EmbeddedDeployment.open(directory)) {
       Api api = server.api();
@@ -187,6 +329,14 @@ class OmittedClusterTest {
       for (int node : nodes.ids()) {
         publish(nodes.api(node), "orders").problem(404, "topic_not_found");
       }
+
+      var concurrent =
+          CompletableFuture.runAsync(
+              () -> createTopic(nodes.api(1), "t", "live").ok(201), Thread::startVirtualThread);
+      createTopic(nodes.api(2), "t", "staging").ok(201);
+      concurrent.join();
+      delete(nodes.api(3), "/topic/t");
+      nodes.ids().forEach(node -> publish(nodes.api(node), "t").problem(404, "topic_not_found"));
     }
   }
 }

@@ -7,6 +7,7 @@ import io.ottla.cluster.placement.BrokerName;
 import io.ottla.cluster.placement.Topology;
 import io.ottla.cluster.placement.TopologyCommand.BeginVoterMove;
 import io.ottla.service.admin.NodeDescription.ReassignmentDescription;
+import io.ottla.state.metadata.TopicClaims;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -23,7 +24,15 @@ class AdministerNodesTest {
     Topology topology = Topology.INITIAL.apply(move, 1);
     var view =
         new DeploymentView(
-            1, 0, List.of(), List.of(), List.of(), "", topology, DeploymentView.EMPTY.history());
+            1,
+            0,
+            List.of(),
+            List.of(),
+            List.of(),
+            "",
+            topology,
+            DeploymentView.EMPTY.history(),
+            TopicClaims.NONE);
 
     assertThat(AdministerNodes.describeMoves(view, Map.of()))
         .containsExactly(

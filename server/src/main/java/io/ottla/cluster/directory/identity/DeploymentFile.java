@@ -1,6 +1,7 @@
 package io.ottla.cluster.directory.identity;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import io.ottla.state.metadata.TopicClaims;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
@@ -15,6 +16,7 @@ import java.util.UUID;
  * @param revision incremented by each write; the copy with the highest revision is authoritative
  * @param nextClusterNumber the number for the next cluster; numbers are never reused
  * @param logDirectories the distinct log directories of the clusters
+ * @param topicClaims what topic names mean; unused in a multi-node deployment
  */
 record DeploymentFile(
     @JsonProperty("version") int version,
@@ -22,7 +24,8 @@ record DeploymentFile(
     @JsonProperty("deployment_id") UUID deploymentId,
     @JsonProperty("revision") long revision,
     @JsonProperty("next_cluster_number") int nextClusterNumber,
-    @JsonProperty("log_directories") List<String> logDirectories) {
+    @JsonProperty("log_directories") List<String> logDirectories,
+    @JsonProperty("topic_claims") TopicClaims topicClaims) {
 
   DeploymentFile {
     Objects.requireNonNull(deploymentId, "deploymentId");
@@ -32,17 +35,40 @@ record DeploymentFile(
   DeploymentFile nextRevision(int nextNumber, List<String> directories) {
 
     return new DeploymentFile(
-        FormatVersion.CURRENT, featureLevel, deploymentId, revision + 1, nextNumber, directories);
+        FormatVersion.CURRENT,
+        featureLevel,
+        deploymentId,
+        revision + 1,
+        nextNumber,
+        directories,
+        topicClaims);
   }
 
   DeploymentFile withFeatureLevel(int level) {
     return new DeploymentFile(
-        version, level, deploymentId, revision + 1, nextClusterNumber, logDirectories);
+        version, level, deploymentId, revision + 1, nextClusterNumber, logDirectories, topicClaims);
+  }
+
+  DeploymentFile withTopicClaims(TopicClaims claims) {
+    return new DeploymentFile(
+        version,
+        featureLevel,
+        deploymentId,
+        revision + 1,
+        nextClusterNumber,
+        logDirectories,
+        claims);
   }
 
   /** Returns the initial file of a new deployment, with a random id. */
   static DeploymentFile initial() {
     return new DeploymentFile(
-        FormatVersion.CURRENT, FeatureLevel.LATEST, UUID.randomUUID(), 0, 0, List.of());
+        FormatVersion.CURRENT,
+        FeatureLevel.LATEST,
+        UUID.randomUUID(),
+        0,
+        0,
+        List.of(),
+        TopicClaims.NONE);
   }
 }

@@ -3,6 +3,7 @@ package io.ottla.cluster.directory.identity;
 import io.ottla.cluster.directory.identity.ClusterFiles.ReadResult;
 import io.ottla.platform.disk.Disk;
 import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.state.metadata.TopicClaims;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -16,7 +17,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reads and writes the redundant copies of {@code deployment.json}, which holds the cluster list,
- * the next cluster number and the feature level. Not thread-safe, except for {@link #featureLevel}.
+ * the next cluster number, the feature level and the {@link TopicClaims}. Not thread-safe, except
+ * for {@link #featureLevel} and {@link #topicClaims}.
  *
  * <pre>{@code
  * <each data-dir>/deployment.json    identical in all data directories
@@ -208,6 +210,16 @@ public final class DeploymentFiles {
     }
   }
 
+  /** Returns the claims that are durably recorded. */
+  public TopicClaims topicClaims() {
+    return current.topicClaims();
+  }
+
+  /** Durably records a claim. */
+  public void claim(TopicClaims.Claim claim) throws IOException {
+    write(current.withTopicClaims(current.topicClaims().with(claim)));
+  }
+
   /** Returns the number of the next cluster. */
   public int nextClusterNumber() {
     return current.nextClusterNumber();
@@ -251,9 +263,8 @@ public final class DeploymentFiles {
       json.write(paths, next);
       current = next;
     } catch (IOException e) {
-      // Roll back the list and level. Cluster numbers stay reserved, and the next write gets a
-      // higher
-      // revision than any copy written here.
+      // Roll back the list, level and claims. Cluster numbers stay reserved, and the next write
+      // gets a higher revision than any copy written here.
       current =
           new DeploymentFile(
               next.version(),
@@ -261,7 +272,8 @@ public final class DeploymentFiles {
               next.deploymentId(),
               next.revision(),
               next.nextClusterNumber(),
-              previous.logDirectories());
+              previous.logDirectories(),
+              previous.topicClaims());
       throw e;
     }
   }

@@ -306,7 +306,7 @@ public final class RestoreBackup {
       long sizeBytes = topics.stream().mapToLong(backup::sizeBytes).sum();
       deployment.restorer().requireSpace(cluster, sizeBytes);
       return new RestoreJob(cluster, backup, request, progress)
-          .run(coordinators, fence, deployment.creator());
+          .run(coordinators, fence, deployment.topicClaimer());
     } catch (IOException e) {
       failure = Optional.of(RestoreRejectedException.errorOf(e).code());
       throw e;

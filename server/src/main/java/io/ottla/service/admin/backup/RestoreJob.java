@@ -8,8 +8,8 @@ import io.ottla.cluster.restore.ReplayedCluster;
 import io.ottla.cluster.restore.RestoreProgress;
 import io.ottla.cluster.restore.RestoreRejectedException;
 import io.ottla.cluster.runtime.Cluster;
-import io.ottla.cluster.runtime.ClusterCreator;
 import io.ottla.cluster.runtime.LeaderEpochFence;
+import io.ottla.cluster.runtime.TopicClaimer;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -104,9 +104,9 @@ final class RestoreJob {
    * @throws IOException if the restore fails. The reconciler then abandons it
    */
   RestoreBackup.RestoreResult run(
-      GroupCoordinators coordinators, LeaderEpochFence fence, ClusterCreator creator)
+      GroupCoordinators coordinators, LeaderEpochFence fence, TopicClaimer claimer)
       throws IOException {
-    RestorePlan plan = RestorePlan.of(cluster, backup, request, creator);
+    RestorePlan plan = RestorePlan.of(cluster, backup, request, claimer);
     totalBytes = plan.topics().stream().mapToLong(copy -> backup.sizeBytes(copy.source())).sum();
     boolean includesAllTopics = request.topics().isEmpty() && request.newName().isEmpty();
     var schemas = new SchemaRestorer(cluster, backup.view().schemas(), plan, includesAllTopics);

@@ -3,6 +3,7 @@ package io.ottla.service.admin.manifest;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.runtime.Deployment;
+import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -104,7 +105,26 @@ public final class Manifests {
   private ServiceResult<List<Step>> planForExistingCluster(
       Optional<String> name, Manifest manifest) {
     return currentCluster(name)
+        .then(
+            cluster ->
+                name.isPresent() ? ServiceResult.ok(cluster) : requireReachable(cluster, manifest))
         .then(cluster -> planAgainst(Optional.of(cluster), cluster.view(), manifest));
+  }
+
+  /** Fails if requests without a cluster name would not reach a topic of the manifest. */
+  private ServiceResult<ServingCluster> requireReachable(
+      ServingCluster cluster, Manifest manifest) {
+    ServiceResult<Done> result = ServiceResult.ok(Done.DONE);
+    for (Manifest.TopicEntry entry : manifest.topics()) {
+      result =
+          result.then(
+              _ ->
+                  deployment
+                      .topicClaimer()
+                      .requireReachable(cluster, entry.request().name())
+                      .mapError(entry.location()::locate));
+    }
+    return result.map(_ -> cluster);
   }
 
   private ServiceResult<List<Step>> planAgainst(

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.state.metadata.TopicClaims;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,7 +20,14 @@ class ChecksummedJsonTest {
   private final ChecksummedJson<DeploymentFile> json =
       new ChecksummedJson<>(new SystemDisk(), DeploymentFile.class);
   private final DeploymentFile value =
-      new DeploymentFile(FormatVersion.CURRENT, 1, new UUID(7, 8), 5, 3, List.of("c1", "sub/c2-ä"));
+      new DeploymentFile(
+          FormatVersion.CURRENT,
+          1,
+          new UUID(7, 8),
+          5,
+          3,
+          List.of("c1", "sub/c2-ä"),
+          TopicClaims.NONE);
   private Path path;
 
   @BeforeEach
