@@ -212,7 +212,8 @@ record ClusterList(
         .orElseGet(() -> topicNotFound(name, " in cluster " + cluster.name(), isSuggested));
   }
 
-  private <T> ServiceResult<T> topicNotFound(String name, String place, Predicate<String> isSuggested) {
+  private <T> ServiceResult<T> topicNotFound(
+      String name, String place, Predicate<String> isSuggested) {
     List<String> laterClusters =
         clusters.stream()
             .filter(cluster -> cluster.view().topic(name).isPresent())
