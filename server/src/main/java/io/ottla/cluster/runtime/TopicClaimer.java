@@ -19,9 +19,9 @@ import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
 /**
- * Adds to the deployment's {@link TopicClaims} before topics are created or restored. A default
- * cluster that has never had another beside it records nothing. Thread-safe. Calls may block on a
- * read barrier, a disk write or the controller quorum.
+ * Adds to the deployment's {@link TopicClaims} before topics are created or restored. A deployment
+ * that has only ever had one cluster records nothing. Thread-safe. Calls may block on a read
+ * barrier, a disk write or the controller quorum.
  */
 public final class TopicClaimer {
   /** Keeps a claim within the size of a Raft entry. */
@@ -76,12 +76,11 @@ public final class TopicClaimer {
       return ServiceResult.ok(Done.DONE);
     }
     String detail =
-        "requests without a cluster for topic %s go to cluster %s, not to the default cluster %s:"
-            + " specify the cluster";
+        ("requests without a cluster for topic %s go to cluster %s, not to the default cluster"
+                + " %s: specify the cluster")
+            .formatted(topic, entry.cluster(), cluster.name());
     return ServiceResult.rejected(
-        ServiceError.of(
-                ErrorCode.CLUSTER_REQUIRED,
-                detail.formatted(topic, entry.cluster(), cluster.name()))
+        ServiceError.of(ErrorCode.CLUSTER_REQUIRED, detail)
             .inField("cluster")
             .with(new ErrorDetail.Candidates(clusterNames().toList())));
   }

@@ -864,7 +864,7 @@ paths:
       description: |
         Responds once every partition is writable. Topics are never created implicitly. After a `503`, the topic may already exist or may
         appear later; a retry with the same fields returns `201` once the topic is writable. If no cluster exists, the cluster `main` is
-        created first.
+        created first. Without `cluster`, the error is `400 cluster_required` if another cluster than the default had the name first.
       requestBody:
         required: true
         content:
