@@ -81,7 +81,7 @@ class ApiConventionsTest {
           PAGING            | get    | getThings     | max_things: {}                         |
           PAGING            | post   | sendThings    | after: {}                              | next: {}
           ONE_TYPE          | get    | getThing      |                                        | a: {type: [string, integer]}
-          ONE_TYPE          | get    | getThing      |                                        | a: {oneOf: [{type: boolean}, {type: integer}]}
+          ONE_TYPE          | get    | getThing      |                                        | a: {oneOf: [{type: array}, {type: object}]}
           TIMES             | get    | getThing      |                                        | due_at: {type: string}
           TIMES             | post   | createThing   | due_at: {type: integer}                |
           DURATIONS         | post   | createThing   | lifetime_seconds: {type: integer}      |

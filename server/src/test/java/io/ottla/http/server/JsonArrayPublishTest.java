@@ -47,7 +47,8 @@ class JsonArrayPublishTest {
 
     assertThat(reply.status()).isEqualTo(201);
     assertThat(reply.body().toString())
-        .startsWith("{\"topic\":\"t\",\"cluster\":\"c1\",\"committed\":true,\"count\":3,\"partitions\":{\"0\":");
+        .startsWith(
+            "{\"topic\":\"t\",\"cluster\":\"c1\",\"committed\":true,\"count\":3,\"partitions\":{\"0\":");
     assertThat(stream.values)
         .containsExactly(
             "{\"host\":\"a\", \"log\":\"[1,2]\"}", "{\"host\":7}", "{\"host\":\"\\u00e9\"}");
