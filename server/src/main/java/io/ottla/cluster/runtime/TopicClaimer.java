@@ -19,9 +19,9 @@ import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
 /**
- * Adds to the deployment's {@link TopicClaims} before topics are created or restored. A deployment
- * that has only ever had one cluster records nothing. Thread-safe. Calls may block on a read
- * barrier, a disk write or the controller quorum.
+ * Adds to the deployment's {@link TopicClaims} before topics are created, restored or deleted. A
+ * deployment that has only ever had one cluster records nothing. Thread-safe. Calls may block on a
+ * read barrier, a disk write or the controller quorum.
  */
 public final class TopicClaimer {
   /** Keeps a claim within the size of a Raft entry. */
@@ -57,6 +57,16 @@ public final class TopicClaimer {
       }
     }
     return result;
+  }
+
+  /**
+   * Makes the meaning of a name outlive its topic. The topic may be older than the other clusters
+   * and so have no entry, or have one that would be the next to be evicted.
+   */
+  public ServiceResult<Done> claimBeforeDeletion(ClusterIdentity cluster, String topic) {
+    return registry.topicClaims().precedenceOf(topic, cluster.name()).equals(Precedence.FIRST)
+        ? claim(cluster, Map.of(topic, Precedence.FIRST))
+        : ServiceResult.ok(Done.DONE);
   }
 
   /** Returns the value of {@code Topic.precedence} for a name that the cluster has claimed. */
@@ -111,7 +121,7 @@ public final class TopicClaimer {
             .filter(other -> !other.equals(cluster.name()) && isDeleted(other))
             .toList();
     return ServiceResult.ok(
-        new Claim(cluster.name(), isDefault(cluster), preceding, deleted, evictions(cluster)));
+        new Claim(cluster.name(), cluster.precedence(), preceding, deleted, evictions(cluster)));
   }
 
   /** Evicts nothing while the topics of any cluster, such as one to be restored, are unknown. */

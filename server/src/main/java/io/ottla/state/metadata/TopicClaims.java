@@ -59,15 +59,16 @@ public record TopicClaims(
   /**
    * A cluster's claim to topic names. Applying it twice changes no name's meaning.
    *
+   * @param precedence that of the cluster itself
    * @param topics for each name, the clusters that come first if it has no entry yet
    * @param deletedClusters the clusters whose place this one may take. It does so only for a name
-   *     that no cluster precedes in {@code topics}, and that it has not claimed before unless it is
-   *     the default cluster
+   *     that no cluster precedes in {@code topics}, and never for one that it has claimed before,
+   *     if it follows the deleted cluster
    * @param evictions the entries to remove, each with the revision that it must still have
    */
   public record Claim(
       @JsonProperty("cluster") String cluster,
-      @JsonProperty("is_default") boolean isDefault,
+      @JsonProperty("precedence") Precedence precedence,
       @JsonProperty("topics") Map<String, Precedence> topics,
       @JsonProperty("deleted_clusters") List<String> deletedClusters,
       @JsonProperty("evictions") Map<String, Long> evictions) {
@@ -125,14 +126,14 @@ public record TopicClaims(
     Entry old = entries.getOrDefault(topic, new Entry(preceding, Optional.empty(), revision));
     List<String> clusters = new ArrayList<>(old.clusters);
     // No later claim depends on these, and they would otherwise accumulate.
-    while (clusters.size() > 1 && claim.deletedClusters.contains(clusters.getLast())) {
-      clusters.removeLast();
-    }
+    clusters
+        .subList(Math.min(1, clusters.size()), clusters.size())
+        .removeAll(claim.deletedClusters);
     boolean succeeds =
         preceding.isEmpty()
             && !clusters.isEmpty()
             && claim.deletedClusters.contains(old.cluster())
-            && (claim.isDefault || !clusters.contains(claim.cluster));
+            && !(claim.precedence.follows(old.cluster()) && clusters.contains(claim.cluster));
     Set<String> distinct = new LinkedHashSet<>(clusters);
     distinct.add(claim.cluster);
     return new Entry(

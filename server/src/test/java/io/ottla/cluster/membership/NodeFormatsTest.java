@@ -79,7 +79,7 @@ class NodeFormatsTest {
       DeploymentCommand.claimTopics(
           new TopicClaims.Claim(
               "c1",
-              false,
+              Precedence.FIRST,
               Map.of("t", new Precedence(List.of("c0"))),
               List.of("c2"),
               Map.of("u", 1L)));

@@ -77,7 +77,12 @@ class SingleNodeMigrationTest {
     var source = new MigratingNode(JOIN_LIST.getFirst(), JOIN_LIST, nodes);
     source.createCluster("c1", 0, 3);
     var claim =
-        new TopicClaims.Claim("c2", false, Map.of("t", Precedence.FIRST), List.of(), Map.of());
+        new TopicClaims.Claim(
+            "c2",
+            new Precedence(List.of("c1")),
+            Map.of("t", Precedence.FIRST),
+            List.of(),
+            Map.of());
     source.claim(claim);
 
     source.start();

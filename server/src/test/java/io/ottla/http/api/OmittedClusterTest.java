@@ -171,6 +171,36 @@ class OmittedClusterTest {
   }
 
   @Test
+  void nameOutlivesATopicThatIsOlderThanTheOtherClusters() throws Exception {
+    try (var server = EmbeddedDeployment.open(directory)) {
+      Api api = server.api();
+      post(api, "/cluster", "{'name':'live','num_brokers':1}").ok(201);
+      createTopic(api, "orders", "live").ok(201);
+      post(api, "/cluster", "{'name':'staging','num_brokers':1}").ok(201);
+      delete(api, "/topic/orders");
+
+      createTopic(api, "orders", "staging").ok(201);
+
+      publish(api, "orders").problem(404, "topic_not_found");
+    }
+  }
+
+  @Test
+  void clustersThatReplaceEachOtherUseTheSameName() throws Exception {
+    try (var server = EmbeddedDeployment.open(directory)) {
+      Api api = server.api();
+      post(api, "/cluster", "{'name':'main','num_brokers':1}").ok(201);
+
+      for (String cluster : List.of("shop", "demo", "shop")) {
+        post(api, "/cluster", "{'name':'%s','num_brokers':1}".formatted(cluster)).ok(201);
+        createTopic(api, "orders", cluster).ok(201);
+        assertThat(clusterOf(publish(api, "orders"), 201)).isEqualTo(cluster);
+        delete(api, "/cluster/" + cluster);
+      }
+    }
+  }
+
+  @Test
   void creationThatLaterRequestsWouldMissIsRejected() throws Exception {
     try (var server = EmbeddedDeployment.open(directory)) {
       Api api = server.api();

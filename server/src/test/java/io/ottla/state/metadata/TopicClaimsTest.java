@@ -17,7 +17,7 @@ class TopicClaimsTest {
         claims.with(
             new Claim(
                 cluster,
-                cluster.equals("main"),
+                new Precedence(cluster.equals("main") ? List.of() : List.of("main", "a")),
                 Map.of(topic, Precedence.FIRST),
                 List.of(deleted),
                 Map.of()));
@@ -74,6 +74,17 @@ class TopicClaimsTest {
   }
 
   @Test
+  void clustersThatOverlapDoNotAccumulate() {
+    claim("c0", "t");
+    claim("c1", "t");
+    for (int i = 2; i <= 5; i++) {
+      claim("c" + i, "t", "c" + (i - 2));
+    }
+
+    assertThat(claims.entries().get("t").clusters()).containsExactly("c0", "c4", "c5");
+  }
+
+  @Test
   void oldestUnusedEntriesAreEvictedUnlessClaimedAgain() {
     for (int i = 0; i < TopicClaims.MAX_UNUSED + 3; i++) {
       claim("a", "t" + i);
@@ -81,7 +92,7 @@ class TopicClaimsTest {
 
     Map<String, Long> evictions = claims.evictions("t0"::equals);
     claim("a", "t1");
-    claims = claims.with(new Claim("a", false, Map.of(), List.of(), evictions));
+    claims = claims.with(new Claim("a", Precedence.FIRST, Map.of(), List.of(), evictions));
 
     assertThat(evictions).containsOnlyKeys("t1", "t2");
     assertThat(claims.entries()).containsKeys("t0", "t1", "t3").doesNotContainKey("t2");
