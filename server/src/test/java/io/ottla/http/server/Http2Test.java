@@ -447,7 +447,10 @@ class Http2Test {
     try (RawHttp2 http = connect()) {
       http.send(frames.toByteArray());
 
-      assertThat(http.read(GOAWAY, 0).errorCode()).isEqualTo(ENHANCE_YOUR_CALM);
+      // The server closes with unread input, so its GOAWAY can be lost (RFC 9113, 5.4.1).
+      assertThat(http.readUntilClosed())
+          .filteredOn(frame -> frame.type() == GOAWAY)
+          .allMatch(frame -> frame.errorCode() == ENHANCE_YOUR_CALM);
     }
     await().until(() -> server.requestsInFlight() == 0);
   }

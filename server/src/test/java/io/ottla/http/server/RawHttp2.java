@@ -7,11 +7,16 @@ import io.ottla.security.tls.Pem;
 import io.ottla.testkit.HangTimeout;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.SocketException;
+import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.Predicate;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
@@ -145,6 +150,22 @@ final class RawHttp2 implements AutoCloseable {
 
   Frame read(int type, int stream) throws IOException {
     return read(frame -> frame.type() == type && frame.stream() == stream);
+  }
+
+  /**
+   * Returns the frames that arrive until the server closes or resets the connection.
+   *
+   * @throws SocketTimeoutException if the connection stays open
+   */
+  List<Frame> readUntilClosed() throws IOException {
+    List<Frame> frames = new ArrayList<>();
+    try {
+      while (true) {
+        frames.add(read(_ -> true));
+      }
+    } catch (EOFException | SocketException e) {
+      return frames;
+    }
   }
 
   @Override
