@@ -97,7 +97,7 @@ class SplitModelTest {
    * again.
    */
   @ParameterizedTest
-  @CsvSource({"PARENT_REPLAYS_INTO_SHARED_FILES, 40", "BOOTSTRAP_NOT_RECORDED, 327"})
+  @CsvSource({"PARENT_REPLAYS_INTO_SHARED_FILES, 6", "BOOTSTRAP_NOT_RECORDED, 89"})
   void modelDetectsSeededBug(SeededBug bug, long failingSeed) {
     seededBug = bug;
     random.setSeed(failingSeed);
