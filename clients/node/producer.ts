@@ -1,7 +1,7 @@
 import type { NewEvent, Receipt } from './events.js';
 import { type Lane, Lanes, type Route, type Routed } from './lanes.js';
 import { addTraceContext, currentTraceContext } from './trace.js';
-import { copyError, OttlaError, type Problem, type Transport } from './transport.js';
+import { copyError, OttlaError, PartlyCommitted, type Problem, type Transport } from './transport.js';
 
 /** @stable */
 export interface ProducerOptions {
@@ -131,9 +131,10 @@ export class Producer {
       batch = [...failed.keys()];
       const errors = [...failed.values()];
       const error = errors.find((each) => !each.retriable) ?? errors[0];
+      const differ = errors.some((each) => each.code !== error.code);
       if (error.retriable && performance.now() < deadlineMs) {
         await this.#transport.backOff(error, failures);
-      } else if (!error.retriable && batch.length > 1 && [207, 400, 413, 422].includes(error.status ?? 0)) {
+      } else if (!error.retriable && batch.length > 1 && (differ || [400, 413, 422].includes(error.status ?? 0))) {
         // One invalid event also fails the valid events of its batch. Bisecting isolates it while preserving order.
         await this.#deliver(batch.slice(0, batch.length >> 1));
         return this.#deliver(batch.slice(batch.length >> 1));
@@ -148,10 +149,10 @@ export class Producer {
     const failed = new Map<PendingEvent, OttlaError>();
     try {
       const body = `{"events":[${batch.map((event) => event.json)}]}`;
-      const response = await this.#transport.request<PublishResponse>('POST', this.#path, body);
+      const response = await this.#transport.request<PublishResponse>('POST', this.#path, body).catch(resultsOf);
       batch.forEach((event, index) => {
         const { error, partition, offset, repeated = false } = response.events[index];
-        if (error) failed.set(event, new OttlaError({ ...error, status: 207 }));
+        if (error) failed.set(event, new OttlaError(error));
         else event.resolve({ cluster: response.cluster, partition, offset, repeated });
         if (!error && !repeated && this.#lanes.isMisrouted(event, partition)) this.#partitionCountExpiresAtMs = -Infinity;
       });
@@ -162,6 +163,11 @@ export class Producer {
     failed.forEach((error, event) => (event.mayBeAppended ||= error.mayBeAppended));
     return failed;
   }
+}
+
+function resultsOf(error: unknown): PublishResponse {
+  if (error instanceof PartlyCommitted) return error.response as PublishResponse;
+  throw error;
 }
 
 function routeOf({ partition, key, key_base64, key_schema_id }: NewEvent, id: string): Route {

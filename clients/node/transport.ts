@@ -66,6 +66,16 @@ export class OttlaError extends Error {
   }
 }
 
+/** The error of a publish that only some partitions have committed. The response has the result of each event. */
+export class PartlyCommitted extends OttlaError {
+  readonly response: unknown;
+
+  constructor(problem: Problem) {
+    super(problem);
+    this.response = problem;
+  }
+}
+
 /** Returns a copy of an error with some fields changed. */
 export function copyError(error: OttlaError, changes: Partial<Problem>): OttlaError {
   return new OttlaError({ ...error, detail: error.message, may_be_appended: error.mayBeAppended, ...changes });
@@ -179,7 +189,10 @@ function parseResponse({ ok, status, headers }: Response, text: string): unknown
     if (body?.events?.[0]?.uid) addRawValues(body.events, text);
     return body;
   }
-  if (type.startsWith('application/problem+json')) throw new OttlaError(JSON.parse(text));
+  if (type.startsWith('application/problem+json')) {
+    const problem = JSON.parse(text);
+    throw problem.committed === false ? new PartlyCommitted(problem) : new OttlaError(problem);
+  }
   const detail = `Unexpected non-JSON response: ${status} ${text.slice(0, 200)}`;
   throw new OttlaError({ code: 'bad_response', detail, status, retriable: [429, 502, 503, 504].includes(status) });
 }

@@ -12,7 +12,7 @@ from typing import Self
 
 from ._events import Headers, NewEvent, Receipt, event_fields, to_json
 from ._lanes import Lane, Lanes
-from ._transport import OttlaError, Transport, retry_delay
+from ._transport import OttlaError, PartlyCommitted, Transport, retry_delay
 
 _PARTITION_COUNT_MAX_AGE_SECONDS = 60
 
@@ -50,10 +50,11 @@ class Sender:
         while failed := self._post(batch):
             batch = list(failed)
             error = min(failed.values(), key=lambda each: each.retriable)
+            differ = any(each.code != error.code for each in failed.values())
             if error.retriable and time.monotonic() < deadline:
                 failures += 1
                 time.sleep(retry_delay(error, failures))
-            elif not error.retriable and len(batch) > 1 and error.status in (207, 400, 413, 422):
+            elif not error.retriable and len(batch) > 1 and (differ or error.status in (400, 413, 422)):
                 # One invalid event also fails the valid events of its batch. Bisecting isolates it while preserving order.
                 self.deliver(batch[: len(batch) // 2])
                 batch = batch[len(batch) // 2 :]
@@ -69,10 +70,13 @@ class Sender:
         failed = {}
         try:
             body = b'{"events":[%b]}' % b",".join(event.json for event in batch)
-            response = self._transport.request("POST", self._path, body)
+            try:
+                response = self._transport.request("POST", self._path, body)
+            except PartlyCommitted as error:
+                response = error.response
             for event, result in zip(batch, response["events"], strict=True):
                 if "error" in result:
-                    failed[event] = OttlaError(**result["error"] | {"status": 207})
+                    failed[event] = OttlaError(**result["error"])
                 else:
                     receipt = Receipt(response["cluster"], result["partition"], result["offset"], result.get("repeated", False))
                     event.future.set_result(receipt)

@@ -51,6 +51,14 @@ class OttlaError(Exception):
         self.pointer: str | None = problem.get("pointer")
 
 
+class PartlyCommitted(OttlaError):
+    """The error of a publish that only some partitions have committed. The response has the result of each event."""
+
+    def __init__(self, **problem: Any) -> None:
+        super().__init__(**problem)
+        self.response = problem
+
+
 class _IdleConnection(NamedTuple):
     connection: HTTPConnection
     #: The `time.monotonic` value of its last use.
@@ -188,7 +196,8 @@ def _parse_response(response: HTTPResponse, parse: Callable[[str], Any]) -> Any:
     if status < 300 and content_type == "application/json":
         return parse(body.decode(errors="surrogatepass"))
     if content_type == "application/problem+json":
-        raise OttlaError(**json.loads(body))
+        problem = json.loads(body)
+        raise PartlyCommitted(**problem) if problem.get("committed") is False else OttlaError(**problem)
     detail = f"Unexpected non-JSON response: {status} {body[:200]!r}"
     raise OttlaError("bad_response", detail, status=status, retriable=status in (429, 502, 503, 504))
 

@@ -166,16 +166,14 @@ function PublishResult({ result, cluster, topic }) {
   const partitions = Object.entries(result.partitions ?? {});
   return h(
     Notice,
-    { tone: result.committed ? 'info' : 'error' },
-    result.committed ? `Committed: ${pluralize(result.count, 'event')}, ` : 'Not all events were committed: ',
-    partitions.map(([partition, { first_offset: first, last_offset: last, error }]) =>
-      error
-        ? `partition ${partition}: ${error.code}. `
-        : h(
-            'a',
-            { key: partition, href: link(['topic', cluster, topic], { partition, event: first === last ? `${partition}-${first}` : '' }) },
-            `partition ${partition}, ${first === last ? `offset ${first}` : `offsets ${first} to ${last}`} `,
-          ),
+    { tone: 'info' },
+    `Committed: ${pluralize(result.count, 'event')}, `,
+    partitions.map(([partition, { first_offset: first, last_offset: last }]) =>
+      h(
+        'a',
+        { key: partition, href: link(['topic', cluster, topic], { partition, event: first === last ? `${partition}-${first}` : '' }) },
+        `partition ${partition}, ${first === last ? `offset ${first}` : `offsets ${first} to ${last}`} `,
+      ),
     ),
   );
 }

@@ -122,7 +122,7 @@ public final class Writers {
    * error.
    */
   private boolean recordOutcomes(List<String> values, Api.Reply reply) {
-    if (reply.status() == 201 || reply.status() == 207) {
+    if (reply.body().has("events")) {
       for (int i = 0; i < values.size(); i++) {
         JsonNode result = reply.body().required("events").required(i);
         if (result.has("error")) {

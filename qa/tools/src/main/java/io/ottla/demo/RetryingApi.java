@@ -72,11 +72,8 @@ final class RetryingApi implements AutoCloseable {
     }
   }
 
-  /** Status 207 is a publish of which some events failed. */
   private static boolean isRetriable(Api.Reply reply) {
-    return reply.status() == 207
-        ? reply.body().findValues("retriable").stream().allMatch(JsonNode::asBoolean)
-        : reply.body().path("retriable").asBoolean(false);
+    return reply.body().path("retriable").asBoolean(false);
   }
 
   @Override

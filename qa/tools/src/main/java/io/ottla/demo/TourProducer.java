@@ -66,7 +66,7 @@ final class TourProducer {
       batch.forEach(ledger::markInDoubt);
       return batch;
     }
-    if (reply.status() != 201 && reply.status() != 207) {
+    if (!reply.body().has("events")) {
       return prepareRetry(batch, reply.body());
     }
     List<Earthquake> pending = new ArrayList<>();

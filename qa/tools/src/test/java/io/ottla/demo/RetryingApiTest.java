@@ -38,14 +38,6 @@ class RetryingApiTest {
   }
 
   @Test
-  void retriesPartlyFailedPublish() throws IOException, InterruptedException {
-    server.stub("POST /events", 207, "{\"events\":[{\"offset\":0},{\"error\":" + RETRIABLE + "}]}");
-    server.stub("POST /events", 201, "{}");
-
-    assertThat(api.post("/events", Api.object()).status()).isEqualTo(201);
-  }
-
-  @Test
   void conflictCountsAsCreatedOnlyAfterRetry() throws IOException, InterruptedException {
     server.stub("POST /topic", 503, RETRIABLE).stub("POST /topic", 409, PERMANENT);
 

@@ -148,7 +148,8 @@ public final class EventJson {
 
   static void writeFailed(JsonBuffer out, ServiceError error) {
     boolean isNotAppended = error.mayBeAppended().equals(Optional.of(false));
-    out.raw("{\"error\":{\"code\":\"").raw(Problem.nameOf(error.code()));
+    out.raw("{\"error\":{\"status\":").number(Problem.statusOf(error.code()));
+    out.raw(",\"code\":\"").raw(Problem.nameOf(error.code()));
     out.raw(error.code().retriable() ? "\",\"retriable\":true" : "\",\"retriable\":false");
     for (ErrorDetail detail : error.attributes()) {
       if (detail instanceof ErrorDetail.Id(String id)) {

@@ -102,9 +102,12 @@ public record Problem(
    * set.
    */
   public Problem withDefaultMayBeAppended(boolean outcome) {
-    return mayBeAppended.isPresent()
-        ? this
-        : new Problem(status, code, retriable, detail, Optional.of(outcome), attributes);
+    return mayBeAppended.isPresent() ? this : withMayBeAppended(outcome);
+  }
+
+  /** Returns a copy with {@code may_be_appended} set to {@code outcome}. */
+  public Problem withMayBeAppended(boolean outcome) {
+    return new Problem(status, code, retriable, detail, Optional.of(outcome), attributes);
   }
 
   /** Returns the value of the {@code Retry-After} header in seconds, or 0 to omit the header. */
@@ -182,7 +185,7 @@ public record Problem(
    * Maps an error code to its HTTP status. The switch is exhaustive, so that a new code must be
    * given a status here.
    */
-  static int statusOf(ErrorCode code) {
+  public static int statusOf(ErrorCode code) {
     return switch (code.category()) {
       case MALFORMED -> 400;
       case NOT_PERMITTED -> 403;

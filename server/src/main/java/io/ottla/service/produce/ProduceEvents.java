@@ -408,7 +408,7 @@ public final class ProduceEvents {
      * Returns the error of a failed event, preferring one that may have been appended. Empty if
      * none failed.
      */
-    Optional<ServiceError> error() {
+    public Optional<ServiceError> error() {
       ServiceError selected = null;
       for (EventResult event : events) {
         if (event instanceof EventResult.Failed(int _, ServiceError error)

@@ -130,8 +130,9 @@ class EventIdsTest {
     JsonNode mixed =
         publish(
                 "{'events':[{'id':'b','partition':0},{'id':'a','partition':0},{'id':'c','partition':1,'value':3}]}")
-            .ok(207);
+            .problem(422, "id_reused");
 
+    assertThat(mixed.get("may_be_appended").asBoolean()).isTrue();
     assertThat(mixed.get("events"))
         .extracting(event -> event.at("/error/id").asString(""))
         .containsExactly("a", "a", "");

@@ -50,7 +50,8 @@ class RetriesOnFullDiskTest {
             .contains("\"may_be_appended\":false");
       }
       JsonNode mixed =
-          post("/events?topic=t", "{'events':[{'id':'1','key':'k'},{'id':'2','key':'k'}]}").ok(207);
+          post("/events?topic=t", "{'events':[{'id':'1','key':'k'},{'id':'2','key':'k'}]}")
+              .problem(507, "disk_full");
       assertThat(mixed.at("/events/0/repeated").asBoolean()).isTrue();
       assertThat(mixed.at("/events/1/error/code").asString()).isEqualTo("disk_full");
     }

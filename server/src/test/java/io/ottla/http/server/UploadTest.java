@@ -281,7 +281,7 @@ class UploadTest {
 
     assertThat(response.status()).isBetween(400, 413);
     assertThat(response.body())
-        .contains("\"code\":\"" + code, "\"line\":4", "\"count\":2", "\"may_be_appended\":false")
+        .contains("\"code\":\"" + code, "\"line\":4", "\"count\":2", "\"may_be_appended\":true")
         .contains(
             "\"partitions\":{\"0\":{\"first_offset\":0,\"last_offset\":0,\"count\":1},\"2\":");
     assertThat(stream.values).containsExactly("1", "2");
@@ -425,7 +425,7 @@ class UploadTest {
 
         assertThat(exchange.only().status()).isEqualTo(400);
         assertThat(exchange.only().body())
-            .contains("body_incomplete", "\"count\":2", "\"may_be_appended\":false");
+            .contains("body_incomplete", "\"count\":2", "\"may_be_appended\":true");
         assertThat(exchange.closed()).isTrue();
       }
       assertThat(stream.values).containsExactly("1", "2");
@@ -440,9 +440,9 @@ class UploadTest {
     corruptBytes[gzipped.length - 5] ^= 1; // last byte of the trailer's CRC-32
     String gzip = "Content-Encoding: gzip\r\n";
 
+    Response notGzip = post(VALUES_PATH, gzip, "1\n2\n".getBytes(UTF_8)).only();
     Response truncated = post(VALUES_PATH, gzip, Arrays.copyOf(gzipped, gzipped.length - 3)).only();
     Response corrupt = post(VALUES_PATH, gzip, corruptBytes).only();
-    Response notGzip = post(VALUES_PATH, gzip, "1\n2\n".getBytes(UTF_8)).only();
 
     assertThat(truncated.body()).contains("body_incomplete", "\"count\":3", "\"status\":400");
     assertThat(corrupt.body()).contains("invalid_gzip", "\"count\":6", "\"status\":400");
@@ -472,7 +472,7 @@ class UploadTest {
 
     assertThat(response.status()).isEqualTo(413);
     assertThat(response.body())
-        .contains("body_too_large", "\"may_be_appended\":false", "\"count\":");
+        .contains("body_too_large", "\"may_be_appended\":true", "\"count\":");
     assertThat(stream.count).isBetween(60L, 200L);
   }
 
@@ -509,7 +509,7 @@ class UploadTest {
     assertThat(committedCount).isEqualTo(3);
     assertThat(tooLong.status()).isEqualTo(413);
     assertThat(tooLong.body())
-        .contains("record_too_large", "\"line\":2", "\"may_be_appended\":false");
+        .contains("record_too_large", "\"line\":2", "\"may_be_appended\":true");
     await().until(() -> server.reservedRequestBytes() == 0);
   }
 
@@ -550,7 +550,7 @@ class UploadTest {
 
       assertThat(exchange.only().status()).isEqualTo(408);
       assertThat(exchange.only().body())
-          .contains("request_timeout", "\"count\":2", "\"may_be_appended\":false");
+          .contains("request_timeout", "\"count\":2", "\"may_be_appended\":true");
     }
     await().until(() -> server.requestsInFlight() == 0);
   }
@@ -566,7 +566,7 @@ class UploadTest {
 
       assertThat(exchange.only().status()).isEqualTo(503);
       assertThat(exchange.only().body())
-          .contains("not_ready", "\"count\":2", "\"may_be_appended\":false");
+          .contains("not_ready", "\"count\":2", "\"may_be_appended\":true");
     }
     stopThread.join();
   }
@@ -603,11 +603,11 @@ class UploadTest {
       }
       await().until(() -> server.reservedRequestBytes() > 48 << 20);
 
-      assertThat(post(VALUES_PATH, "1\n2\n").status()).isEqualTo(201);
-      assertThat(server.reservedRequestBytes()).isLessThanOrEqualTo(96 << 20);
       await().until(() -> findClientWithResponse(stalled).isPresent());
       Response rejected =
           findClientWithResponse(stalled).orElseThrow().readUntilIdle().responses().getFirst();
+      assertThat(post(VALUES_PATH, "1\n2\n").status()).isEqualTo(201);
+      assertThat(server.reservedRequestBytes()).isLessThanOrEqualTo(96 << 20);
       assertThat(rejected.status()).isEqualTo(503);
       assertThat(rejected.header("Retry-After")).isEqualTo("1");
       assertThat(rejected.body()).contains("overloaded", "\"count\":", "\"may_be_appended\":false");

@@ -174,9 +174,21 @@ final class TopicSender {
       }
       requestCount.increment();
       try {
-        handleResponse(send(request));
+        handleResponse(publish(request));
       } catch (OttlaException e) {
         handleRequestFailure(e);
+      }
+    }
+
+    /** Returns the results of a publish, which an error has too if some partitions committed. */
+    private Fields publish(Request outgoing) {
+      try {
+        return send(outgoing);
+      } catch (OttlaException e) {
+        if (Boolean.FALSE.equals(e.attributes().get("committed"))) {
+          return new Fields(e.attributes());
+        }
+        throw e;
       }
     }
 
@@ -273,7 +285,8 @@ final class TopicSender {
 
     private void handleResult(String cluster, List<PendingRecord> partitionRecords, Fields result) {
       if (result.members().containsKey("error")) {
-        handleError(partitionRecords, OttlaException.of(207, result.object("error").members()));
+        Fields error = result.object("error");
+        handleError(partitionRecords, OttlaException.of(error.integer("status"), error.members()));
         return;
       }
       checkCount(hasResultPerRecord ? 1 : result.number("count"), partitionRecords);

@@ -314,13 +314,13 @@ class OttlaProducerTest {
         (request, number) -> {
           Map<String, Object> results = new LinkedHashMap<>();
           server.append(request, 0, results);
-          results.put("1", Map.of("error", InMemoryServer.error("batch_too_large", false, false)));
+          results.put("1", InMemoryServer.failedPartition(413, "batch_too_large", false, false));
           if (number == 1) {
-            results.put("2", Map.of("error", InMemoryServer.error("not_committed", true, true)));
+            results.put("2", InMemoryServer.failedPartition(503, "not_committed", true, true));
           } else {
             server.append(request, 2, results);
           }
-          return Reply.of(207, Map.of("cluster", "c1", "committed", false, "partitions", results));
+          return InMemoryServer.partlyCommitted(results);
         });
     openProducer(config().linger(LONG_WAIT));
 
@@ -612,12 +612,12 @@ class OttlaProducerTest {
           Map<String, Object> results = new LinkedHashMap<>();
           for (int partition : InMemoryServer.eventsByPartition(request).keySet()) {
             if (number == 1 && partition == 1) {
-              results.put("1", Map.of("error", InMemoryServer.error("no_leader", true, false)));
+              results.put("1", InMemoryServer.failedPartition(503, "no_leader", true, false));
             } else {
               server.append(request, partition, results);
             }
           }
-          return Reply.of(207, Map.of("cluster", "c1", "committed", false, "partitions", results));
+          return InMemoryServer.partlyCommitted(results);
         });
     openProducer(config().linger(LONG_WAIT).enableIdempotence(false));
 

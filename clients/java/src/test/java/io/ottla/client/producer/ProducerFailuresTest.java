@@ -107,13 +107,12 @@ class ProducerFailuresTest {
       } else if (partition % 2 == 0) {
         server.append(request, partition, new LinkedHashMap<>());
         results.put(
-            "" + partition, Map.of("error", InMemoryServer.error("not_committed", true, true)));
+            "" + partition, InMemoryServer.failedPartition(503, "not_committed", true, true));
       } else {
-        results.put(
-            "" + partition, Map.of("error", InMemoryServer.error("no_leader", true, false)));
+        results.put("" + partition, InMemoryServer.failedPartition(503, "no_leader", true, false));
       }
     }
-    return Reply.of(207, Map.of("cluster", "c1", "committed", false, "partitions", results));
+    return InMemoryServer.partlyCommitted(results);
   }
 
   /**

@@ -97,6 +97,21 @@ public final class InMemoryServer implements AutoCloseable {
     return error;
   }
 
+  /** Returns the result of a partition that has not committed its records. */
+  public static Map<String, Object> failedPartition(
+      int status, String code, boolean retriable, boolean mayBeAppended) {
+    Map<String, Object> error = error(code, retriable, mayBeAppended);
+    error.put("status", status);
+    return Map.of("error", error);
+  }
+
+  /** Returns the error response to a publish, with the result of each partition. */
+  public static Reply partlyCommitted(Map<String, Object> results) {
+    Map<String, Object> problem = error("not_committed", true, true);
+    problem.putAll(Map.of("cluster", "c1", "committed", false, "partitions", results));
+    return Reply.of(503, problem);
+  }
+
   /** Handles the requests to one endpoint. */
   public interface Handler {
     /**

@@ -484,7 +484,7 @@ final class Attacker implements AutoCloseable {
   }
 
   private static JsonNode check(Api.Reply reply) throws RejectedException {
-    if (reply.status() >= 400 || reply.status() == 207) {
+    if (reply.status() >= 400) {
       throw new RejectedException(
           reply.body().findPath("code").asString(), reply.status() > 500, reply.toString());
     }

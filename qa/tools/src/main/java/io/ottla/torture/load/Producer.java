@@ -115,7 +115,7 @@ final class Producer implements Runnable {
       throws InterruptedException {
     try {
       Api.Reply reply = context.api().post("/events", request);
-      if (reply.status() == 201 || reply.status() == 207) {
+      if (reply.status() == 201 || reply.body().has("events")) {
         return handleBatchResponse(topic, ids, reply, maybeAppended);
       }
       PublishOutcome outcome = PublishOutcome.of(reply, history.findings());

@@ -22,8 +22,7 @@ import java.util.Locale;
 import java.util.Set;
 
 /**
- * Handles {@code POST /events} with CloudEvents in binary, structured or batched mode. A batch that
- * is stored only in part gets an error status, because SDKs treat 207 as success. Thread-safe.
+ * Handles {@code POST /events} with CloudEvents in binary, structured or batched mode. Thread-safe.
  */
 public final class PostCloudEvents implements RequestHandler {
   private static final String STRUCTURED = "application/cloudevents+json";

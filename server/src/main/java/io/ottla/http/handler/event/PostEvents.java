@@ -12,6 +12,7 @@ import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
@@ -135,18 +136,23 @@ public final class PostEvents implements RequestHandler {
       JsonBuffer out =
           new JsonBuffer(BASE_RESPONSE_BYTES + BYTES_PER_EVENT * result.events().size());
       EventJson.writeBatchResult(out, result);
-      return Reply.json(status(result), out);
+      return toReply(result, out);
     }
 
     /** Returns a response with one result per partition. */
     static Reply perPartition(ProduceResult result) {
       JsonBuffer out = new JsonBuffer(BASE_RESPONSE_BYTES);
       PartitionsJson.write(out, result);
-      return Reply.json(status(result), out);
+      return toReply(result, out);
     }
 
-    private static int status(ProduceResult result) {
-      return result.allCommitted() ? 201 : 207;
+    /** A partial failure is an error, because most clients treat every 2xx status as success. */
+    private static Reply toReply(ProduceResult result, JsonBuffer results) {
+      if (result.allCommitted()) {
+        return Reply.json(201, results);
+      }
+      ServiceError error = result.error().orElseThrow().possiblyAppended();
+      return Reply.problem(Problem.of(error.withContext("only some events were stored")), results);
     }
   }
 }

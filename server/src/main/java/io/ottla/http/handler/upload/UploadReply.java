@@ -25,15 +25,16 @@ final class UploadReply {
    * Returns the error response for a failed upload, including the offsets of the events that were
    * committed.
    *
-   * @param problem the error; its {@code may_be_appended} field refers to the remaining events
+   * @param problem the error of the remaining events
    */
   static Reply failed(Problem problem, Progress progress) {
     Map<String, Object> partitions = new LinkedHashMap<>();
     progress
         .partitions()
         .forEach((partition, range) -> partitions.put(partition.toString(), toFields(range)));
+    Problem whole = progress.count() > 0 ? problem.withMayBeAppended(true) : problem;
     return Reply.problem(
-        problem
+        whole
             .with("count", progress.count())
             .with("partitions", partitions)
             .withDefaultMayBeAppended(false));

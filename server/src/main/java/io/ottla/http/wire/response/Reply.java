@@ -148,6 +148,17 @@ public sealed interface Reply {
    * headers where they apply.
    */
   static Buffered problem(Problem problem) {
+    return problemWithBody(problem, problem.toJson());
+  }
+
+  /** Like {@link #problem(Problem)}, with the members of a non-empty JSON object at the end. */
+  static Buffered problem(Problem problem, JsonBuffer object) {
+    JsonBuffer body = problem.toJson();
+    body.truncateTo(body.lengthBytes() - 1);
+    return problemWithBody(problem, body.raw(',').raw(object.array(), 1, object.lengthBytes()));
+  }
+
+  private static Buffered problemWithBody(Problem problem, JsonBuffer body) {
     Map<String, String> headers = new LinkedHashMap<>();
     long retryAfter = problem.retryAfterSeconds();
     if (retryAfter > 0) {
@@ -160,10 +171,6 @@ public sealed interface Reply {
       headers.put("WWW-Authenticate", CHALLENGE);
     }
     return new Buffered(
-        problem.status(),
-        ContentTypes.PROBLEM,
-        problem.toJson().raw('\n'),
-        headers,
-        Optional.of(problem));
+        problem.status(), ContentTypes.PROBLEM, body.raw('\n'), headers, Optional.of(problem));
   }
 }

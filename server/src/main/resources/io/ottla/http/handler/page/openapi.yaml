@@ -1364,6 +1364,9 @@ paths:
         - CloudEvents 1.0: `application/cloudevents+json`, `application/cloudevents-batch+json`, or any type with a `ce-specversion` header.
           `topic` is in the query. The data becomes the value, and the attributes become `ce_` headers.
 
+        If only some partitions commit their events of a list, the response is the error of a failed one. It also has `committed: false`,
+        and the result of each event in `events`, or of each partition in `partitions`.
+
         Every error response includes `may_be_appended`: `false` if this request appends nothing, and `true` if events may have been
         appended. To retry safely, give each event an `id`, or the request an `Idempotency-Key`. Each partition deduplicates ids for 24
         hours, unless the id cache is full, and returns the original result for a duplicate. Alternatively, an idempotent producer can send
@@ -1492,13 +1495,6 @@ paths:
                     committed: true
                     count: 2
                     partitions: {'0': {first_offset: 1, last_offset: 1, count: 1}, '1': {first_offset: 1, last_offset: 1, count: 1}}
-        '207':
-          description: |
-            Partial success: a list of `events` was committed to only some of its partitions. `committed` is `false`, and each failed event
-            or partition has an `error`.
-          content:
-            application/json:
-              schema: {$ref: '#/components/schemas/PublishResponse'}
         '400':
           description: |
             The request is invalid. `field`, `index` and `line` locate the error. For NDJSON, `count` and `partitions` report what was
@@ -1518,7 +1514,7 @@ paths:
                 line: 2
                 count: 1
                 partitions: {'1': {first_offset: 4, last_offset: 4, count: 1}}
-                may_be_appended: false
+                may_be_appended: true
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/TopicNotFound'}
@@ -5798,11 +5794,14 @@ components:
         isolated: {description: This node is isolated. The request had no effect and can be sent to another node, type: boolean}
         reasons: {description: One message per failed readiness check, type: array, items: {type: string}}
         retry_after_seconds: {description: Seconds to wait before retrying, type: integer}
-        count: {description: 'For NDJSON and arrays: the number of committed events', type: integer, format: int64}
-        partitions:
-          description: 'For NDJSON and arrays: the committed offset range of each partition'
-          type: object
-          additionalProperties: {$ref: '#/components/schemas/OffsetRange'}
+        cluster: {description: 'For a partly committed list: the cluster that served the request', type: string}
+        topic: {description: For a partly committed list, type: string}
+        committed: {description: 'For a partly committed list: `false`', type: boolean}
+        id_window_ms: {$ref: '#/components/schemas/IdWindow'}
+        events: {$ref: '#/components/schemas/EventResults'}
+        count: {description: 'With `partitions`: the number of committed events', type: integer, format: int64}
+        repeated_count: {description: 'With `partitions` and ids: the number of duplicates', type: integer, format: int64}
+        partitions: {$ref: '#/components/schemas/PartitionResults'}
 
     MayBeAppended:
       description: |
@@ -6552,33 +6551,38 @@ components:
         repeated: {description: 'For one event: present and `true` if its id shows it to be a duplicate', type: boolean}
         repeated_count: {description: 'With `partitions` and ids: the number of duplicates', type: integer, format: int64}
         id_window_ms: {$ref: '#/components/schemas/IdWindow'}
-        events:
-          description: One result per event, in request order
-          type: array
-          items:
-            type: object
-            properties:
-              partition: {type: integer}
-              offset: {type: integer, format: int64}
-              repeated: {description: Present if the event was detected as a duplicate by its id, type: boolean}
-              error: {$ref: '#/components/schemas/PublishError'}
+        events: {$ref: '#/components/schemas/EventResults'}
         count: {description: 'With `partitions`: the number of committed events', type: integer, format: int64}
-        partitions:
-          description: The results, keyed by partition number
-          type: object
-          additionalProperties:
-            type: object
-            properties:
-              first_offset: {description: The offset of the first event, type: integer, format: int64}
-              last_offset: {description: The offset of the last event, type: integer, format: int64}
-              count: {type: integer, format: int64}
-              error: {$ref: '#/components/schemas/PublishError'}
+        partitions: {$ref: '#/components/schemas/PartitionResults'}
+
+    EventResults:
+      description: One result per event of a publish, in request order
+      type: array
+      items:
+        type: object
+        properties:
+          partition: {type: integer}
+          offset: {type: integer, format: int64}
+          repeated: {description: Present if the event was detected as a duplicate by its id, type: boolean}
+          error: {$ref: '#/components/schemas/PublishError'}
+
+    PartitionResults:
+      description: The results of a publish, keyed by partition number
+      type: object
+      additionalProperties:
+        type: object
+        properties:
+          first_offset: {description: The offset of the first event, type: integer, format: int64}
+          last_offset: {description: The offset of the last event, type: integer, format: int64}
+          count: {type: integer, format: int64}
+          error: {$ref: '#/components/schemas/PublishError'}
 
     PublishError:
-      description: The error for one partition of a partially successful request
+      description: The error for one partition of a partly committed request. It appears only in an error response.
       type: object
-      required: [code, retriable, may_be_appended]
+      required: [status, code, retriable, may_be_appended]
       properties:
+        status: {description: The HTTP status that belongs to `code`, type: integer}
         code: {type: string}
         retriable: {type: boolean}
         may_be_appended: {$ref: '#/components/schemas/MayBeAppended'}
@@ -6597,14 +6601,6 @@ components:
       description: 'With ids: the current deduplication window in milliseconds. It is 24 hours, or less if the id cache is full.'
       type: integer
       format: int64
-
-    OffsetRange:
-      type: object
-      required: [first_offset, last_offset, count]
-      properties:
-        first_offset: {description: The offset of the first event, type: integer, format: int64}
-        last_offset: {description: The offset of the last event, type: integer, format: int64}
-        count: {type: integer, format: int64}
 
     Event:
       type: object

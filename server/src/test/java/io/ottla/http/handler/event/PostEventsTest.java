@@ -94,22 +94,24 @@ class PostEventsTest {
   }
 
   @Test
-  void partiallyFailedBatchReturns207() throws Exception {
+  void partiallyFailedBatchIsAnErrorWithAllResults() throws Exception {
     String batch = "{\"topic\":\"t\",\"events\":[{\"value\":1},{\"value\":2}]}";
     String error =
-        "{\"error\":{\"code\":\"not_committed\",\"retriable\":true,\"may_be_appended\":true}}";
+        "{\"error\":{\"status\":503,\"code\":\"not_committed\",\"retriable\":true,\"may_be_appended\":true}}";
 
     Reply byEvent = jsonHandler(partiallyCommitted()).handle(request(Map.of(), batch));
     Reply byPartition =
         jsonHandler(partiallyCommitted()).handle(request(Map.of("results", "partitions"), batch));
 
-    assertThat(byEvent.status()).isEqualTo(207);
+    assertThat(byEvent.status()).isEqualTo(503);
     assertThat(text(byEvent))
-        .isEqualTo(
-            "{\"topic\":\"t\",\"cluster\":\"c1\",\"committed\":false,\"events\":[{\"partition\":1,\"offset\":18},"
+        .startsWith("{\"type\":\"urn:ottla:problem:not_committed\"")
+        .endsWith(
+            "\"may_be_appended\":true,\"topic\":\"t\",\"cluster\":\"c1\",\"committed\":false,"
+                + "\"events\":[{\"partition\":1,\"offset\":18},"
                 + error
                 + "]}");
-    assertThat(byPartition.status()).isEqualTo(207);
+    assertThat(byPartition.status()).isEqualTo(503);
     assertThat(text(byPartition)).contains("\"committed\":false", "\"0\":" + error);
   }
 
