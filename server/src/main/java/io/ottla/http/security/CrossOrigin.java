@@ -9,7 +9,7 @@ public final class CrossOrigin {
   private static final String MAX_AGE_SECONDS = "600";
   private static final String EXPOSED_HEADERS =
       "Ottla-Cluster, Ottla-Consumer-Id, Ottla-Cursor, Ottla-Next-Offset, Ottla-Topic-Id,"
-          + " Ottla-Beyond-End, Ottla-Leader, Ottla-Node, X-Request-Id, Retry-After,"
+          + " Ottla-Leader, Ottla-Node, X-Request-Id, Retry-After,"
           + " Ottla-Filter-Errors, Ottla-Scan-Limit-Reached";
 
   private CrossOrigin() {}

@@ -27,14 +27,6 @@ public record FetchResult(
     LogOffsets offsets,
     boolean fromLeader,
     ScanSummary scan) {
-  /**
-   * Returns whether the requested offset is past the leader's log end offset. Such an offset comes
-   * from another topic or from data that has been lost.
-   */
-  public boolean isBeyondEnd() {
-    return fromLeader && startOffset > offsets.logEndOffset();
-  }
-
   /** Returns the records of all runs in one list. */
   public List<StoredRecord> records() {
     return RecordRun.records(runs);

@@ -226,9 +226,15 @@ public final class PartitionTailer implements AutoCloseable {
     return previous;
   }
 
-  /** Makes the next read start at the request's {@code from}, or else at the oldest event. */
-  public void restart() {
+  /**
+   * Makes the next read start at the request's {@code from}, or else at the oldest event.
+   *
+   * @return the offset that was due next
+   */
+  public OptionalLong restart() {
+    OptionalLong previous = nextOffset;
     nextOffset = OptionalLong.empty();
+    return previous;
   }
 
   /** Attempts one read. Returns empty if no replica is available. */
@@ -307,13 +313,15 @@ public final class PartitionTailer implements AutoCloseable {
         }
       }
     }
+    long endOffset = Objects.requireNonNull(offsets).logEndOffset();
+    // Waiting for the log to reach the offset would skip the events before it. A follower may lag.
+    if (source.isLeader() && offset > endOffset) {
+      return Optional.of(ServiceResult.rejected(offsetBeyondEnd(offset, endOffset)));
+    }
     nextOffset = OptionalLong.of(position);
     return Optional.of(
         ServiceResult.ok(
-            toResult(
-                new RecordRead.Records(runs, position, Objects.requireNonNull(offsets)),
-                offset,
-                source)));
+            toResult(new RecordRead.Records(runs, position, offsets), offset, source)));
   }
 
   /** The result of one read. */
@@ -398,6 +406,14 @@ public final class PartitionTailer implements AutoCloseable {
             "partition %d of topic %s starts at offset %d; offset %d has been deleted"
                 .formatted(request.partition(), topic.name(), startOffset, offset))
         .with(new ErrorDetail.StartOffset(startOffset));
+  }
+
+  private ServiceError offsetBeyondEnd(long offset, long endOffset) {
+    return ServiceError.of(
+            ErrorCode.OFFSET_BEYOND_END,
+            "partition %d of topic %s ends at offset %d; offset %d is from another topic or from lost data"
+                .formatted(request.partition(), topic.name(), endOffset, offset))
+        .with(new ErrorDetail.EndOffset(endOffset));
   }
 
   /** Blocks for the retry backoff, or until the next wakeup. */

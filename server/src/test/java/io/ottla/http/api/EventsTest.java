@@ -90,10 +90,7 @@ class EventsTest {
     assertThat(api.get("/events?topic=read&partition=2&offset=2").ok(200).get("events")).hasSize(1);
     assertThat(api.get("/events?topic=read&partition=2&from=latest").ok(200).get("events"))
         .isEmpty();
-    JsonNode beyondEnd = api.get("/events?topic=read&partition=2&offset=99").ok(200);
-    assertThat(beyondEnd.get("events")).isEmpty();
-    assertThat(beyondEnd.get("beyond_end").asBoolean()).isTrue();
-    assertThat(read.json().has("beyond_end")).isFalse();
+    api.get("/events?topic=read&partition=2&offset=99").problem(422, "offset_beyond_end");
     assertThat(api.get("/events?topic=read&partition=2&max_events=1").ok(200).get("events"))
         .hasSize(1);
     assertThat(api.get("/events?topic=read&partition=2&max_bytes=1").ok(200).get("events"))

@@ -231,26 +231,20 @@ class StreamsTest {
   }
 
   @Test
-  void reportsOffsetBeyondEndInEveryFormat() throws IOException {
+  void offsetBeyondEndIsAnErrorInEveryFormat() throws IOException {
     publish(0, 1, 2);
-    String path = "/events?topic=" + topic + "&partition=0&offset=5";
+    String path = "/events?topic=" + topic + "&partition=0&offset=3";
 
-    JsonNode document = api.get(path).ok(200);
-    assertThat(document.get("beyond_end").asBoolean()).isTrue();
-    assertThat(api.get(path.replace("=5", "=2")).ok(200).has("beyond_end")).isFalse();
-    try (LineStream lines = openNdjson(path)) {
-      assertThat(lines.header("Ottla-Beyond-End")).contains("true");
-      assertThat(lines.header("Ottla-Topic-Id")).contains(document.get("topic_id").asString());
-    }
+    JsonNode problem = api.get(path).problem(422, "offset_beyond_end");
+    assertThat(problem.get("end_offset").asInt()).isEqualTo(2);
+    assertThat(api.get(path.replace("offset=3", "offset=2")).ok(200).get("events")).isEmpty();
     try (LineStream lines = openNdjson(path + "&follow=true")) {
-      JsonNode beyondEnd = readJsonLine(lines).get("beyond_end");
-      assertThat(beyondEnd.get("offset").asInt()).isEqualTo(5);
-      assertThat(beyondEnd.get("end_offset").asInt()).isEqualTo(2);
+      assertThat(readJsonLine(lines).at("/error/code").asString()).isEqualTo("offset_beyond_end");
     }
     try (EventSource source = openSse(path, "")) {
       Event event = source.readEvent(HangTimeout.DURATION).orElseThrow();
-      assertThat(event.type()).isEqualTo("beyond_end");
-      assertThat(event.json().get("partition").asInt()).isZero();
+      assertThat(event.type()).isEqualTo("problem");
+      assertThat(event.json().get("code").asString()).isEqualTo("offset_beyond_end");
     }
   }
 

@@ -380,12 +380,10 @@ class ConsumeTest {
     assertThat(result.records()).extracting(ConsumerFixture::text).containsExactly("b", "c");
     assertThat(result.nextOffset()).isEqualTo(3);
     assertThat(result.fromLeader()).isTrue();
-    FetchResult pastEnd = value(fetch(0, Optional.of(9L), Optional.empty(), Duration.ZERO));
-    assertThat(pastEnd.records()).isEmpty();
-    assertThat(pastEnd.nextOffset()).isEqualTo(9);
-    assertThat(pastEnd.isBeyondEnd()).isTrue();
-    assertThat(value(fetch(0, Optional.of(3L), Optional.empty(), Duration.ZERO)).isBeyondEnd())
-        .isFalse();
+    assertThat(error(fetch(0, Optional.of(4L), Optional.empty(), Duration.ZERO)).code())
+        .isEqualTo(ErrorCode.OFFSET_BEYOND_END);
+    assertThat(value(fetch(0, Optional.of(3L), Optional.empty(), Duration.ZERO)).records())
+        .isEmpty();
     var latest = Optional.<StartFrom>of(new StartFrom.Latest());
     assertThat(value(fetch(0, Optional.empty(), latest, Duration.ZERO)).nextOffset()).isEqualTo(3);
     var earlyTimestamp = Optional.<StartFrom>of(new StartFrom.At(1));

@@ -408,16 +408,10 @@ class StreamsTest {
   }
 
   @Test
-  void reportsStartOffsetBeyondLogEndOnce() throws Exception {
+  void startOffsetBeyondLogEndFails() throws Exception {
     fixture.publish(topic, 0, "a");
     try (EventStream stream = value(fixture.streamService.open(fetchRequest(Optional.of(3L))))) {
-      assertThat(value(stream.next(SHORT_WAIT)).beyondEnd())
-          .contains(new EventStream.BeyondEnd(new PollResult.NamedPartition(topic, 0), 3, 1));
-      assertThat(value(stream.next(SHORT_WAIT)).beyondEnd()).isEmpty();
-
-      fixture.publish(topic, 0, "b", "c", "d");
-
-      assertThat(read(stream, 1)).containsExactly("d");
+      assertThat(error(stream.next(SHORT_WAIT)).code()).isEqualTo(ErrorCode.OFFSET_BEYOND_END);
     }
   }
 

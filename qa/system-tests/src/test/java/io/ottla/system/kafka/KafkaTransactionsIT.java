@@ -141,7 +141,6 @@ class KafkaTransactionsIT {
         assertThat(response.required("end_offset").asInt()).isEqualTo(2);
         assertThat(response.required("last_stable_offset").asInt()).isZero();
       }
-      assertThat(read.has("beyond_end")).isFalse();
       assertThat(progress.required("committed").asInt()).isZero();
       assertThat(progress.required("lag").asInt()).isZero();
       assertThat(

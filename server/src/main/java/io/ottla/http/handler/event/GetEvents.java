@@ -115,9 +115,6 @@ public final class GetEvents implements RequestHandler {
     Map<String, String> headers = headers(result.cluster(), result.scan());
     headers.put("Ottla-Next-Offset", Long.toString(result.nextOffset()));
     headers.put("Ottla-Topic-Id", result.topic().id().toString());
-    if (result.isBeyondEnd()) {
-      headers.put("Ottla-Beyond-End", "true");
-    }
     if (!result.fromLeader()) {
       headers.put("Ottla-Leader", "false");
     }

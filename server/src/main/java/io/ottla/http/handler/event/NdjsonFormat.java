@@ -36,12 +36,6 @@ final class NdjsonFormat implements StreamFormat {
       ReadLines.writeSkipped(line, chunk.skipped());
       out.write(line.array(), 0, line.lengthBytes());
     }
-    if (chunk.beyondEnd().isPresent()) {
-      JsonBuffer line = new JsonBuffer(256);
-      ReadJson.writeBeyondEnd(line.raw("{\"beyond_end\":"), chunk.beyondEnd().get());
-      line.raw("}\n");
-      out.write(line.array(), 0, line.lengthBytes());
-    }
     byte[] cursor = chunk.ids().start();
     for (int i = 0; i < chunk.records().size(); i++) {
       PartitionRecords records = chunk.records().get(i);

@@ -7,7 +7,6 @@ import io.ottla.service.consumer.poll.PollEvents.PollResult.NamedPartition;
 import io.ottla.service.consumer.poll.PollEvents.PollResult.PartitionRecords;
 import io.ottla.service.consumer.poll.PollEvents.PollResult.Skipped;
 import io.ottla.service.consumer.poll.PollTopic.TopicEvents;
-import io.ottla.service.consumer.stream.EventStream.BeyondEnd;
 import io.ottla.service.fetch.FetchResult;
 import io.ottla.service.fetch.reader.ScanSummary;
 import io.ottla.state.metadata.Topic;
@@ -34,7 +33,6 @@ final class ReadJson {
     out.raw(",\"last_stable_offset\":").number(result.offsets().lastStableOffset());
     out.raw(",\"topic_id\":").string(result.topic().id().toString());
     writeScan(out, result.scan());
-    out.raw(result.isBeyondEnd() ? ",\"beyond_end\":true" : "");
     return out.raw(result.fromLeader() ? "}" : ",\"from_leader\":false}");
   }
 
@@ -137,15 +135,6 @@ final class ReadJson {
       out.raw(",\"to\":").number(skipped.get(i).toOffset()).raw('}');
     }
     out.raw(']');
-  }
-
-  /**
-   * Writes an object reporting that the requested start offset is past the end of the partition.
-   */
-  static void writeBeyondEnd(JsonBuffer out, BeyondEnd beyondEnd) {
-    writePartitionFields(out.raw('{'), beyondEnd.partition());
-    out.raw(",\"offset\":").number(beyondEnd.offset());
-    out.raw(",\"end_offset\":").number(beyondEnd.endOffset()).raw('}');
   }
 
   private static void writePartitionFields(JsonBuffer out, NamedPartition partition) {

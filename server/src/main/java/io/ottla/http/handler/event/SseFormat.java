@@ -44,11 +44,6 @@ final class SseFormat implements StreamFormat {
       ReadJson.writeSkipped(buffer, chunk.skipped());
       buffer.raw("}\n\n");
     }
-    if (chunk.beyondEnd().isPresent()) {
-      buffer.raw("event: beyond_end\ndata: ");
-      ReadJson.writeBeyondEnd(buffer, chunk.beyondEnd().get());
-      buffer.raw("\n\n");
-    }
     for (int i = 0; i < chunk.records().size(); i++) {
       writeRecords(chunk.records().get(i), i, chunk.ids(), buffer, out);
     }

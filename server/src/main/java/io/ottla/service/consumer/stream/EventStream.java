@@ -2,12 +2,10 @@ package io.ottla.service.consumer.stream;
 
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.poll.EventIds;
-import io.ottla.service.consumer.poll.PollEvents.PollResult.NamedPartition;
 import io.ottla.service.consumer.poll.PollEvents.PollResult.PartitionRecords;
 import io.ottla.service.consumer.poll.PollEvents.PollResult.Skipped;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
@@ -22,32 +20,13 @@ public interface EventStream extends AutoCloseable {
    * @param records empty if no event arrived before the timeout
    * @param ids the ids from which a client can resume, before and after each record
    * @param skipped offset ranges that were deleted before they were read
-   * @param beyondEnd present if the requested start offset is past the end of the partition
    */
-  record Chunk(
-      List<PartitionRecords> records,
-      EventIds ids,
-      List<Skipped> skipped,
-      Optional<BeyondEnd> beyondEnd) {
-    /** Creates a chunk without a {@link BeyondEnd} notice. */
-    public Chunk(List<PartitionRecords> records, EventIds ids, List<Skipped> skipped) {
-      this(records, ids, skipped, Optional.empty());
-    }
-
+  record Chunk(List<PartitionRecords> records, EventIds ids, List<Skipped> skipped) {
     /** Returns whether the chunk has neither records nor notices. */
     public boolean isEmpty() {
-      return records.isEmpty() && skipped.isEmpty() && beyondEnd.isEmpty();
+      return records.isEmpty() && skipped.isEmpty();
     }
   }
-
-  /**
-   * A notice that the requested start offset is past the end of the partition. Events are delivered
-   * once the log reaches that offset.
-   *
-   * @param offset the requested start offset
-   * @param endOffset the partition's current end offset (exclusive)
-   */
-  record BeyondEnd(NamedPartition partition, long offset, long endOffset) {}
 
   /** Returns the name of the cluster that serves the stream. */
   String cluster();

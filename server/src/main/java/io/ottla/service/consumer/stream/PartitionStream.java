@@ -1,5 +1,6 @@
 package io.ottla.service.consumer.stream;
 
+import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -14,7 +15,6 @@ import io.ottla.service.fetch.PartitionCursor;
 import io.ottla.service.fetch.PartitionTailer;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
 
@@ -40,7 +40,6 @@ final class PartitionStream implements EventStream {
   /** A position beyond the end, or in a deleted topic, that is yet to be reported as skipped. */
   private OptionalLong lostOffset = OptionalLong.empty();
 
-  private boolean reportedBeyondEnd;
   private volatile boolean cancelled;
 
   PartitionStream(PartitionTailer tailer, FetchRequest request, StreamLinger linger) {
@@ -48,15 +47,9 @@ final class PartitionStream implements EventStream {
     this.partition = new NamedPartition(request.topic(), request.partition());
     this.isResumed = request.cursor().isPresent();
     this.linger = linger;
-    request
-        .cursor()
-        .filter(cursor -> !cursor.topicId().equals(tailer.topicId()))
-        .ifPresent(cursor -> restart(cursor.nextOffset()));
-  }
-
-  private void restart(long lost) {
-    lostOffset = OptionalLong.of(lost);
-    tailer.restart();
+    if (isResumed && !request.cursor().get().topicId().equals(tailer.topicId())) {
+      lostOffset = tailer.restart();
+    }
   }
 
   /** Uses a {@link PartitionCursor} as the id of each position. */
@@ -101,11 +94,11 @@ final class PartitionStream implements EventStream {
             // The result only tells where the stream starts again.
             return ServiceResult.ok(skipTo(result.startOffset()));
           }
-          if (!isResumed || !result.isBeyondEnd()) {
-            return ServiceResult.ok(toChunk(result));
-          }
-          restart(result.startOffset());
+          return ServiceResult.ok(toChunk(result));
         }
+        case ServiceResult.Rejected<FetchResult>(ServiceError error)
+            when isResumed && error.code() == ErrorCode.OFFSET_BEYOND_END ->
+            lostOffset = tailer.restart();
         case ServiceResult.Rejected<FetchResult>(ServiceError error) -> {
           for (ErrorDetail detail : error.attributes()) {
             if (detail instanceof ErrorDetail.StartOffset(long startOffset)) {
@@ -141,16 +134,7 @@ final class PartitionStream implements EventStream {
     EventIds ids = idsFrom(startOffset);
     emptyChunk = new Chunk(List.of(), new FixedIds(ids.after(0, result.nextOffset())), List.of());
     if (result.runs().isEmpty()) {
-      boolean shouldReport = result.isBeyondEnd() && !reportedBeyondEnd;
-      reportedBeyondEnd = result.isBeyondEnd();
-      return shouldReport
-          ? new Chunk(
-              List.of(),
-              emptyChunk.ids(),
-              List.of(),
-              Optional.of(
-                  new BeyondEnd(partition, result.startOffset(), result.offsets().logEndOffset())))
-          : emptyChunk;
+      return emptyChunk;
     }
     shouldLinger = result.nextOffset() >= result.offsets().lastStableOffset();
     lastChunkNanos = System.nanoTime();

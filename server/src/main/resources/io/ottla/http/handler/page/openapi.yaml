@@ -1706,9 +1706,6 @@ paths:
             Ottla-Topic-Id:
               description: 'NDJSON partition read: the topic id'
               schema: {type: string, format: uuid}
-            Ottla-Beyond-End:
-              description: 'NDJSON partition read: `true` if the offset is past the end of the partition'
-              schema: {type: boolean}
             Ottla-Leader:
               description: 'NDJSON partition read: `false` if no leader was reachable, so recent events may be missing'
               schema: {type: boolean}
@@ -1767,8 +1764,8 @@ paths:
               schema:
                 type: string
                 description: |
-                  The data of each message is an `Event`, and its `id` is the position to resume from. Messages of type `skipped`,
-                  `beyond_end` and `problem` carry the same data as the corresponding fields of a `Line`.
+                  The data of each message is an `Event`, and its `id` is the position to resume from. Messages of type `skipped`
+                  and `problem` carry the same data as the corresponding fields of a `Line`.
               x-line-schema: {$ref: '#/components/schemas/Event'}
               example: |
                 retry: 1000
@@ -1810,12 +1807,13 @@ paths:
         '422':
           description: |
             - `partition_out_of_range`: the topic has no such partition.
+            - `offset_beyond_end`: the offset is past `end_offset`, so it belongs to another topic, or to data that was lost.
             - `assignment_too_large`: the assignment would exceed the partition limit per consumer.
             - `invalid_filter`: the filter has an error at `line` and `column`.
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [assignment_too_large, invalid_filter, partition_out_of_range]
+              x-codes: [assignment_too_large, invalid_filter, offset_beyond_end, partition_out_of_range]
         '429': {$ref: '#/components/responses/TooManyReaders'}
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -6669,11 +6667,6 @@ components:
         end_offset: {description: The offset of the next event to be appended to the partition, type: integer, format: int64}
         last_stable_offset: {$ref: '#/components/schemas/LastStableOffset'}
         topic_id: {type: string, format: uuid}
-        beyond_end:
-          description: |
-            Present and `true` if the offset is past the end of the partition. Such an offset belongs to a different topic, or to data that
-            was lost. Reset the position, or events will be skipped.
-          type: boolean
         from_leader:
           description: Present and `false` if no leader was reachable, so recent events may be missing
           type: boolean
@@ -6729,15 +6722,6 @@ components:
           properties:
             cursor: {description: 'With `cursors=true`: the position after the preceding lines', type: string}
             skipped: {$ref: '#/components/schemas/Skipped'}
-            beyond_end:
-              description: The requested offset is beyond the end of the partition
-              type: object
-              required: [topic, partition, offset, end_offset]
-              properties:
-                topic: {type: string}
-                partition: {type: integer}
-                offset: {type: integer, format: int64}
-                end_offset: {type: integer, format: int64}
             error: {description: The error that terminated the stream, $ref: '#/components/schemas/Problem'}
 
     Skipped:
