@@ -11,6 +11,7 @@ import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -147,10 +148,8 @@ class ConfigurationIT {
   @Test
   void connectionOverLimitWaitsUntilAnotherCloses() throws Exception {
     try (ServerProcess server = start("limits:", "  connections: 1");
-        Socket first = connect(server);
+        Socket first = awaitConnection(server);
         Socket second = connect(server)) {
-      send(first, "GET /health/live HTTP/1.1\r\nHost: localhost\r\n\r\n");
-      assertThat(readStatusLine(first)).contains("200");
       send(second, "GET /health/live HTTP/1.1\r\nHost: localhost\r\n\r\n");
       second.setSoTimeout(300);
       assertThatThrownBy(() -> readStatusLine(second)).isInstanceOf(SocketTimeoutException.class);
@@ -181,7 +180,11 @@ class ConfigurationIT {
    * closing, and counts toward the limit until it is closed.
    */
   private static Socket awaitConnection(ServerProcess server) {
-    return await().until(() -> tryConnect(server), Optional::isPresent).orElseThrow();
+    // A server that is still cold may take longer than the grace period of a new connection.
+    return await()
+        .ignoreException(SocketException.class)
+        .until(() -> tryConnect(server), Optional::isPresent)
+        .orElseThrow();
   }
 
   private static boolean canConnect(ServerProcess server) throws IOException {
@@ -193,12 +196,12 @@ class ConfigurationIT {
   }
 
   /**
-   * Opens a connection and sends a request. Returns the open socket, or empty if the request was
-   * rejected.
+   * Opens a connection and sends a request that gives it an owner, so that it is not evicted.
+   * Returns the open socket, or empty if the request was rejected.
    */
   private static Optional<Socket> tryConnect(ServerProcess server) throws IOException {
     Socket socket = connect(server);
-    send(socket, "GET /health/live HTTP/1.1\r\nHost: localhost\r\n\r\n");
+    send(socket, "GET /topic HTTP/1.1\r\nHost: localhost\r\n\r\n");
     if (readStatusLine(socket).contains("200")) {
       return Optional.of(socket);
     }
