@@ -16,7 +16,7 @@ export class QueueClient {
   }
 }
 
-/** The lease on one event. It is lost if the server says so, at the time limit, or if renewals fail until it has expired. */
+/** The lease on one event. It is lost only if the server says so, or at the time limit, so it can outlast an outage. */
 export class Lease {
   readonly #queue: QueueClient;
   readonly #loss = new AbortController();
@@ -56,11 +56,11 @@ export class Lease {
     this.#timeLimitMs = timeLimitMs;
     let working = true;
     const renewAndReschedule = async () => {
-      const result = await this.#renew();
+      const isLost = await this.#renew();
       if (!working || this.#accepted) return;
       timeLimit.set(this.#timeLimitMs);
       // A renewal also reports a loss if this worker's own transaction has ended the lease.
-      if (!this.#transaction && (result === 'lost' || (result === 'failed' && this.#hasExpired()))) this.markLost();
+      if (isLost && !this.#transaction) this.markLost();
       else renewalTimer = setTimeout(renewAndReschedule, this.#durationMs / 3);
     };
     let renewalTimer = setTimeout(renewAndReschedule, this.#durationMs / 3);
@@ -73,7 +73,7 @@ export class Lease {
       clearTimeout(renewalTimer);
       timeLimit.set(undefined);
       // A blocked event loop prevents renewals, and an accept does not reveal that another worker has finished the event.
-      if (!this.lost.aborted && !this.#accepted && this.#hasExpired() && (await this.#renew()) === 'lost') this.markLost();
+      if (!this.lost.aborted && !this.#accepted && this.#hasExpired() && (await this.#renew())) this.markLost();
     }
   }
 
@@ -107,21 +107,23 @@ export class Lease {
     return performance.now() - this.#renewedAtMs >= this.#durationMs;
   }
 
-  /** Tries twice. The first timeout is short, so that an unresponsive node or connection does not use up the lease. */
-  async #renew(): Promise<'renewed' | 'lost' | 'failed'> {
+  /**
+   * Resolves to whether the server reports the lease as lost. Tries twice. The first timeout is short, so that an unresponsive node or
+   * connection does not use up the lease.
+   */
+  async #renew(): Promise<boolean> {
     const sentAtMs = performance.now();
     const send = (timeoutMs: number) => this.#queue.post<AckResponse>('ack', { renew: this.token }, AbortSignal.timeout(timeoutMs));
     const firstTimeoutMs = Math.ceil(this.#durationMs / 3);
     try {
       const response = await send(firstTimeoutMs).catch(() => send(2 * firstTimeoutMs));
       this.#timeLimitMs = response.time_limit_ms;
-      if (response.lost.length > 0) return 'lost';
+      if (response.lost.length > 0) return true;
       this.#renewedAtMs = sentAtMs;
       this.#durationMs = response.lease_ms;
-      return 'renewed';
     } catch (error) {
       this.#queue.transport.warn(`Lease renewal failed: ${this.label}: ${error}`);
-      return 'failed';
     }
+    return false;
   }
 }

@@ -22,6 +22,8 @@ export class TakeCombiner<T> {
   readonly #queue: QueueClient;
   readonly #isStopped: () => boolean;
   readonly #raw: boolean | undefined;
+  /** Keeps the server from giving an idle loop the event of another loop whose lease has expired in an outage. */
+  readonly #worker = crypto.randomUUID();
   /** The number of loops that have an event of a partition, and have not yet asked for the next. */
   readonly #runningCounts = new Map<string, number>();
   readonly #openBatches = new Map<string, Batch<T>>();
@@ -75,6 +77,7 @@ export class TakeCombiner<T> {
   async #poll(finished: Lease[]): Promise<TakeResponse<T> | undefined> {
     const request = {
       id: crypto.randomUUID(),
+      worker: this.#worker,
       wait_ms: POLL_WAIT_MS,
       raw: this.#raw,
       ...(finished.length > 0 && { accept: finished.map((lease) => lease.token) }),

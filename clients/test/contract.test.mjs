@@ -183,6 +183,21 @@ async function loseLease(fixture, { acceptFirst }) {
   await fixture.awaitCounts({ accepted: 2, dead: 0 });
 }
 
+/** Drops the worker's renewals and accepts until its idle loop has found the lease expired. The handler finishes meanwhile. */
+async function finishInOutage(fixture, action, settings) {
+  fixture.concurrency = 2;
+  fixture.intercept = (body) => assert.doesNotMatch(body, /"renew"|"accept"/);
+  const worker = await fixture.startWorker([action], { lease_ms: 1000, ...settings });
+  await until(async () => (await fixture.queue()).recent_failures.length > 0);
+  await until(() => worker.log.match(/Lease renewal failed/g).length >= 4);
+  worker.finishHandler();
+  fixture.intercept = () => {};
+
+  await fixture.awaitCounts({ accepted: 1, dead: 0 });
+  assert.deepEqual(worker.calls, ['0 1']);
+  assert.doesNotMatch(worker.log, /Lease lost/);
+}
+
 async function forceStop(fixture, action) {
   const actions = Array(fixture.concurrency).fill(action);
   const worker = await fixture.startWorker(actions, { max_deliveries: 1 });
@@ -353,13 +368,46 @@ const cases = {
 
   'finished-elsewhere': (fixture) => loseLease(fixture, { acceptFirst: true }),
 
-  async 'failed-renewals'(fixture) {
-    fixture.intercept = (body) => assert.doesNotMatch(body, /"renew"/);
-    const worker = await fixture.startWorker(['wait-for-lost-lease'], { lease_ms: 2000 });
-    await worker.awaitCalls(2);
+  outage: (fixture) => finishInOutage(fixture, 'wait'),
 
-    assert.match(worker.output, /^start 0 1\nnotified\nstart 0 1\n/);
-    await until(() => worker.log.includes('Lease lost'));
+  'outage-on-last-attempt': (fixture) => finishInOutage(fixture, 'wait', { max_deliveries: 1 }),
+
+  async 'outage-before-transaction'(fixture) {
+    await fixture.server.request('/topic', { name: `${fixture.name}-results` });
+    await finishInOutage(fixture, 'accept-with');
+    assert.equal((await fixture.server.events(`${fixture.name}-results`)).length, 1);
+  },
+
+  async 'server-restart'(fixture) {
+    fixture.concurrency = 2;
+    const worker = await fixture.startWorker(['wait'], { lease_ms: 1000 });
+    await worker.awaitCalls(1);
+    await fixture.server.kill();
+    await until(() => worker.log.match(/Lease renewal failed/g).length >= 4);
+    worker.finishHandler();
+    await fixture.server.start();
+
+    await fixture.awaitCounts({ accepted: 1 });
+    assert.deepEqual(worker.calls, ['0 1']);
+  },
+
+  async crash(fixture) {
+    fixture.concurrency = 8;
+    await fixture.createQueue(Array(8).fill('wait'), { lease_ms: 2000, max_deliveries: 3 });
+    // The first two workers are killed while they run all events. The third gets only one of them.
+    for (let crashes = 0; crashes < 2; crashes++) {
+      const worker = fixture.start('work');
+      await worker.awaitCalls(8);
+      worker.signalGroup('SIGKILL');
+    }
+    const last = fixture.start('work');
+    await last.awaitCalls(1);
+    await fixture.awaitCounts({ in_flight: 1, retrying: 7 });
+    assert.deepEqual((await fixture.queue('/take', {})).events, []);
+    last.signalGroup('SIGKILL');
+    fixture.start('work').finishHandler();
+
+    await fixture.awaitCounts({ dead: 1, accepted: 7 });
   },
 
   async 'unanswered-renewal'(fixture) {

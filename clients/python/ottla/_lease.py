@@ -26,7 +26,7 @@ class QueueClient:
 
 
 class Lease:
-    """The lease on one event. It is lost if the server says so, at the time limit, or if renewals fail until it has expired."""
+    """The lease on one event. It is lost only if the server says so, or at the time limit, so it can outlast an outage."""
 
     def __init__(self, queue: QueueClient, event: Any, duration: float) -> None:
         self.token: str = event["lease"]
@@ -64,7 +64,7 @@ class Lease:
         finally:
             done.set()
         # Code that holds the interpreter lock prevents renewals, and an accept does not reveal that another worker has finished the event.
-        if not self.lost.is_set() and not self.accepted and self._has_expired() and self._renew() == "lost":
+        if not self.lost.is_set() and not self.accepted and self._has_expired() and self._renew():
             self.mark_lost()
 
     def mark_lost(self) -> None:
@@ -99,29 +99,28 @@ class Lease:
 
     def _renew_until(self, done: threading.Event) -> None:
         while not self.lost.is_set() and not done.wait(self._duration / 3) and not self.accepted:
-            result = self._renew()
+            is_lost = self._renew()
             # A renewal also reports a loss if this worker's own transaction has ended the lease.
-            if done.is_set() or self._accepting or self.accepted:
-                continue
-            if result == "lost" or (result == "failed" and self._has_expired()):
+            if is_lost and not (done.is_set() or self._accepting or self.accepted):
                 self.mark_lost()
 
     def _has_expired(self) -> bool:
         return time.monotonic() - self._renewed_at >= self._duration
 
-    def _renew(self) -> Literal["renewed", "lost", "failed"]:
+    def _renew(self) -> bool:
+        """Returns whether the server reports the lease as lost."""
         sent_at = time.monotonic()
         try:
             response = self._send_renewal()
         except OttlaError as error:
             LOG.warning("Lease renewal failed: %s: %s", self.label, error)
-            return "failed"
+            return False
         self.update_time_limit(response)
         if response["lost"]:
-            return "lost"
+            return True
         self._renewed_at = sent_at
         self._duration = response["lease_ms"] / 1000
-        return "renewed"
+        return False
 
     def _send_renewal(self) -> Any:
         """Tries twice. The first timeout is short, so that an unresponsive node or connection does not use up the lease."""

@@ -40,6 +40,8 @@ class TakeCombiner:
     def __init__(self, queue: QueueClient, raw: bool, stop: threading.Event, is_stopping: Callable[[], bool]) -> None:
         self._queue = queue
         self._raw = raw
+        # Keeps the server from giving an idle loop the event of another loop whose lease has expired in an outage.
+        self._worker = str(uuid.uuid4())
         self._stop = stop
         self._is_stopping = is_stopping
         self._changed = threading.Condition()  # Guards the fields below, and is not held during a request.
@@ -83,7 +85,7 @@ class TakeCombiner:
 
     def _poll(self, finished: list[Lease]) -> Any:
         """Retries have the same id, so they get the events of a lost response."""
-        request: dict[str, object] = {"id": str(uuid.uuid4()), "wait_ms": _POLL_WAIT_MS}
+        request: dict[str, object] = {"id": str(uuid.uuid4()), "worker": self._worker, "wait_ms": _POLL_WAIT_MS}
         if self._raw:
             request["raw"] = True
         if finished:

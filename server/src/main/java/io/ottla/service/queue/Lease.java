@@ -1,5 +1,6 @@
 package io.ottla.service.queue;
 
+import static io.ottla.state.queue.QueueCommand.AckAndTake.WORKER_TAG_MASK;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.ottla.security.authorization.Owner;
@@ -47,6 +48,12 @@ public record Lease(long partitionHash, long id, NavigableMap<Long, Long> ranges
   public static long idForRequest(Owner owner, String requestIdentity) {
     return UUID.nameUUIDFromBytes((owner.id() + "\n" + requestIdentity).getBytes(UTF_8))
         .getLeastSignificantBits();
+  }
+
+  /** Replaces some bits of a lease id with a hash of the worker's name. The result is not zero. */
+  public static long taggedId(long id, Owner owner, String worker) {
+    long tag = 1 + Long.remainderUnsigned(idForRequest(owner, worker), WORKER_TAG_MASK);
+    return (id & ~WORKER_TAG_MASK) | tag;
   }
 
   /** Returns the hash that identifies a queue partition in a lease token. */

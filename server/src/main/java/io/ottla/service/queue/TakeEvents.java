@@ -30,8 +30,19 @@ import org.jspecify.annotations.Nullable;
  * <p>A request takes events only after its acknowledgements, or in the same entry. An
  * acknowledgement that ends a lease therefore shows that no earlier attempt has taken any. Other
  * requests that may be retries must first ask every partition for their lease.
+ *
+ * <p>A queue has at most one <em>suspect</em> in flight, which is an event that may have crashed its
+ * workers. Each partition ensures that for itself. A take that has leased a suspect then queries the
+ * other partitions, and withdraws if one has a suspect in flight or cannot answer. Both steps are
+ * linearizable, so of two concurrent takes at least one sees the other.
  */
 public final class TakeEvents {
+  /**
+   * The maximum delay of a withdrawn suspect, per partition of its queue. The delay is random, so
+   * that takes do not keep withdrawing because of each other.
+   */
+  private static final long SUSPECT_DELAY_MS_PER_PARTITION = 300;
+
   private final PartitionRotation rotation = new PartitionRotation();
   private final WorkerWaitQueues waitQueues = new WorkerWaitQueues();
   private final QueueReader reader;
@@ -52,6 +63,7 @@ public final class TakeEvents {
    *     if any partition has one, instead of a retry
    * @param isConcurrent whether the events go to independent handlers, so that an ordered queue
    *     delivers only one
+   * @param isLeaseTagged whether the lease is a result of {@link Lease#taggedId}
    */
   public record TakeRequest(
       long lease,
@@ -60,7 +72,7 @@ public final class TakeEvents {
       ReadLimits limits,
       WaitingClient client,
       boolean prefersUntried,
-      boolean isConcurrent) {
+      boolean isConcurrent, boolean isLeaseTagged) {
     /** Creates a request for one handler, with no preference for untried events. */
     public TakeRequest(
         long lease,
@@ -68,7 +80,7 @@ public final class TakeEvents {
         Map<QueueKey, List<Ack>> acks,
         ReadLimits limits,
         WaitingClient client) {
-      this(lease, mode, acks, limits, client, false, false);
+      this(lease, mode, acks, limits, client, false, false, false);
     }
   }
 
@@ -289,10 +301,13 @@ public final class TakeEvents {
               mode,
               request.prefersUntried(),
               acks,
-              ThreadLocalRandom.current().nextInt(1, Integer.MAX_VALUE));
+              ThreadLocalRandom.current().nextInt(1, Integer.MAX_VALUE), request.isLeaseTagged());
       Optional<AckAndTakeResult> result = unwrapOrSaveError(partition.ackAndTake(command));
       if (result.isPresent()) {
         onAcknowledged(partition, result.get());
+        if (result.get().isSuspect() && !confirmIsolation(partition, command, result.get())) {
+          return false;
+        }
         events =
             unwrapOrSaveError(reader.readLeased(partition, command, result.get(), limits))
                 .orElse(events);
@@ -307,6 +322,22 @@ public final class TakeEvents {
         }
       }
       return result.isPresent() && !result.get().delivered().isEmpty();
+    }
+
+    /** Returns whether a take may deliver its suspect, and otherwise withdraws it. */
+    private boolean confirmIsolation(QueuePartition partition, AckAndTake take, AckAndTakeResult taken) {
+      // The worker's own view may lack partitions, as that of a Kafka broker does.
+      ServedQueue others = ServedQueue.of(queue.cluster(), queue.queue(), other -> !other.key().equals(partition.key()));
+      if (others.queryAll(new QueueQuery.HasSuspectInFlight()).toOptional().filter(inFlight -> !inFlight.contains(true)).isPresent()) {
+        return true;
+      }
+      long maxDelayMs = SUSPECT_DELAY_MS_PER_PARTITION * (others.partitions().size() + 1);
+      long delayMs = ThreadLocalRandom.current().nextLong(maxDelayMs / 2, maxDelayMs);
+      long offset = taken.delivered().getFirst().first();
+      var defer = new Ack(AckType.DEFER, take.lease(), offset, offset + 1, delayMs, "");
+      // If this fails, the event is redelivered when the lease expires.
+      var _ = partition.ackAndTake(take.withdrawal(List.of(defer)));
+      return false;
     }
 
     private <T> Optional<T> unwrapOrSaveError(ServiceResult<T> result) {

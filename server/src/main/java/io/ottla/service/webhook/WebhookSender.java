@@ -249,7 +249,7 @@ final class WebhookSender {
     boolean prefersUntried = breaker.isOpen() || takeCount % RETRIES_FIRST_ONE_IN != 0;
     var limits = new ReadLimits(maxEvents, MAX_IN_FLIGHT_BYTES, Duration.ZERO, memory);
     return new TakeRequest(
-        Lease.randomId(), TakeMode.NEW, Map.of(), limits, _ -> {}, prefersUntried, false);
+        Lease.randomId(), TakeMode.NEW, Map.of(), limits, _ -> {}, prefersUntried, false, false);
   }
 
   /** Registers a request for the event, unless a change during the take no longer allows it. */

@@ -14,13 +14,20 @@ import java.util.List;
  *     clock
  * @param lease the lease that holds the events, or 0 if they are not leased
  * @param reason why dead or retrying events last failed; empty if unknown, and for all others
+ * @param expiredLease the lease of the last delivery of dead or retrying events, if that ended
+ *     without an acknowledgement; otherwise {@link ExpiredLease#NONE}
  */
 public record DeliveryRange(
-    long first, long end, int deliveries, long dueMs, long lease, String reason) {
+    long first, long end, int deliveries, long dueMs, long lease, String reason, ExpiredLease expiredLease) {
   static final Comparator<DeliveryRange> BY_OFFSET = (a, b) -> Long.compare(a.first, b.first);
   static final Comparator<DeliveryRange> BY_DUE =
       (a, b) ->
           a.dueMs == b.dueMs ? Long.compare(a.first, b.first) : Long.compare(a.dueMs, b.dueMs);
+
+  /** Creates a range without an expired lease. */
+  public DeliveryRange(long first, long end, int deliveries, long dueMs, long lease, String reason) {
+    this(first, end, deliveries, dueMs, lease, reason, ExpiredLease.NONE);
+  }
 
   static DeliveryRange unleased(long first, long end, int deliveries, long dueMs) {
     return new DeliveryRange(first, end, deliveries, dueMs, 0, "");
@@ -33,7 +40,7 @@ public record DeliveryRange(
   /** Returns the intersection with {@code [from, to)}, whose count is positive if there is one. */
   DeliveryRange slice(long from, long to) {
     return new DeliveryRange(
-        Math.max(first, from), Math.min(end, to), deliveries, dueMs, lease, reason);
+        Math.max(first, from), Math.min(end, to), deliveries, dueMs, lease, reason, expiredLease);
   }
 
   /** Returns the parts that remain without the given ranges, which must be in offset order. */
@@ -50,7 +57,11 @@ public record DeliveryRange(
   }
 
   DeliveryRange withDeliveries(int count) {
-    return new DeliveryRange(first, end, count, dueMs, lease, reason);
+    return new DeliveryRange(first, end, count, dueMs, lease, reason, expiredLease);
+  }
+
+  DeliveryRange withExpiredLease(ExpiredLease expired) {
+    return new DeliveryRange(first, end, deliveries, dueMs, lease, reason, expired);
   }
 
   DeliveryRange withoutLeaseOrReason() {
@@ -67,9 +78,9 @@ public record DeliveryRange(
         && last.deliveries == deliveries
         && last.dueMs == dueMs
         && last.lease == lease
-        && last.reason.equals(reason)) {
+        && last.reason.equals(reason) && last.expiredLease.equals(expiredLease)) {
       ranges.set(
-          ranges.size() - 1, new DeliveryRange(last.first, end, deliveries, dueMs, lease, reason));
+          ranges.size() - 1, new DeliveryRange(last.first, end, deliveries, dueMs, lease, reason, expiredLease));
     } else {
       ranges.add(this);
     }

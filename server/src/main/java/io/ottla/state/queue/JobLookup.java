@@ -63,6 +63,7 @@ final class JobLookup {
           range -> range.dueMs() > view.nowMs ? JobState.IN_FLIGHT : JobState.RETRYING);
     }
     add(state.retrying, JobState.RETRYING);
+    add(state.suspects, JobState.RETRYING);
     add(state.dead, JobState.DEAD);
     if (state.scan != null) {
       add(state.scan.blocked, JobState.BLOCKED);

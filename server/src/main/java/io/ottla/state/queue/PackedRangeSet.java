@@ -30,9 +30,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>{@code
  * int pages | pages × (int sizeBytes | ranges)
- * range   varint (first - previous end) << 2 | flags, varint count
+ * range   varint (first - previous end) << 3 | flags, varint count
  *         if flag 1: varint deliveries, varint dueMs - previous dueMs
  *         if flag 2: varint reasonBytes, reason in UTF-8
+ *         if flag 4: varint id, varint takenAtMs of the ExpiredLease
  * }</pre>
  *
  * <p>An absent field equals that of the previous range in the page.
@@ -46,7 +47,7 @@ final class PackedRangeSet {
   /** The heap usage of a page without its encoded ranges, including its nodes in both trees. */
   static final int PAGE_BYTES = 230;
 
-  private static final int MAX_RANGE_BYTES_WITHOUT_REASON = 40;
+  private static final int MAX_RANGE_BYTES_WITHOUT_REASON = 60;
 
   /** A command encodes a reason in less than 64 KiB. */
   private static final int MAX_REASON_BYTES = 64 << 10;
@@ -57,7 +58,8 @@ final class PackedRangeSet {
   private static final int TYPICAL_RANGE_BYTES = 8;
   private static final int HAS_STATE = 1;
   private static final int HAS_REASON = 2;
-  private static final int FLAG_BITS = 2;
+  private static final int HAS_EXPIRED_LEASE = 4;
+  private static final int FLAG_BITS = 3;
   private static final DeliveryRange PAGE_START = DeliveryRange.unleased(0, 0, 0, 0);
 
   /** Shared by all empty sets, which are the large majority. Never modified. */
@@ -252,7 +254,7 @@ final class PackedRangeSet {
     return count;
   }
 
-  /** Clears the reasons in the lowest page that has any, and returns whether there was one. */
+  /** Clears the reasons and expired leases in the lowest page that has any, and returns whether there was one. */
   boolean evictReasons() {
     Optional<Page> page =
         index.byOffset.values().stream().filter(candidate -> candidate.hasReasons).findFirst();
@@ -386,7 +388,8 @@ final class PackedRangeSet {
       boolean hasState =
           range.deliveries() != previous.deliveries() || range.dueMs() != previous.dueMs();
       boolean hasReason = !range.reason().equals(previous.reason());
-      int flags = (hasState ? HAS_STATE : 0) | (hasReason ? HAS_REASON : 0);
+      boolean hasExpiredLease = !range.expiredLease().equals(previous.expiredLease());
+      int flags = (hasState ? HAS_STATE : 0) | (hasReason ? HAS_REASON : 0) | (hasExpiredLease ? HAS_EXPIRED_LEASE : 0);
       position = Varint.put(out, position, (gap << FLAG_BITS) | flags);
       position = Varint.put(out, position, range.count());
       if (hasState) {
@@ -398,6 +401,10 @@ final class PackedRangeSet {
         position = Varint.put(out, position, reason.length);
         System.arraycopy(reason, 0, out, position, reason.length);
         position += reason.length;
+      }
+      if (hasExpiredLease) {
+        position = Varint.put(out, position, range.expiredLease().id());
+        position = Varint.put(out, position, range.expiredLease().takenAtMs());
       }
       previous = range;
     }
@@ -411,6 +418,7 @@ final class PackedRangeSet {
     int deliveries = 0;
     long dueMs = 0;
     String reason = "";
+    ExpiredLease expiredLease = ExpiredLease.NONE;
     while (in.hasRemaining()) {
       if (ranges.size() == MAX_PAGE_RANGES) {
         throw new CorruptBatchException("a page has too many ranges");
@@ -430,7 +438,10 @@ final class PackedRangeSet {
         reason = new String(bytes, in.position(), reasonBytes, UTF_8);
         in.position(in.position() + reasonBytes);
       }
-      ranges.add(new DeliveryRange(first, end, deliveries, dueMs, 0, reason));
+      if ((header & HAS_EXPIRED_LEASE) != 0) {
+        expiredLease = new ExpiredLease(Varint.read(in), Varint.read(in));
+      }
+      ranges.add(new DeliveryRange(first, end, deliveries, dueMs, 0, reason, expiredLease));
     }
     return ranges;
   }
@@ -468,7 +479,7 @@ final class PackedRangeSet {
       eventCount = events;
       firstDue = Collections.min(ranges, DeliveryRange.BY_DUE).withoutLeaseOrReason();
       lastDueMs = Collections.max(ranges, DeliveryRange.BY_DUE).dueMs();
-      hasReasons = reasonChars > 0;
+      hasReasons = reasonChars > 0 || ranges.stream().anyMatch(range -> range.expiredLease().id() != 0);
       bytes = encode(ranges, reasonChars);
     }
 

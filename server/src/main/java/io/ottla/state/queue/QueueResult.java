@@ -16,13 +16,16 @@ public sealed interface QueueResult {
    *     and the renewals of finished events
    * @param delivered the ranges assigned to the command's lease, in offset order
    * @param expedited the delivered events for which the due time in the record no longer applies
+   * @param isSuspect whether the one delivered event may have crashed its workers. It must then be
+   *     deferred if another partition of the queue {@linkplain QueueView#hasSuspectInFlight has one
+   *     in flight}
    */
   @JsonTypeName("ack_and_take")
   record AckAndTakeResult(
       long settledEvents,
       List<Ack> staleAcks,
       List<DeliveryRange> delivered,
-      List<DeliveryRange> expedited)
+      List<DeliveryRange> expedited, boolean isSuspect)
       implements QueueResult {}
 
   /**

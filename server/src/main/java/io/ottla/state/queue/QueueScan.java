@@ -275,7 +275,7 @@ final class QueueScan {
     List<DeliveryRange> events = new ArrayList<>(blocked.extract(keys.sortedChain(keyHash)));
     keys.removeChain(keyHash);
     long[] head = {keys.headOf(keyHash)};
-    for (PackedRangeSet waiting : List.of(state.untried, state.retrying)) {
+    for (PackedRangeSet waiting : List.of(state.untried, state.retrying, state.suspects)) {
       for (DeliveryRange event : waiting.extract(head)) {
         events.add(event);
         state.onFinished(event);
@@ -335,6 +335,7 @@ final class QueueScan {
     return state.untried.eventCount()
         + state.leased.eventCount()
         + state.retrying.eventCount()
+        + state.suspects.eventCount()
         + blocked.eventCount();
   }
 
@@ -373,7 +374,7 @@ final class QueueScan {
   long unevictableBytes() {
     return hasUnadmittedEvents
         ? 0
-        : state.untried.heapBytes() + state.retrying.heapBytes() + blocked.heapBytes() + keyBytes();
+        : state.untried.heapBytes() + state.retrying.heapBytes() + state.suspects.heapBytes() + blocked.heapBytes() + keyBytes();
   }
 
   long heapBytes() {

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -72,11 +73,34 @@ public final class QueueView {
 
   /** Returns whether the acknowledgement's lease still holds every event in its range. */
   public boolean leaseHoldsAll(Ack ack) {
-    long held = 0;
+    return countLeased(ack) == ack.count()
+        || unfinishedWithin(ack).filter(range -> holds(ack, range)).mapToLong(DeliveryRange::count).sum() == ack.count();
+  }
+
+  /** Counts the events of an acknowledgement that are leased to its lease. */
+  long countLeased(Ack ack) {
+    long count = 0;
     for (DeliveryRange range : state.leased.within(ack.first(), ack.end())) {
-      held += range.lease() == ack.lease() ? range.count() : 0;
+      count += range.lease() == ack.lease() ? range.count() : 0;
     }
-    return held == ack.end() - ack.first();
+    return count;
+  }
+
+  /**
+   * Returns the leased, waiting and dead ranges that an acknowledgement covers. If it can hold only
+   * leased ones, the first of each other set stands for the rest.
+   */
+  private Stream<DeliveryRange> unfinishedWithin(Ack ack) {
+    int maxRanges = ack.mayBeLate() ? Integer.MAX_VALUE : 1;
+    return Stream.concat(
+        state.leased.within(ack.first(), ack.end()).stream(),
+        state.unleasedSets().stream().flatMap(set -> set.within(ack.first(), ack.end(), maxRanges).stream()));
+  }
+
+  private static boolean holds(Ack ack, DeliveryRange range) {
+    return range.lease() != 0
+        ? range.lease() == ack.lease()
+        : ack.mayBeLate() && range.expiredLease().id() == ack.lease();
   }
 
   /**
@@ -88,17 +112,15 @@ public final class QueueView {
     if (ack.type() == AckType.RENEW && exceedsTimeLimit(ack)) {
       return true;
     }
-    if (leaseHoldsAll(ack)) {
+    if (countLeased(ack) == ack.count()) {
       return false;
     }
-    if (ack.type() == AckType.RENEW && state.leased.within(ack.first(), ack.end()).isEmpty()) {
+    if (ack.type() == AckType.RENEW && unfinishedWithin(ack).findAny().isEmpty()) {
       return true;
     }
-    return state.untried.overlaps(ack.first(), ack.end())
-        || state.retrying.overlaps(ack.first(), ack.end())
-        || (ack.type() != AckType.REJECT && state.dead.overlaps(ack.first(), ack.end()))
-        || state.leased.within(ack.first(), ack.end()).stream()
-            .anyMatch(range -> range.lease() != ack.lease());
+    return unfinishedWithin(ack)
+        .filter(range -> !holds(ack, range))
+        .anyMatch(range -> ack.type() != AckType.REJECT || !state.dead.overlaps(range.first(), range.end()));
   }
 
   /**
@@ -113,6 +135,12 @@ public final class QueueView {
   /** Returns whether an unordered queue has an event that is due for its first delivery. */
   public boolean hasUntried() {
     return !rules.ordered() && countReady(1) > 0;
+  }
+
+  /** Returns whether an unexpired lease holds one of the {@linkplain QueueState#suspects suspects}. */
+  public boolean hasSuspectInFlight() {
+    DeliveryRange range = state.isolatedLease();
+    return range != null && range.dueMs() > nowMs;
   }
 
   /** Returns the time until a take can make progress, which is zero or negative if it can now. */
@@ -143,6 +171,7 @@ public final class QueueView {
     long due = countReady(limit);
     due += state.leased.countDue(nowMs, limit - due);
     due += state.retrying.countDue(nowMs, limit - due);
+    due += ifDue(nextSuspect()) == null ? 0 : 1;
     return Math.clamp(due, 1, limit);
   }
 
@@ -156,7 +185,11 @@ public final class QueueView {
 
   /** Returns the retrying or leased range that is due or expires first, or null. */
   @Nullable DeliveryRange nextRetry() {
-    return min(DeliveryRange.BY_DUE, state.leased.firstDue(), state.retrying.firstDue());
+    return min(DeliveryRange.BY_DUE, state.leased.firstDue(), state.retrying.firstDue(), nextSuspect());
+  }
+
+  private @Nullable DeliveryRange nextSuspect() {
+    return hasSuspectInFlight() ? null : state.suspects.lowest();
   }
 
   /** Returns the lowest range that is neither finished nor dead-lettered, or null. */
@@ -165,6 +198,7 @@ public final class QueueView {
         DeliveryRange.BY_OFFSET,
         state.leased.ceiling(0),
         state.retrying.lowest(),
+        state.suspects.lowest(),
         state.untried.lowest(),
         state.cursor.lowest(index, endOffset));
   }
@@ -202,6 +236,7 @@ public final class QueueView {
             DeliveryRange.BY_OFFSET,
             state.leased.ceiling(0),
             state.retrying.lowest(),
+            state.suspects.lowest(),
             ifDue(state.untried.firstDue()));
     if (taken != null) {
       offsets.add(taken.first());
@@ -255,10 +290,13 @@ public final class QueueView {
   }
 
   /**
-   * Returns when a leased range was taken. A time limit that was set later counts from the next
+   * Returns when a range with a lease or an {@link ExpiredLease} was taken. A time limit that was set later counts from the next
    * renewal, so until then this is the current time.
    */
   long takenAtMs(DeliveryRange range) {
+    if (range.expiredLease().takenAtMs() != 0) {
+      return range.expiredLease().takenAtMs();
+    }
     List<DeliveryRange> recorded = state.leased.takeTimes.within(range.first(), range.end(), 1);
     return recorded.isEmpty() ? nowMs : recorded.getFirst().dueMs();
   }
@@ -271,8 +309,8 @@ public final class QueueView {
   /** Returns whether an event that the acknowledgement's lease holds has reached the time limit. */
   boolean exceedsTimeLimit(Ack ack) {
     return rules.timeLimitMs() > 0
-        && state.leased.within(ack.first(), ack.end()).stream()
-            .anyMatch(range -> range.lease() == ack.lease() && deadlineMs(range) <= nowMs);
+        && unfinishedWithin(ack)
+            .anyMatch(range -> holds(ack, range) && deadlineMs(range) <= nowMs);
   }
 
   public QueueCounts counts() {
@@ -282,7 +320,7 @@ public final class QueueView {
         ready,
         state.leased.eventCount() - expiredLeases,
         state.cursor.countBelow(index, endOffset) + state.untried.eventCount() - ready,
-        state.retrying.eventCount() + expiredLeases,
+        state.retrying.eventCount() + state.suspects.eventCount() + expiredLeases,
         state.dead.eventCount(),
         state.accepted,
         state.failed,

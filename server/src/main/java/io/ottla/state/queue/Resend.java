@@ -53,6 +53,7 @@ public record Resend(List<Long> offsets) implements QueueCommand {
         || !state.leased.within(offset, end).isEmpty()
         || state.untried.overlaps(offset, end)
         || state.retrying.overlaps(offset, end)
+        || state.suspects.overlaps(offset, end)
         || (scan != null
             && (scan.blocked.overlaps(offset, end) || scan.rescan.overlaps(offset, end)));
   }

@@ -62,6 +62,6 @@ class OutcomeCodecTest {
   }
 
   private static CommandResult taken(List<Ack> staleAcks, List<DeliveryRange> expedited) {
-    return new CommandResult.QueueOutcome(new AckAndTakeResult(3, staleAcks, RANGES, expedited));
+    return new CommandResult.QueueOutcome(new AckAndTakeResult(3, staleAcks, RANGES, expedited, false));
   }
 }

@@ -59,6 +59,12 @@ public final class QueueModel implements Runnable {
   /** All events below this offset are finished. */
   private int firstUnfinished;
 
+  /** The last event that had to be delivered in isolation, and its lease. */
+  private EventState isolated;
+
+  private long isolatedLease;
+  private long isolatedUntilMs;
+
   private static final class EventState {
     int deliveries;
     long lease;
@@ -66,6 +72,9 @@ public final class QueueModel implements Runnable {
     boolean isFinished;
     boolean isDead;
     boolean isRejected;
+
+    /** The lease that can still accept the event: that of its last delivery, until it has ended. */
+    long lastLease;
   }
 
   public QueueModel(long seed) {
@@ -176,6 +185,7 @@ public final class QueueModel implements Runnable {
         !delivered.isEmpty() || inspect(state -> state.estimateDueEvents(1)) == 0,
         "progress: events are reported as due but a take returned none");
     checkProgress(delivered, isRetry);
+    checkIsolation(delivered, isRetry);
     for (DeliveryRange range : delivered) {
       for (EventState event : eventsIn(range)) {
         boolean isRepeated = isRetry && event.lease == lease;
@@ -190,6 +200,7 @@ public final class QueueModel implements Runnable {
         check(event.deliveries <= rules.retry().maxDeliveries(), "deliveries: too many");
         check(--remaining >= 0, "bounds: a take returned more events than requested");
         event.lease = lease;
+        event.lastLease = lease;
         event.dueMs = nowMs + rules.leaseMs();
       }
     }
@@ -219,7 +230,7 @@ public final class QueueModel implements Runnable {
             && delivered.stream().noneMatch(range -> range.deliveries() > 1)
             && liveEvents()
                 .anyMatch(
-                    event -> event.deliveries > 0 && event.lease == 0 && event.dueMs <= nowMs);
+                    event -> event.deliveries > 0 && event.lease == 0 && event.dueMs <= nowMs && !isSuspect(event));
     check(
         !delivered.isEmpty() || !(omitsFirstDeliveries || omitsRetries),
         "progress: a take returned nothing although an event was due");
@@ -227,6 +238,28 @@ public final class QueueModel implements Runnable {
     check(!(omitsRetries && omittedRetries), "fairness: retries starve");
     omittedFirstDeliveries = omitsFirstDeliveries;
     omittedRetries = omitsRetries;
+  }
+
+  /** Returns whether an event may have to wait for its isolated delivery. */
+  private boolean isSuspect(EventState event) {
+    int offset = events.indexOf(event);
+    return event.lastLease != 0 || inspect(view -> view.state.suspects.overlaps(offset, offset + 1L));
+  }
+
+  /** Checks that the last deliveries of events whose leases have expired do not overlap. */
+  private void checkIsolation(List<DeliveryRange> delivered, boolean isRetry) {
+    for (DeliveryRange range : isRetry ? List.<DeliveryRange>of() : delivered) {
+      for (EventState event : eventsIn(range)) {
+        if (event.lastLease != 0 && range.deliveries() == rules.retry().maxDeliveries()) {
+          check(
+              isolated == null || isolated.lease != isolatedLease || isolated.isFinished || isolatedUntilMs <= nowMs,
+              "isolation: two suspects are in flight");
+          isolated = event;
+          isolatedLease = range.lease();
+          isolatedUntilMs = range.dueMs();
+        }
+      }
+    }
   }
 
   private boolean isDueFirstDelivery(EventState event) {
@@ -242,7 +275,7 @@ public final class QueueModel implements Runnable {
     long lease = targetsDeadLetters ? 0 : range.lease();
     long delayMs = random.nextInt(3) * 500L;
     boolean isDelayed =
-        ackType == AckType.RELEASE || ackType == AckType.DEFER || ackType == AckType.POSTPONE;
+        ackType == AckType.RELEASE || ackType == AckType.ABANDON || ackType == AckType.DEFER || ackType == AckType.POSTPONE;
     boolean isUncounted =
         ackType == AckType.RETURN || ackType == AckType.DEFER || ackType == AckType.POSTPONE;
     boolean discardsBlocking =
@@ -254,11 +287,13 @@ public final class QueueModel implements Runnable {
     long expected = 0;
     for (int offset = (int) range.first(); offset < range.end(); offset++) {
       EventState event = events.get(offset);
-      if (!event.isFinished
-          && (targetsDeadLetters
-              ? event.isDead || discardsBlocking
-              : event.lease == lease && isStillLeased(offset))) {
+      boolean isLate = !targetsDeadLetters && event.lastLease == lease && !isStillLeased(offset);
+      if (isLate && !event.isFinished) {
+        expected += ackLate(event, ackType) ? 1 : 0;
+      } else if (!event.isFinished
+          && (targetsDeadLetters ? event.isDead || discardsBlocking : event.lease == lease && isStillLeased(offset))) {
         expected++;
+        event.lastLease = ackType == AckType.RENEW || ackType == AckType.ABANDON ? lease : 0;
         event.isFinished =
             ackType == AckType.ACCEPT || ackType == AckType.SKIP || ackType == AckType.DISCARD;
         event.isDead = false;
@@ -273,6 +308,20 @@ public final class QueueModel implements Runnable {
         apply(ackCommand(new Ack(ackType, lease, range.first(), range.end(), delayMs, "why")))
             .settledEvents();
     check(settled == expected, "ownership: an ack did not settle exactly the events of its lease");
+  }
+
+  /** Applies an acknowledgement whose lease has ended, and returns whether it must succeed. */
+  private boolean ackLate(EventState event, AckType ackType) {
+    if (ackType == AckType.ACCEPT) {
+      event.isFinished = true;
+      event.isDead = false;
+    } else if (ackType == AckType.RENEW && !event.isDead) {
+      event.lease = event.lastLease;
+      event.dueMs = nowMs + rules.leaseMs();
+    } else if (ackType != AckType.RENEW && ackType != AckType.ABANDON) {
+      event.lastLease = 0;
+    }
+    return ackType == AckType.ACCEPT || ackType == AckType.RENEW;
   }
 
   /**
@@ -299,7 +348,7 @@ public final class QueueModel implements Runnable {
   private boolean isStillLeased(int offset) {
     EventState event = events.get(offset);
     Ack probe = new Ack(AckType.ACCEPT, event.lease, offset, offset + 1L);
-    return event.dueMs > nowMs || inspect(view -> view.leaseHoldsAll(probe));
+    return event.lease != 0 && (event.dueMs > nowMs || inspect(view -> view.countLeased(probe) == 1));
   }
 
   private AckAndTake ackCommand(Ack ack) {

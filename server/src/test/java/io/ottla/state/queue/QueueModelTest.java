@@ -72,7 +72,7 @@ class QueueModelTest {
       delimiter = '~',
       textBlock =
           """
-          completeness ~ QueueUpdate ~ range -> requeue(range, range.deliveries() - 1, 0) ~ range -> {}
+          completeness ~ QueueUpdate ~ range -> undoDelivery(range, 0) ~ range -> {}
           exclusion    ~ QueueUpdate ~ nowMs + rules.leaseMs() ~ nowMs + rules.leaseMs() / 2
           finality     ~ QueueUpdate ~ state.accepted += range.count() ~ requeue(range, 1, 0)
           ownership    ~ QueueUpdate ~ else if (range.lease() == ack.lease() ~ else if (true
@@ -81,6 +81,7 @@ class QueueModelTest {
           progress     ~ DeliveryCursor ~ return nextDue(index, endOffset, nowMs, maxEvents) ~ return null
           fairness     ~ QueueUpdate ~ !state.lastTakeBeganWithRetry ~ true
           fairness     ~ QueueUpdate ~ !state.lastTakeBeganWithRetry ~ false
+          isolation    ~ QueueView ~ hasSuspectInFlight() ? null ~ false ? null
           bounds       ~ QueueMemory ~ void enforceLimit() { ~ void enforceLimit() { if (true) return;
           replicas     ~ QueueState ~ state.failed = in.readLong(); ~ in.readLong();
           order        ~ QueueUpdate ~ = deliverLowest() ~ = delivered.isEmpty() ? deliverLowest() : deliverUntried()

@@ -13,8 +13,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
 
 /**
- * The lease on one event. It is lost if the server says so, at the time limit, or if renewals fail
- * until it has expired. Thread-safe.
+ * The lease on one event. It is lost only if the server says so, or at the time limit, so it can
+ * outlast an outage. Thread-safe.
  */
 final class Lease {
   private static final Duration TRANSACTION_TIMEOUT = Duration.ofMinutes(2);
@@ -31,12 +31,6 @@ final class Lease {
   private volatile boolean accepted;
   private volatile LongConsumer timeLimitListener = limitMs -> {};
   private volatile Future<?> nextRenewal = CompletableFuture.completedFuture(null);
-
-  private enum Renewal {
-    RENEWED,
-    LOST,
-    FAILED
-  }
 
   Lease(QueueClient queue, String token, Duration duration, String label) {
     this.queue = queue;
@@ -124,16 +118,14 @@ final class Lease {
     nextRenewal.cancel(false);
     // A paused JVM sends no renewals, and an accept does not reveal that another worker has
     // finished the event.
-    if (!isLost() && !accepted && hasExpired() && renew() == Renewal.LOST) {
+    if (!isLost() && !accepted && hasExpired() && renew()) {
       markLost();
     }
   }
 
   private void renewAndReschedule(ScheduledExecutorService timer) {
-    Renewal result = renew();
     // A renewal also reports a loss if this worker's own transaction has ended the lease.
-    boolean seemsLost =
-        !accepting && (result == Renewal.LOST || (result == Renewal.FAILED && hasExpired()));
+    boolean seemsLost = renew() && !accepting;
     if (renewalsStopped || accepted || isLost()) {
       return;
     }
@@ -148,21 +140,21 @@ final class Lease {
     return System.nanoTime() - renewedAtNanos >= duration.toNanos();
   }
 
-  private Renewal renew() {
+  /** Returns whether the server reports the lease as lost. */
+  private boolean renew() {
     long sentAtNanos = System.nanoTime();
     try {
       PageParser.Parsed response = sendRenewal();
       timeLimitListener.accept(response.otherFields().count("time_limit_ms"));
       if (QueueClient.reportsLoss(response)) {
-        return Renewal.LOST;
+        return true;
       }
       renewedAtNanos = sentAtNanos;
       duration = Duration.ofMillis(response.otherFields().number("lease_ms"));
-      return Renewal.RENEWED;
     } catch (OttlaException e) {
       queue.warn("Lease renewal failed: " + label + ": " + e.getMessage());
-      return Renewal.FAILED;
     }
+    return false;
   }
 
   /**

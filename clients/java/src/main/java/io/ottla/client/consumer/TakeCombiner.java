@@ -33,6 +33,12 @@ final class TakeCombiner {
   /** How long a finished event waits for the partition's other running handlers. */
   private static final long LINGER_NANOS = MILLISECONDS.toNanos(2);
 
+  /**
+   * Keeps the server from giving an idle loop the event of another loop whose lease has expired in
+   * an outage.
+   */
+  private final String worker = UUID.randomUUID().toString();
+
   private final QueueClient queue;
   private final AtomicBoolean closed;
 
@@ -133,6 +139,7 @@ final class TakeCombiner {
         queue
             .request("take")
             .field("id", UUID.randomUUID().toString())
+            .field("worker", worker)
             .field("wait_ms", LONG_POLL_MS)
             .field("raw", queue.raw() ? true : null)
             .field("max_events", isShared ? finished.size() : null)

@@ -17,6 +17,7 @@ import io.ottla.security.authorization.Action;
 import io.ottla.service.consumer.poll.WaitingClient;
 import io.ottla.service.fetch.FetchBatches;
 import io.ottla.service.fetch.reader.ReadLimits;
+import io.ottla.service.queue.Lease;
 import io.ottla.service.queue.QueueEvent;
 import io.ottla.service.queue.QueuePartition;
 import io.ottla.service.queue.ServedQueue;
@@ -42,6 +43,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentMap;
 import org.apache.kafka.common.message.ShareAcknowledgeRequestData;
 import org.apache.kafka.common.message.ShareAcknowledgeResponseData;
 import org.apache.kafka.common.message.ShareAcknowledgeResponseData.ShareAcknowledgeTopicResponse;
@@ -68,21 +70,24 @@ final class ShareFetch {
       List.of(AckType.SKIP, AckType.ACCEPT, AckType.RELEASE, AckType.REJECT, AckType.RENEW);
 
   private final Call<?> call;
+  private final ConcurrentMap<Long, ShareSession> openSessions;
   private final Map<PartitionId, PartitionData> responses = new LinkedHashMap<>();
   private final Map<PartitionId, List<Ack>> acks = new HashMap<>();
   private @Nullable ServedQueue queue;
   private @Nullable ShareSession session;
   private Errors error = Errors.NONE;
   private int epoch;
+  private long leaseId;
 
-  private ShareFetch(Call<?> call) {
+  private ShareFetch(Call<?> call, ConcurrentMap<Long, ShareSession> openSessions) {
     this.call = call;
+    this.openSessions = openSessions;
   }
 
-  static Response fetch(Call<ShareFetchRequestData> call, MemoryPool responseMemory) {
+  static Response fetch(Call<ShareFetchRequestData> call, ConcurrentMap<Long, ShareSession> openSessions, MemoryPool responseMemory) {
     ShareFetchRequestData request = call.body();
-    ShareFetch fetch = new ShareFetch(call);
-    Set<PartitionId> subscribed = fetch.openSession(request.groupId(), request.shareSessionEpoch());
+    ShareFetch fetch = new ShareFetch(call, openSessions);
+    Set<PartitionId> subscribed = fetch.openSession(request.groupId(), request.memberId(), request.shareSessionEpoch());
     for (var topic : request.topics()) {
       for (var partition : topic.partitions()) {
         PartitionId id = new PartitionId(toJavaUuid(topic.topicId()), partition.partitionIndex());
@@ -123,9 +128,9 @@ final class ShareFetch {
         () -> waitEnded.complete(true));
   }
 
-  static Response acknowledge(Call<ShareAcknowledgeRequestData> call) throws InterruptedException {
-    ShareFetch fetch = new ShareFetch(call);
-    fetch.openSession(call.body().groupId(), call.body().shareSessionEpoch());
+  static Response acknowledge(Call<ShareAcknowledgeRequestData> call, ConcurrentMap<Long, ShareSession> openSessions) throws InterruptedException {
+    ShareFetch fetch = new ShareFetch(call, openSessions);
+    fetch.openSession(call.body().groupId(), call.body().memberId(), call.body().shareSessionEpoch());
     for (var topic : call.body().topics()) {
       for (var partition : topic.partitions()) {
         PartitionId id = new PartitionId(toJavaUuid(topic.topicId()), partition.partitionIndex());
@@ -143,7 +148,7 @@ final class ShareFetch {
    * Resolves the queue and the share session, or sets {@code error}. Returns the session's mutable
    * partition set.
    */
-  private Set<PartitionId> openSession(@Nullable String group, int requestEpoch) {
+  private Set<PartitionId> openSession(@Nullable String group, @Nullable String member, int requestEpoch) {
     epoch = requestEpoch;
     switch (ShareGroups.findQueue(call, group == null ? "" : group, Action.CONSUME)
         .then(ServedQueue::requireNotWebhook)) {
@@ -154,8 +159,9 @@ final class ShareFetch {
                   : Errors.SHARE_SESSION_NOT_FOUND;
       case ServiceResult.Ok<ServedQueue>(ServedQueue servedQueue) -> {
         queue = servedQueue;
+        leaseId = Lease.idForRequest(call.permissions().owner(), servedQueue.queue().id() + "/" + call.broker().brokerId() + "/" + member);
         if (epoch == ShareSession.INITIAL_EPOCH) {
-          replaceSession(Optional.of(new ShareSession(servedQueue)));
+          replaceSession(Optional.of(ShareSession.open(servedQueue, leaseId, openSessions)));
         }
         session = (ShareSession) call.client().session().get().orElse(null);
         error =
@@ -189,18 +195,21 @@ final class ShareFetch {
       replaceSession(Optional.empty());
     }
     int from = 0;
-    for (int to = 1; isValid && session != null && to <= types.size(); to++) {
+    for (int to = 1; isValid && to <= types.size(); to++) {
       if (to == types.size() || !types.get(to).equals(types.get(from))) {
         long end = to == types.size() ? last + 1 : first + to;
         AckType type = ACK_TYPES.get(types.get(from));
         long delayMs = type == AckType.RELEASE ? Ack.BACK_OFF : 0;
-        partitionAcks.add(new Ack(type, session.leaseId, first + from, end, delayMs, ""));
+        partitionAcks.add(new Ack(type, leaseId, first + from, end, delayMs, ""));
         from = to;
       }
     }
   }
 
   private void run(ReadLimits limits, WaitingClient client) throws InterruptedException {
+    if (error == Errors.SHARE_SESSION_NOT_FOUND && queue != null) {
+      acknowledgeWithoutSession(queue);
+    }
     if (error != Errors.NONE || queue == null || session == null) {
       return;
     }
@@ -235,7 +244,7 @@ final class ShareFetch {
             .takeEvents()
             .take(
                 localQueue,
-                new TakeRequest(session.leaseId, TakeMode.NEW, acksByKey, readLimits, client));
+                new TakeRequest(leaseId, TakeMode.NEW, acksByKey, readLimits, client));
     result
         .ackResults()
         .forEach(
@@ -254,6 +263,19 @@ final class ShareFetch {
     if (epoch == ShareSession.FINAL_EPOCH
         || subscribed.size() > ServedQueue.MAX_EVENTS_PER_REQUEST) {
       replaceSession(Optional.empty());
+    }
+  }
+
+  /**
+   * Applies the acknowledgements of a member whose connection has closed since its fetch. The client
+   * does not repeat them in its next session.
+   */
+  private void acknowledgeWithoutSession(ServedQueue served) {
+    for (QueuePartition partition : served.partitions()) {
+      List<Ack> partitionAcks = acks.getOrDefault(partition.id(), List.of());
+      if (!partitionAcks.isEmpty()) {
+        var _ = partition.ack(partitionAcks); // On failure, the records are redelivered.
+      }
     }
   }
 

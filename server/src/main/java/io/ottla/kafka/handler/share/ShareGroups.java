@@ -28,6 +28,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentMap;
+import org.apache.kafka.common.message.ShareAcknowledgeRequestData;
 import org.apache.kafka.common.message.ShareFetchRequestData;
 import org.apache.kafka.common.message.ShareGroupDescribeRequestData;
 import org.apache.kafka.common.message.ShareGroupDescribeResponseData;
@@ -58,13 +61,15 @@ public final class ShareGroups {
   /** Returns the API definitions. All requests that they handle share one response memory pool. */
   public static List<Api<?>> apis() {
     MemoryPool responseMemory = new MemoryPool(RESPONSE_MEMORY_BYTES);
-    Handler<ShareFetchRequestData> fetch = call -> ShareFetch.fetch(call, responseMemory);
+    ConcurrentMap<Long, ShareSession> sessions = new ConcurrentHashMap<>();
+    Handler<ShareFetchRequestData> fetch = call -> ShareFetch.fetch(call, sessions, responseMemory);
+    Handler<ShareAcknowledgeRequestData> acknowledge = call -> ShareFetch.acknowledge(call, sessions);
     return List.of(
         Api.of(
             ApiKeys.SHARE_GROUP_HEARTBEAT, 1, 1, Api.SMALL_REQUEST_BYTES, ShareGroups::heartbeat),
         Api.ofListing(ApiKeys.SHARE_GROUP_DESCRIBE, 1, 1, ShareGroups::describe),
         Api.of(ApiKeys.SHARE_FETCH, 1, 2, Api.SMALL_REQUEST_BYTES, fetch),
-        Api.of(ApiKeys.SHARE_ACKNOWLEDGE, 1, 2, Api.SMALL_REQUEST_BYTES, ShareFetch::acknowledge),
+        Api.of(ApiKeys.SHARE_ACKNOWLEDGE, 1, 2, Api.SMALL_REQUEST_BYTES, acknowledge),
         Api.ofListing(ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS, 0, 1, ShareOffsets::describe),
         Api.of(
             ApiKeys.ALTER_SHARE_GROUP_OFFSETS, 0, 0, Api.SMALL_REQUEST_BYTES, ShareOffsets::alter),

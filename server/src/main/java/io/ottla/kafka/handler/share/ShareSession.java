@@ -1,7 +1,6 @@
 package io.ottla.kafka.handler.share;
 
 import io.ottla.kafka.request.Client;
-import io.ottla.service.queue.Lease;
 import io.ottla.service.queue.QueuePartition;
 import io.ottla.service.queue.ServedQueue;
 import io.ottla.state.partition.PartitionId;
@@ -10,25 +9,45 @@ import io.ottla.state.queue.QueueCommand.AckType;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.ConcurrentMap;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
  * The share session of a connection. When it ends, its acquired events become available for
- * immediate redelivery, and the attempt counts towards their delivery limit. Each session has its
- * own lease, so a session that ends late cannot release its successor's events. Used by one request
+ * immediate redelivery, and the attempt counts towards their delivery limit. Used by one request
  * at a time.
+ *
+ * <p>All sessions of a member with one broker have the same lease, so its acknowledgements remain
+ * valid after a disconnection or a restart. A new session ends its predecessor, which therefore
+ * cannot release the successor's events later.
  */
 final class ShareSession implements Client.ConnectionSession {
   static final int INITIAL_EPOCH = 0;
   static final int FINAL_EPOCH = -1;
 
-  final long leaseId = Lease.randomId();
+  final long leaseId;
   final Set<PartitionId> partitions = new HashSet<>();
   private final ServedQueue queue;
+  private final ConcurrentMap<Long, ShareSession> openSessions;
   private int epoch = INITIAL_EPOCH;
 
-  ShareSession(ServedQueue queue) {
+  private ShareSession(ServedQueue queue, long leaseId, ConcurrentMap<Long, ShareSession> openSessions) {
     this.queue = queue;
+    this.leaseId = leaseId;
+    this.openSessions = openSessions;
+  }
+
+  /**
+   * Opens a session, and blocks while it ends the previous one of the lease.
+   *
+   * @param openSessions the sessions of this process, by lease
+   */
+  static ShareSession open(ServedQueue queue, long leaseId, ConcurrentMap<Long, ShareSession> openSessions) {
+    var session = new ShareSession(queue, leaseId, openSessions);
+    if (openSessions.put(leaseId, session) != null) {
+      session.releaseEvents();
+    }
+    return session;
   }
 
   /**
@@ -52,8 +71,14 @@ final class ShareSession implements Client.ConnectionSession {
 
   @Override
   public void end() {
+    if (openSessions.remove(leaseId, this)) {
+      releaseEvents();
+    }
+  }
+
+  private void releaseEvents() {
     Ack releaseAll =
-        new Ack(AckType.RELEASE, leaseId, 0, Long.MAX_VALUE, 0, "the worker's share session ended");
+        new Ack(AckType.ABANDON, leaseId, 0, Long.MAX_VALUE, 0, "the worker's share session ended");
     for (QueuePartition partition :
         queue.refresh().map(ServedQueue::partitions).orElse(List.of())) {
       if (partition.hasLeasedEvents(leaseId)) {

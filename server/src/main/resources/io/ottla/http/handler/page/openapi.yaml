@@ -3038,7 +3038,7 @@ paths:
       summary: Acknowledge events and take the next batch
       description: |
         A batch comes from one partition and is limited to 4 MiB. From its third delivery on, an event is no longer batched with other
-        events.
+        events. If its previous lease has expired, it may also wait until no other such event of the queue is in flight.
 
         After a lost response or a `503`, retry the same request. It immediately returns the same events, which counts as another delivery.
         A retry is identified by its `id` and by the leases that it accepts, releases or rejects.
@@ -3073,8 +3073,8 @@ paths:
       x-stability: stable
       summary: Acknowledge events, or renew their leases
       description: |
-        A per-event acknowledgement overrides the acknowledgement of its batch. An `accept` after the lease has expired still succeeds if
-        the event has not been delivered to another worker.
+        A per-event acknowledgement overrides the acknowledgement of its batch. An `accept` or `renew` after the lease has expired still
+        succeeds if the event has not been delivered again. The `accept` also succeeds if the expiry has made the event a dead letter.
       requestBody:
         content:
           application/json:
@@ -7474,6 +7474,11 @@ components:
       additionalProperties: false
       properties:
         max_events: {description: 'Default: 1', type: integer, minimum: 1, maximum: 1000}
+        worker:
+          description: |
+            A random name that all takes of one process share, and that changes when it restarts. If such a take finds that one of the
+            process's own leases has expired, the event waits 30 seconds for its acknowledgement or renewal instead of being redelivered.
+          type: string
         concurrent:
           description: 'Whether the events will be processed at the same time. A queue with `"order":"partition"` then returns at most one. Default: `false`.'
           type: boolean
