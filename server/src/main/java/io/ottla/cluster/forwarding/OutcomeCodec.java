@@ -59,7 +59,8 @@ final class OutcomeCodec {
         out.writeLong(appendTimeMs);
       } else if (result instanceof CommandResult.QueueOutcome(AckAndTakeResult taken)
           && taken.staleAcks().isEmpty()
-          && taken.expedited().isEmpty() && !taken.isSuspect()) {
+          && taken.expedited().isEmpty()
+          && !taken.isSuspect()) {
         write(taken, out);
       } else {
         return false;
@@ -109,7 +110,8 @@ final class OutcomeCodec {
             case APPENDED -> new CommandResult.Appended(in.getLong(), in.getLong());
             case TAKEN ->
                 new CommandResult.QueueOutcome(
-                    new AckAndTakeResult(in.getLong(), List.of(), readRanges(in), List.of(), false));
+                    new AckAndTakeResult(
+                        in.getLong(), List.of(), readRanges(in), List.of(), false));
             default -> throw new IOException("unknown kind of a result: kind=" + kind);
           });
     }

@@ -11,6 +11,7 @@ import io.ottla.state.datagroup.CommandResult.NotAppended;
 import io.ottla.state.datagroup.CommandResult.SequenceExists;
 import io.ottla.state.datagroup.CommandResult.Unknown;
 import io.ottla.state.metadata.Topic;
+import io.ottla.state.producer.IdWindow.JobLoss;
 
 /** Translates failed partition appends of one topic into service errors. Immutable. */
 record AppendErrors(ServingCluster cluster, Topic topic) {
@@ -71,6 +72,29 @@ record AppendErrors(ServingCluster cluster, Topic topic) {
             ("in partition %d of topic %s, id %s was already used for an event with a"
                     + " different key, value or delay: resend the same event, or use another id")
                 .formatted(partition, topic.name(), id))
+        .with(new ErrorDetail.Id(id))
+        .notAppended();
+  }
+
+  /**
+   * Returns the error for an event id whose job has left a queue, and cannot be replaced.
+   *
+   * @param isRetry whether the event has the timestamp of the original
+   */
+  ServiceError jobLost(String id, JobLoss loss, boolean isRetry) {
+    String explanation;
+    if (loss != JobLoss.CANCELLED) {
+      explanation = "was discarded or has expired: to run it again, use another id";
+    } else if (isRetry) {
+      explanation =
+          "was cancelled, and this event is a retry: to replace the job, send another timestamp";
+    } else {
+      explanation =
+          "was cancelled in one queue, but another queue still has it: cancel it there too, or use another id";
+    }
+    return ServiceError.of(
+            ErrorCode.ID_REUSED,
+            "in topic %s, the job with id %s %s".formatted(topic.name(), id, explanation))
         .with(new ErrorDetail.Id(id))
         .notAppended();
   }

@@ -218,6 +218,13 @@ final class IdDedupSender {
   }
 
   private void resolveDuplicate(PendingEvent pending, int partition, IdWindow.IdEntry original) {
+    if (original.jobLoss() != IdWindow.JobLoss.NONE) {
+      String id = Objects.requireNonNull(pending.event.id());
+      boolean isRetry = original.timestampMs() == pending.fingerprint.timestampMs();
+      pending.partition.failure =
+          new Failed(pending.partition.number, errors.jobLost(id, original.jobLoss(), isRetry));
+      return;
+    }
     failIfIdReused(pending, original.checksum());
     if (pending.fingerprint.checksum() == original.checksum()) {
       pending.result = new Committed(partition, original.offset(), original.timestampMs(), true);

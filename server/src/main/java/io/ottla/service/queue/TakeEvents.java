@@ -31,10 +31,10 @@ import org.jspecify.annotations.Nullable;
  * acknowledgement that ends a lease therefore shows that no earlier attempt has taken any. Other
  * requests that may be retries must first ask every partition for their lease.
  *
- * <p>A queue has at most one <em>suspect</em> in flight, which is an event that may have crashed its
- * workers. Each partition ensures that for itself. A take that has leased a suspect then queries the
- * other partitions, and withdraws if one has a suspect in flight or cannot answer. Both steps are
- * linearizable, so of two concurrent takes at least one sees the other.
+ * <p>A queue has at most one <em>suspect</em> in flight, which is an event that may have crashed
+ * its workers. Each partition ensures that for itself. A take that has leased a suspect then
+ * queries the other partitions, and withdraws if one has a suspect in flight or cannot answer. Both
+ * steps are linearizable, so of two concurrent takes at least one sees the other.
  */
 public final class TakeEvents {
   /**
@@ -72,7 +72,8 @@ public final class TakeEvents {
       ReadLimits limits,
       WaitingClient client,
       boolean prefersUntried,
-      boolean isConcurrent, boolean isLeaseTagged) {
+      boolean isConcurrent,
+      boolean isLeaseTagged) {
     /** Creates a request for one handler, with no preference for untried events. */
     public TakeRequest(
         long lease,
@@ -301,7 +302,8 @@ public final class TakeEvents {
               mode,
               request.prefersUntried(),
               acks,
-              ThreadLocalRandom.current().nextInt(1, Integer.MAX_VALUE), request.isLeaseTagged());
+              ThreadLocalRandom.current().nextInt(1, Integer.MAX_VALUE),
+              request.isLeaseTagged());
       Optional<AckAndTakeResult> result = unwrapOrSaveError(partition.ackAndTake(command));
       if (result.isPresent()) {
         onAcknowledged(partition, result.get());
@@ -325,10 +327,17 @@ public final class TakeEvents {
     }
 
     /** Returns whether a take may deliver its suspect, and otherwise withdraws it. */
-    private boolean confirmIsolation(QueuePartition partition, AckAndTake take, AckAndTakeResult taken) {
+    private boolean confirmIsolation(
+        QueuePartition partition, AckAndTake take, AckAndTakeResult taken) {
       // The worker's own view may lack partitions, as that of a Kafka broker does.
-      ServedQueue others = ServedQueue.of(queue.cluster(), queue.queue(), other -> !other.key().equals(partition.key()));
-      if (others.queryAll(new QueueQuery.HasSuspectInFlight()).toOptional().filter(inFlight -> !inFlight.contains(true)).isPresent()) {
+      ServedQueue others =
+          ServedQueue.of(
+              queue.cluster(), queue.queue(), other -> !other.key().equals(partition.key()));
+      if (others
+          .queryAll(new QueueQuery.HasSuspectInFlight())
+          .toOptional()
+          .filter(inFlight -> !inFlight.contains(true))
+          .isPresent()) {
         return true;
       }
       long maxDelayMs = SUSPECT_DELAY_MS_PER_PARTITION * (others.partitions().size() + 1);

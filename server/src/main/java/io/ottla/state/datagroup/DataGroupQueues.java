@@ -6,6 +6,7 @@ import io.ottla.state.limit.UsageReport;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.queue.GiveUp;
 import io.ottla.state.queue.QueueCommand;
+import io.ottla.state.queue.QueueResult.ChangeJobResult;
 import io.ottla.state.queue.QueueTable;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.state.queue.RestoreState;
@@ -40,7 +41,13 @@ record DataGroupQueues(QueueTable table) implements StateComponent {
     if (exceeded.isPresent()) {
       return new CommandResult.OverLimit(exceeded.get());
     }
+    group.jobIds().beforeCommand(key, queueCommand, endOffset);
     var result = table.apply(key, queueCommand, replica.startOffset(), endOffset);
+    if (queueCommand instanceof QueueCommand.ChangeJob change
+        && change.isCancellation()
+        && result.equals(Optional.of(new ChangeJobResult(true)))) {
+      group.jobIds().afterCancellation(key, change.offset());
+    }
     if (queueCommand instanceof QueueCommand.Close) {
       group.webhookAttempts().remove(key);
     }

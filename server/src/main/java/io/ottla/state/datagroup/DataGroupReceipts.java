@@ -104,7 +104,9 @@ public final class DataGroupReceipts implements StateComponent {
     if (window.find(receipt.idHash()) == null) {
       // A receipt has no offset, so it takes the next serial number in its window.
       long serial = window.size() == 0 ? 0 : window.get(window.size() - 1).offset() + 1;
-      window.add(new IdEntry(receipt.idHash(), receipt.checksum(), nowMs, serial, nowMs));
+      window.add(
+          new IdEntry(
+              receipt.idHash(), receipt.checksum(), nowMs, serial, nowMs, IdWindow.JobLoss.NONE));
     }
     expireBefore(nowMs - EventIdTracker.WINDOW_MS);
     enforceLimit(limits.of(StateKind.IDEMPOTENCY_KEYS));

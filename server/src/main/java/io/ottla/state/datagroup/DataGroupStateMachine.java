@@ -247,7 +247,11 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
   @Override
   public CommandResult.IdsChecked findEventIds(
       PartitionId partition, List<Fingerprint> events, long nowMs) {
-    return eventIds.lookUp(partition, events, nowMs);
+    return jobIds().lookUp(partition, events, nowMs);
+  }
+
+  JobIds jobIds() {
+    return new JobIds(eventIds, queues.table());
   }
 
   @Override
@@ -610,7 +614,9 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     }
     PartitionLog log = replica.log();
     if (trim.newStartOffset() > log.startOffset()) {
-      log.advanceLogStartOffset(Math.min(trim.newStartOffset(), log.lastStableOffset()));
+      long startOffset = Math.min(trim.newStartOffset(), log.lastStableOffset());
+      jobIds().beforeTrim(replica.metadata().id(), log.startOffset(), startOffset);
+      log.advanceLogStartOffset(startOffset);
       queues.table().trimAborted(trim.topicId(), trim.partition(), trim.aborted());
       components.forEach(component -> component.trim(replica.metadata().id(), log.startOffset()));
       // A deleted event may have blocked an ordered queue.

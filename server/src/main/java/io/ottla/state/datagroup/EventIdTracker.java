@@ -7,6 +7,7 @@ import io.ottla.state.producer.IdDedupToken;
 import io.ottla.state.producer.IdDedupToken.Fingerprint;
 import io.ottla.state.producer.IdWindow;
 import io.ottla.state.producer.IdWindow.IdEntry;
+import io.ottla.state.producer.IdWindow.JobLoss;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -92,7 +93,8 @@ final class EventIdTracker {
               event.checksum(),
               batch.effectiveTimestamp(event.timestampMs()),
               offset++,
-              nowMs));
+              nowMs,
+              JobLoss.NONE));
     }
     enforceLimit();
   }
@@ -112,7 +114,8 @@ final class EventIdTracker {
               id.checksum(),
               id.timestampMs(),
               id.offset(),
-              Math.min(id.appendTimeMs(), maxAppendTimeMs)));
+              Math.min(id.appendTimeMs(), maxAppendTimeMs),
+              id.jobLoss()));
     }
     if (windows.containsKey(partition)) {
       windows.get(partition).markEvictedUpTo(Math.min(snapshot.evictedUpToMs(), maxAppendTimeMs));
@@ -174,6 +177,19 @@ final class EventIdTracker {
       remaining -= sizes[i];
     }
     return Integer.MAX_VALUE;
+  }
+
+  /** Returns whether any id has an offset in {@code [first, end)}. */
+  boolean hasIdWithin(PartitionId partition, long first, long end) {
+    IdWindow window = windows.get(partition);
+    return window != null && window.indexFrom(first) < window.indexFrom(end);
+  }
+
+  synchronized void markJobLoss(PartitionId partition, long first, long end, JobLoss loss) {
+    IdWindow window = windows.get(partition);
+    if (window != null) {
+      window.markJobLoss(first, end, loss);
+    }
   }
 
   synchronized void drop(PartitionId partition) {

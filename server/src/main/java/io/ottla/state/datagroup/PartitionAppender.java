@@ -108,7 +108,8 @@ final class PartitionAppender {
       return write(replica, append, batch, entry);
     }
     PartitionId partition = replica.metadata().id();
-    Map<Integer, IdWindow.IdEntry> duplicates = eventIds.findDuplicates(partition, token.events());
+    Map<Integer, IdWindow.IdEntry> duplicates =
+        state.jobIds().findDuplicates(partition, token.events());
     CommandResult.Appended appended = null;
     if (duplicates.isEmpty()) {
       if (token.partitionCount() < state.partitionCountFence(partition)) {

@@ -18,12 +18,14 @@ import org.jspecify.annotations.Nullable;
  * <pre>{@code
  * long evictedUpToMs | int count | count × id                                      big-endian
  * id   long idHash | long checksum | long timestampMs | long offset | long appendTimeMs
+ *      the two highest bits of offset are the ordinal of the JobLoss
  * }</pre>
  *
  * <h2>Invariants</h2>
  *
  * Offsets are strictly increasing. Ids are stored in append-only blocks, so a {@link Snapshot} can
- * reference the blocks without copying them.
+ * reference the blocks without copying them. {@link #markJobLoss} replaces the blocks that it
+ * changes.
  */
 public final class IdWindow {
   /**
@@ -37,6 +39,7 @@ public final class IdWindow {
 
   private static final int ID_BYTES = 5 * Long.BYTES;
   private static final int IDS_PER_BLOCK = 16;
+  private static final int OFFSET_BITS = 62;
 
   private final List<byte[]> blocks = new ArrayList<>();
 
@@ -57,28 +60,50 @@ public final class IdWindow {
    */
   private int[] table = new int[IDS_PER_BLOCK];
 
+  /** How an event's job last left a queue without being handled. Ordinals are persisted. */
+  public enum JobLoss {
+    NONE,
+    CANCELLED,
+    /** A request has discarded the job, or its event was deleted. */
+    DISCARDED_OR_EXPIRED;
+
+    private static final List<JobLoss> BY_CODE = List.of(values());
+  }
+
   /**
    * An event that was appended with an id; see {@link IdDedupToken.Fingerprint}.
    *
    * @param appendTimeMs the append time of the event's journal entry
    */
   public record IdEntry(
-      long idHash, long checksum, long timestampMs, long offset, long appendTimeMs) {
+      long idHash,
+      long checksum,
+      long timestampMs,
+      long offset,
+      long appendTimeMs,
+      JobLoss jobLoss) {
+    private IdEntry withJobLoss(JobLoss loss) {
+      return new IdEntry(idHash, checksum, timestampMs, offset, appendTimeMs, loss);
+    }
+
     private static IdEntry readAt(ByteBuffer in, int index) {
       int position = index * ID_BYTES;
+      long offsetAndLoss = in.getLong(position + 24);
+      int lossCode = (int) (offsetAndLoss >>> OFFSET_BITS);
       return new IdEntry(
           in.getLong(position),
           in.getLong(position + 8),
           in.getLong(position + 16),
-          in.getLong(position + 24),
-          in.getLong(position + 32));
+          offsetAndLoss & ((1L << OFFSET_BITS) - 1),
+          in.getLong(position + 32),
+          JobLoss.BY_CODE.get(Math.min(lossCode, JobLoss.BY_CODE.size() - 1)));
     }
 
     private void writeTo(ByteBuffer out) {
       out.putLong(idHash)
           .putLong(checksum)
           .putLong(timestampMs)
-          .putLong(offset)
+          .putLong(offset | (long) JobLoss.BY_CODE.indexOf(jobLoss) << OFFSET_BITS)
           .putLong(appendTimeMs);
     }
   }
@@ -164,7 +189,36 @@ public final class IdWindow {
         ByteBuffer.wrap(blocks.get(index / IDS_PER_BLOCK)), index % IDS_PER_BLOCK);
   }
 
-  /** Returns the entry with this id hash, or null if there is none. */
+  /** Returns the index of the first id at or after an offset, or the size if there is none. */
+  public int indexFrom(long offset) {
+    int low = 0;
+    int high = size;
+    while (low < high) {
+      int middle = (low + high) >>> 1;
+      if (get(middle).offset() < offset) {
+        low = middle + 1;
+      } else {
+        high = middle;
+      }
+    }
+    return low;
+  }
+
+  /** Records what became of the jobs of the ids at the offsets {@code [first, end)}. */
+  public void markJobLoss(long first, long end, JobLoss loss) {
+    for (int index = indexFrom(first); index < size && get(index).offset() < end; index++) {
+      if (get(index).jobLoss() != loss) {
+        int position = firstIndex + index;
+        byte[] block = blocks.get(position / IDS_PER_BLOCK).clone();
+        get(index)
+            .withJobLoss(loss)
+            .writeTo(ByteBuffer.wrap(block).position(position % IDS_PER_BLOCK * ID_BYTES));
+        blocks.set(position / IDS_PER_BLOCK, block);
+      }
+    }
+  }
+
+  /** Returns the newest entry with this id hash, or null if there is none. */
   public @Nullable IdEntry find(long idHash) {
     int slotValue = table[slotOf(idHash)];
     return slotValue == 0 ? null : get(slotValue - 1);

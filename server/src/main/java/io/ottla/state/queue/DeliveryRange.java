@@ -18,14 +18,21 @@ import java.util.List;
  *     without an acknowledgement; otherwise {@link ExpiredLease#NONE}
  */
 public record DeliveryRange(
-    long first, long end, int deliveries, long dueMs, long lease, String reason, ExpiredLease expiredLease) {
+    long first,
+    long end,
+    int deliveries,
+    long dueMs,
+    long lease,
+    String reason,
+    ExpiredLease expiredLease) {
   static final Comparator<DeliveryRange> BY_OFFSET = (a, b) -> Long.compare(a.first, b.first);
   static final Comparator<DeliveryRange> BY_DUE =
       (a, b) ->
           a.dueMs == b.dueMs ? Long.compare(a.first, b.first) : Long.compare(a.dueMs, b.dueMs);
 
   /** Creates a range without an expired lease. */
-  public DeliveryRange(long first, long end, int deliveries, long dueMs, long lease, String reason) {
+  public DeliveryRange(
+      long first, long end, int deliveries, long dueMs, long lease, String reason) {
     this(first, end, deliveries, dueMs, lease, reason, ExpiredLease.NONE);
   }
 
@@ -78,9 +85,11 @@ public record DeliveryRange(
         && last.deliveries == deliveries
         && last.dueMs == dueMs
         && last.lease == lease
-        && last.reason.equals(reason) && last.expiredLease.equals(expiredLease)) {
+        && last.reason.equals(reason)
+        && last.expiredLease.equals(expiredLease)) {
       ranges.set(
-          ranges.size() - 1, new DeliveryRange(last.first, end, deliveries, dueMs, lease, reason, expiredLease));
+          ranges.size() - 1,
+          new DeliveryRange(last.first, end, deliveries, dueMs, lease, reason, expiredLease));
     } else {
       ranges.add(this);
     }

@@ -254,7 +254,10 @@ final class PackedRangeSet {
     return count;
   }
 
-  /** Clears the reasons and expired leases in the lowest page that has any, and returns whether there was one. */
+  /**
+   * Clears the reasons and expired leases in the lowest page that has any, and returns whether
+   * there was one.
+   */
   boolean evictReasons() {
     Optional<Page> page =
         index.byOffset.values().stream().filter(candidate -> candidate.hasReasons).findFirst();
@@ -389,7 +392,10 @@ final class PackedRangeSet {
           range.deliveries() != previous.deliveries() || range.dueMs() != previous.dueMs();
       boolean hasReason = !range.reason().equals(previous.reason());
       boolean hasExpiredLease = !range.expiredLease().equals(previous.expiredLease());
-      int flags = (hasState ? HAS_STATE : 0) | (hasReason ? HAS_REASON : 0) | (hasExpiredLease ? HAS_EXPIRED_LEASE : 0);
+      int flags =
+          (hasState ? HAS_STATE : 0)
+              | (hasReason ? HAS_REASON : 0)
+              | (hasExpiredLease ? HAS_EXPIRED_LEASE : 0);
       position = Varint.put(out, position, (gap << FLAG_BITS) | flags);
       position = Varint.put(out, position, range.count());
       if (hasState) {
@@ -479,7 +485,8 @@ final class PackedRangeSet {
       eventCount = events;
       firstDue = Collections.min(ranges, DeliveryRange.BY_DUE).withoutLeaseOrReason();
       lastDueMs = Collections.max(ranges, DeliveryRange.BY_DUE).dueMs();
-      hasReasons = reasonChars > 0 || ranges.stream().anyMatch(range -> range.expiredLease().id() != 0);
+      hasReasons =
+          reasonChars > 0 || ranges.stream().anyMatch(range -> range.expiredLease().id() != 0);
       bytes = encode(ranges, reasonChars);
     }
 

@@ -25,7 +25,8 @@ public sealed interface QueueResult {
       long settledEvents,
       List<Ack> staleAcks,
       List<DeliveryRange> delivered,
-      List<DeliveryRange> expedited, boolean isSuspect)
+      List<DeliveryRange> expedited,
+      boolean isSuspect)
       implements QueueResult {}
 
   /**

@@ -374,7 +374,11 @@ final class QueueScan {
   long unevictableBytes() {
     return hasUnadmittedEvents
         ? 0
-        : state.untried.heapBytes() + state.retrying.heapBytes() + state.suspects.heapBytes() + blocked.heapBytes() + keyBytes();
+        : state.untried.heapBytes()
+            + state.retrying.heapBytes()
+            + state.suspects.heapBytes()
+            + blocked.heapBytes()
+            + keyBytes();
   }
 
   long heapBytes() {

@@ -74,7 +74,11 @@ public final class QueueView {
   /** Returns whether the acknowledgement's lease still holds every event in its range. */
   public boolean leaseHoldsAll(Ack ack) {
     return countLeased(ack) == ack.count()
-        || unfinishedWithin(ack).filter(range -> holds(ack, range)).mapToLong(DeliveryRange::count).sum() == ack.count();
+        || unfinishedWithin(ack)
+                .filter(range -> holds(ack, range))
+                .mapToLong(DeliveryRange::count)
+                .sum()
+            == ack.count();
   }
 
   /** Counts the events of an acknowledgement that are leased to its lease. */
@@ -94,7 +98,8 @@ public final class QueueView {
     int maxRanges = ack.mayBeLate() ? Integer.MAX_VALUE : 1;
     return Stream.concat(
         state.leased.within(ack.first(), ack.end()).stream(),
-        state.unleasedSets().stream().flatMap(set -> set.within(ack.first(), ack.end(), maxRanges).stream()));
+        state.unleasedSets().stream()
+            .flatMap(set -> set.within(ack.first(), ack.end(), maxRanges).stream()));
   }
 
   private static boolean holds(Ack ack, DeliveryRange range) {
@@ -120,7 +125,9 @@ public final class QueueView {
     }
     return unfinishedWithin(ack)
         .filter(range -> !holds(ack, range))
-        .anyMatch(range -> ack.type() != AckType.REJECT || !state.dead.overlaps(range.first(), range.end()));
+        .anyMatch(
+            range ->
+                ack.type() != AckType.REJECT || !state.dead.overlaps(range.first(), range.end()));
   }
 
   /**
@@ -137,7 +144,9 @@ public final class QueueView {
     return !rules.ordered() && countReady(1) > 0;
   }
 
-  /** Returns whether an unexpired lease holds one of the {@linkplain QueueState#suspects suspects}. */
+  /**
+   * Returns whether an unexpired lease holds one of the {@linkplain QueueState#suspects suspects}.
+   */
   public boolean hasSuspectInFlight() {
     DeliveryRange range = state.isolatedLease();
     return range != null && range.dueMs() > nowMs;
@@ -185,7 +194,8 @@ public final class QueueView {
 
   /** Returns the retrying or leased range that is due or expires first, or null. */
   @Nullable DeliveryRange nextRetry() {
-    return min(DeliveryRange.BY_DUE, state.leased.firstDue(), state.retrying.firstDue(), nextSuspect());
+    return min(
+        DeliveryRange.BY_DUE, state.leased.firstDue(), state.retrying.firstDue(), nextSuspect());
   }
 
   private @Nullable DeliveryRange nextSuspect() {
@@ -268,6 +278,31 @@ public final class QueueView {
     return new JobLookup(this, jobState, first, end).page();
   }
 
+  /** Returns the unfinished jobs and dead letters in {@code [first, end)}. */
+  List<DeliveryRange> allJobs(long first, long end) {
+    List<DeliveryRange> ranges = new ArrayList<>();
+    JobPage page = null;
+    while (page == null || page.hasMore()) {
+      page = jobs(Optional.empty(), page == null ? first : page.nextOffset(), end);
+      page.jobs().forEach(job -> ranges.add(job.range()));
+    }
+    return ranges;
+  }
+
+  /** Returns the jobs that the {@link AckType#DISCARD}s among some acknowledgements select. */
+  List<DeliveryRange> discardedBy(List<Ack> acks) {
+    List<DeliveryRange> ranges = new ArrayList<>();
+    for (Ack ack : acks) {
+      if (ack.type() == AckType.DISCARD) {
+        blockingEvent()
+            .filter(event -> event.first() == ack.first() && event.end() == ack.end())
+            .ifPresent(ranges::add);
+        ranges.addAll(state.dead.within(ack.first(), ack.end(), Integer.MAX_VALUE));
+      }
+    }
+    return ranges;
+  }
+
   /**
    * Returns the last hour up to a time in epoch milliseconds, oldest interval first; empty where
    * unknown.
@@ -290,8 +325,8 @@ public final class QueueView {
   }
 
   /**
-   * Returns when a range with a lease or an {@link ExpiredLease} was taken. A time limit that was set later counts from the next
-   * renewal, so until then this is the current time.
+   * Returns when a range with a lease or an {@link ExpiredLease} was taken. A time limit that was
+   * set later counts from the next renewal, so until then this is the current time.
    */
   long takenAtMs(DeliveryRange range) {
     if (range.expiredLease().takenAtMs() != 0) {
@@ -309,8 +344,7 @@ public final class QueueView {
   /** Returns whether an event that the acknowledgement's lease holds has reached the time limit. */
   boolean exceedsTimeLimit(Ack ack) {
     return rules.timeLimitMs() > 0
-        && unfinishedWithin(ack)
-            .anyMatch(range -> holds(ack, range) && deadlineMs(range) <= nowMs);
+        && unfinishedWithin(ack).anyMatch(range -> holds(ack, range) && deadlineMs(range) <= nowMs);
   }
 
   public QueueCounts counts() {

@@ -46,7 +46,7 @@ public record Resend(List<Long> offsets) implements QueueCommand {
     return entry == null ? 0 : entry.dueMs();
   }
 
-  private static boolean isUnfinished(QueueState state, DueIndex index, long offset) {
+  static boolean isUnfinished(QueueState state, DueIndex index, long offset) {
     QueueScan scan = state.scan;
     long end = offset + 1;
     return ((scan == null || offset >= scan.nextOffset()) && state.cursor.isUntaken(index, offset))

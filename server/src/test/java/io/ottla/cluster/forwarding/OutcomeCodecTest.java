@@ -62,6 +62,7 @@ class OutcomeCodecTest {
   }
 
   private static CommandResult taken(List<Ack> staleAcks, List<DeliveryRange> expedited) {
-    return new CommandResult.QueueOutcome(new AckAndTakeResult(3, staleAcks, RANGES, expedited, false));
+    return new CommandResult.QueueOutcome(
+        new AckAndTakeResult(3, staleAcks, RANGES, expedited, false));
   }
 }

@@ -27,9 +27,15 @@ class WorkerFailuresTest {
   @ValueSource(strings = {"none", "partition", "key"})
   void jobThatCrashesItsWorkerIsTheOnlyDeadLetter(String order) {
     queue.send("POST", "/topic", "{'name':'$-wide','partitions':3}").ok(201);
-    createQueue("'topics':['$-wide'],'max_deliveries':3,'retry_backoff_ms':0,'order':'" + order + "'");
+    createQueue(
+        "'topics':['$-wide'],'max_deliveries':3,'retry_backoff_ms':0,'order':'" + order + "'");
     for (int job = 0; job < 8; job++) {
-      queue.send("POST", "/events?topic=$-wide", "{'key':'%d','value':%<d,'partition':%d}".formatted(job, job % 3)).ok(201);
+      queue
+          .send(
+              "POST",
+              "/events?topic=$-wide",
+              "{'key':'%d','value':%<d,'partition':%d}".formatted(job, job % 3))
+          .ok(201);
     }
     queue.awaitFields("ready=8");
 
@@ -48,7 +54,8 @@ class WorkerFailuresTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"'max_deliveries':1", "'retry_backoff_ms':3600000,'retry_backoff_max_ms':3600000"})
+  @ValueSource(
+      strings = {"'max_deliveries':1", "'retry_backoff_ms':3600000,'retry_backoff_max_ms':3600000"})
   void lateTransactionAcceptsAJobThatNobodyElseReceived(String settings) {
     createQueue("'topics':['$']," + settings);
     queue.send("POST", "/topic", "{'name':'$-results','partitions':1}").ok(201);
@@ -89,7 +96,9 @@ class WorkerFailuresTest {
   /** Takes jobs in separate requests, as the handlers of one process do. */
   private List<JsonNode> takeAll() {
     List<JsonNode> jobs = new ArrayList<>();
-    for (JsonNode taken = post("take", "'wait_ms':200"); !taken.get("events").isEmpty(); taken = post("take", "")) {
+    for (JsonNode taken = post("take", "'wait_ms':200");
+        !taken.get("events").isEmpty();
+        taken = post("take", "")) {
       jobs.add(taken.at("/events/0"));
     }
     return jobs;

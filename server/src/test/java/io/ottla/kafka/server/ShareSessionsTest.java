@@ -50,17 +50,30 @@ class ShareSessionsTest {
     server = TestKafkaServers.start(cluster.services(), /* autoCreateTopics= */ false);
     for (int partition = 0; partition < 2; partition++) {
       var event = new Event(partition, null, ByteBuffer.allocate(1), List.of(), Event.NO_TIMESTAMP);
-      var request = new ProduceRequest(Optional.empty(), TOPIC, List.of(event), HangTimeout.DURATION, Optional.empty());
+      var request =
+          new ProduceRequest(
+              Optional.empty(), TOPIC, List.of(event), HangTimeout.DURATION, Optional.empty());
       value(cluster.services().produceEvents(Permissions.ALL).produce(request));
     }
   }
 
   @BeforeEach
   void createQueue() throws IOException {
-    var settings = new QueueSettings(QueueSettings.EARLIEST, 3_600_000, new RetryPolicy(2, 0, 0), QueueOrder.NONE, false);
-    queue = value(cluster.services().queues(Permissions.ALL, Action.OPERATE)
-        .create(Optional.empty(), "q-" + UUID.randomUUID(), List.of(TOPIC), settings, Optional.empty())
-        .then(ServedQueue::awaitReady));
+    var settings =
+        new QueueSettings(
+            QueueSettings.EARLIEST, 3_600_000, new RetryPolicy(2, 0, 0), QueueOrder.NONE, false);
+    queue =
+        value(
+            cluster
+                .services()
+                .queues(Permissions.ALL, Action.OPERATE)
+                .create(
+                    Optional.empty(),
+                    "q-" + UUID.randomUUID(),
+                    List.of(TOPIC),
+                    settings,
+                    Optional.empty())
+                .then(ServedQueue::awaitReady));
     listener = server.listen(cluster.listenerBroker(), 0);
     port = listener.port();
   }
@@ -100,24 +113,31 @@ class ShareSessionsTest {
   }
 
   /** Opens a session, and returns whether it has acquired a record. */
-  private boolean fetch(KafkaSocket socket, String member, int partition, int waitMs) throws IOException {
+  private boolean fetch(KafkaSocket socket, String member, int partition, int waitMs)
+      throws IOException {
     var request = request(member, new FetchPartition().setPartitionIndex(partition));
-    var response = (ShareFetchResponse) socket.call(2, request.setMaxRecords(1).setMaxWaitMs(waitMs));
+    var response =
+        (ShareFetchResponse) socket.call(2, request.setMaxRecords(1).setMaxWaitMs(waitMs));
     return response.data().responses().stream()
         .flatMap(topic -> topic.partitions().stream())
         .anyMatch(data -> !data.acquiredRecords().isEmpty());
   }
 
   /** Accepts a partition's record in the second request of a session. */
-  private ShareFetchResponse accept(KafkaSocket socket, String member, int partition) throws IOException {
+  private ShareFetchResponse accept(KafkaSocket socket, String member, int partition)
+      throws IOException {
     var batch = new AcknowledgementBatch().setAcknowledgeTypes(List.of(ACCEPT));
-    var acks = new FetchPartition().setPartitionIndex(partition).setAcknowledgementBatches(List.of(batch));
+    var acks =
+        new FetchPartition().setPartitionIndex(partition).setAcknowledgementBatches(List.of(batch));
     return (ShareFetchResponse) socket.call(2, request(member, acks).setShareSessionEpoch(1));
   }
 
   private ShareFetchRequestData request(String member, FetchPartition partition) {
     UUID topicId = queue.topics().getFirst().id();
-    var topic = new FetchTopic().setTopicId(new Uuid(topicId.getMostSignificantBits(), topicId.getLeastSignificantBits()));
+    var topic =
+        new FetchTopic()
+            .setTopicId(
+                new Uuid(topicId.getMostSignificantBits(), topicId.getLeastSignificantBits()));
     topic.partitions().add(partition);
     var request = new ShareFetchRequestData().setGroupId(queue.queue().name()).setMemberId(member);
     request.topics().add(topic);

@@ -94,7 +94,14 @@ class TakeEventsTest {
       var limits = new ReadLimits(2, 1 << 20, HangTimeout.DURATION);
       var request =
           new TakeRequest(
-              7, TakeMode.NEW, Map.of(), limits, WaitingClient.ALWAYS_CONNECTED, false, true, false);
+              7,
+              TakeMode.NEW,
+              Map.of(),
+              limits,
+              WaitingClient.ALWAYS_CONNECTED,
+              false,
+              true,
+              false);
 
       List<QueueEvent> events = services.takeEvents().take(queue, request).events();
 

@@ -142,7 +142,9 @@ class DataGroupFormatsTest {
   }
 
   private static List<DataCommand> commandsWithIds() {
-    var snapshot = new IdWindow.Snapshot(7, List.of(new IdWindow.IdEntry(1, 2, 3, 4, 900)));
+    var snapshot =
+        new IdWindow.Snapshot(
+            7, List.of(new IdWindow.IdEntry(1, 2, 3, 4, 900, IdWindow.JobLoss.CANCELLED)));
     var token = new IdDedupToken(List.of(new IdDedupToken.Fingerprint(5, 6, 500)), 2);
     return List.of(
         new RestorePartition(ORDERS, "orders", 0, WITH_RETENTION, 5),

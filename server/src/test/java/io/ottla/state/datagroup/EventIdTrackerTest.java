@@ -93,7 +93,12 @@ class EventIdTrackerTest {
               .as("seed %d", seed)
               .isEqualTo(
                   new IdWindow.IdEntry(
-                      ids[i], -ids[i], 500, original.offset(), original.appendTimeMs()));
+                      ids[i],
+                      -ids[i],
+                      500,
+                      original.offset(),
+                      original.appendTimeMs(),
+                      IdWindow.JobLoss.NONE));
           assertThat(nowMs - original.appendTimeMs())
               .as("seed %d", seed)
               .isLessThanOrEqualTo(EventIdTracker.WINDOW_MS + EventIdTracker.GRACE_MS);

@@ -38,7 +38,8 @@ class ExpiredLeaseTest {
     assertThat(queue.ack(new Ack(ACCEPT, 1, 0, 1)).staleAcks()).isEmpty();
 
     var counts = queue.query(QueueView::counts);
-    assertThat(List.of(counts.accepted(), counts.unfinished(), counts.dead())).containsExactly(1L, 0L, 0L);
+    assertThat(List.of(counts.accepted(), counts.unfinished(), counts.dead()))
+        .containsExactly(1L, 0L, 0L);
   }
 
   @Test
@@ -110,7 +111,9 @@ class ExpiredLeaseTest {
       long poison = random.nextInt(jobs);
       open(new RetryPolicy(random.nextInt(2, 6), random.nextInt(2000), 2000), 0, jobs);
       List<List<DeliveryRange>> workers =
-          IntStream.range(0, random.nextInt(1, 4)).<List<DeliveryRange>>mapToObj(_ -> new ArrayList<>()).toList();
+          IntStream.range(0, random.nextInt(1, 4))
+              .<List<DeliveryRange>>mapToObj(_ -> new ArrayList<>())
+              .toList();
 
       for (int step = 0; step < 10_000 && queue.query(QueueView::counts).unfinished() > 0; step++) {
         queue.advance(LEASE_MS / 4);
@@ -153,7 +156,9 @@ class ExpiredLeaseTest {
   }
 
   private List<DeliveryRange> takeAsWorker(long lease) {
-    return queue.ackAndTake(new AckAndTake(queue.rules, lease, 1, TakeMode.NEW, false, List.of(), 1, true)).delivered();
+    return queue
+        .ackAndTake(new AckAndTake(queue.rules, lease, 1, TakeMode.NEW, false, List.of(), 1, true))
+        .delivered();
   }
 
   /** Takes one event at a time, until none is available. */

@@ -230,7 +230,11 @@ public final class QueueModel implements Runnable {
             && delivered.stream().noneMatch(range -> range.deliveries() > 1)
             && liveEvents()
                 .anyMatch(
-                    event -> event.deliveries > 0 && event.lease == 0 && event.dueMs <= nowMs && !isSuspect(event));
+                    event ->
+                        event.deliveries > 0
+                            && event.lease == 0
+                            && event.dueMs <= nowMs
+                            && !isSuspect(event));
     check(
         !delivered.isEmpty() || !(omitsFirstDeliveries || omitsRetries),
         "progress: a take returned nothing although an event was due");
@@ -243,7 +247,8 @@ public final class QueueModel implements Runnable {
   /** Returns whether an event may have to wait for its isolated delivery. */
   private boolean isSuspect(EventState event) {
     int offset = events.indexOf(event);
-    return event.lastLease != 0 || inspect(view -> view.state.suspects.overlaps(offset, offset + 1L));
+    return event.lastLease != 0
+        || inspect(view -> view.state.suspects.overlaps(offset, offset + 1L));
   }
 
   /** Checks that the last deliveries of events whose leases have expired do not overlap. */
@@ -252,7 +257,10 @@ public final class QueueModel implements Runnable {
       for (EventState event : eventsIn(range)) {
         if (event.lastLease != 0 && range.deliveries() == rules.retry().maxDeliveries()) {
           check(
-              isolated == null || isolated.lease != isolatedLease || isolated.isFinished || isolatedUntilMs <= nowMs,
+              isolated == null
+                  || isolated.lease != isolatedLease
+                  || isolated.isFinished
+                  || isolatedUntilMs <= nowMs,
               "isolation: two suspects are in flight");
           isolated = event;
           isolatedLease = range.lease();
@@ -275,7 +283,10 @@ public final class QueueModel implements Runnable {
     long lease = targetsDeadLetters ? 0 : range.lease();
     long delayMs = random.nextInt(3) * 500L;
     boolean isDelayed =
-        ackType == AckType.RELEASE || ackType == AckType.ABANDON || ackType == AckType.DEFER || ackType == AckType.POSTPONE;
+        ackType == AckType.RELEASE
+            || ackType == AckType.ABANDON
+            || ackType == AckType.DEFER
+            || ackType == AckType.POSTPONE;
     boolean isUncounted =
         ackType == AckType.RETURN || ackType == AckType.DEFER || ackType == AckType.POSTPONE;
     boolean discardsBlocking =
@@ -291,7 +302,9 @@ public final class QueueModel implements Runnable {
       if (isLate && !event.isFinished) {
         expected += ackLate(event, ackType) ? 1 : 0;
       } else if (!event.isFinished
-          && (targetsDeadLetters ? event.isDead || discardsBlocking : event.lease == lease && isStillLeased(offset))) {
+          && (targetsDeadLetters
+              ? event.isDead || discardsBlocking
+              : event.lease == lease && isStillLeased(offset))) {
         expected++;
         event.lastLease = ackType == AckType.RENEW || ackType == AckType.ABANDON ? lease : 0;
         event.isFinished =
@@ -348,7 +361,8 @@ public final class QueueModel implements Runnable {
   private boolean isStillLeased(int offset) {
     EventState event = events.get(offset);
     Ack probe = new Ack(AckType.ACCEPT, event.lease, offset, offset + 1L);
-    return event.lease != 0 && (event.dueMs > nowMs || inspect(view -> view.countLeased(probe) == 1));
+    return event.lease != 0
+        && (event.dueMs > nowMs || inspect(view -> view.countLeased(probe) == 1));
   }
 
   private AckAndTake ackCommand(Ack ack) {

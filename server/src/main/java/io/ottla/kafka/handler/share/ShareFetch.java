@@ -84,10 +84,14 @@ final class ShareFetch {
     this.openSessions = openSessions;
   }
 
-  static Response fetch(Call<ShareFetchRequestData> call, ConcurrentMap<Long, ShareSession> openSessions, MemoryPool responseMemory) {
+  static Response fetch(
+      Call<ShareFetchRequestData> call,
+      ConcurrentMap<Long, ShareSession> openSessions,
+      MemoryPool responseMemory) {
     ShareFetchRequestData request = call.body();
     ShareFetch fetch = new ShareFetch(call, openSessions);
-    Set<PartitionId> subscribed = fetch.openSession(request.groupId(), request.memberId(), request.shareSessionEpoch());
+    Set<PartitionId> subscribed =
+        fetch.openSession(request.groupId(), request.memberId(), request.shareSessionEpoch());
     for (var topic : request.topics()) {
       for (var partition : topic.partitions()) {
         PartitionId id = new PartitionId(toJavaUuid(topic.topicId()), partition.partitionIndex());
@@ -128,9 +132,12 @@ final class ShareFetch {
         () -> waitEnded.complete(true));
   }
 
-  static Response acknowledge(Call<ShareAcknowledgeRequestData> call, ConcurrentMap<Long, ShareSession> openSessions) throws InterruptedException {
+  static Response acknowledge(
+      Call<ShareAcknowledgeRequestData> call, ConcurrentMap<Long, ShareSession> openSessions)
+      throws InterruptedException {
     ShareFetch fetch = new ShareFetch(call, openSessions);
-    fetch.openSession(call.body().groupId(), call.body().memberId(), call.body().shareSessionEpoch());
+    fetch.openSession(
+        call.body().groupId(), call.body().memberId(), call.body().shareSessionEpoch());
     for (var topic : call.body().topics()) {
       for (var partition : topic.partitions()) {
         PartitionId id = new PartitionId(toJavaUuid(topic.topicId()), partition.partitionIndex());
@@ -148,7 +155,8 @@ final class ShareFetch {
    * Resolves the queue and the share session, or sets {@code error}. Returns the session's mutable
    * partition set.
    */
-  private Set<PartitionId> openSession(@Nullable String group, @Nullable String member, int requestEpoch) {
+  private Set<PartitionId> openSession(
+      @Nullable String group, @Nullable String member, int requestEpoch) {
     epoch = requestEpoch;
     switch (ShareGroups.findQueue(call, group == null ? "" : group, Action.CONSUME)
         .then(ServedQueue::requireNotWebhook)) {
@@ -159,7 +167,10 @@ final class ShareFetch {
                   : Errors.SHARE_SESSION_NOT_FOUND;
       case ServiceResult.Ok<ServedQueue>(ServedQueue servedQueue) -> {
         queue = servedQueue;
-        leaseId = Lease.idForRequest(call.permissions().owner(), servedQueue.queue().id() + "/" + call.broker().brokerId() + "/" + member);
+        leaseId =
+            Lease.idForRequest(
+                call.permissions().owner(),
+                servedQueue.queue().id() + "/" + call.broker().brokerId() + "/" + member);
         if (epoch == ShareSession.INITIAL_EPOCH) {
           replaceSession(Optional.of(ShareSession.open(servedQueue, leaseId, openSessions)));
         }
@@ -243,8 +254,7 @@ final class ShareFetch {
         call.services()
             .takeEvents()
             .take(
-                localQueue,
-                new TakeRequest(leaseId, TakeMode.NEW, acksByKey, readLimits, client));
+                localQueue, new TakeRequest(leaseId, TakeMode.NEW, acksByKey, readLimits, client));
     result
         .ackResults()
         .forEach(
@@ -267,8 +277,8 @@ final class ShareFetch {
   }
 
   /**
-   * Applies the acknowledgements of a member whose connection has closed since its fetch. The client
-   * does not repeat them in its next session.
+   * Applies the acknowledgements of a member whose connection has closed since its fetch. The
+   * client does not repeat them in its next session.
    */
   private void acknowledgeWithoutSession(ServedQueue served) {
     for (QueuePartition partition : served.partitions()) {

@@ -26,10 +26,10 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Consumer;
-import java.util.stream.IntStream;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.message.ShareAcknowledgeRequestData;
 import org.apache.kafka.common.message.ShareFetchRequestData;
 import org.apache.kafka.common.message.ShareGroupDescribeRequestData;
@@ -63,7 +63,8 @@ public final class ShareGroups {
     MemoryPool responseMemory = new MemoryPool(RESPONSE_MEMORY_BYTES);
     ConcurrentMap<Long, ShareSession> sessions = new ConcurrentHashMap<>();
     Handler<ShareFetchRequestData> fetch = call -> ShareFetch.fetch(call, sessions, responseMemory);
-    Handler<ShareAcknowledgeRequestData> acknowledge = call -> ShareFetch.acknowledge(call, sessions);
+    Handler<ShareAcknowledgeRequestData> acknowledge =
+        call -> ShareFetch.acknowledge(call, sessions);
     return List.of(
         Api.of(
             ApiKeys.SHARE_GROUP_HEARTBEAT, 1, 1, Api.SMALL_REQUEST_BYTES, ShareGroups::heartbeat),

@@ -14,8 +14,8 @@ import org.apache.kafka.common.protocol.Errors;
 
 /**
  * The share session of a connection. When it ends, its acquired events become available for
- * immediate redelivery, and the attempt counts towards their delivery limit. Used by one request
- * at a time.
+ * immediate redelivery, and the attempt counts towards their delivery limit. Used by one request at
+ * a time.
  *
  * <p>All sessions of a member with one broker have the same lease, so its acknowledgements remain
  * valid after a disconnection or a restart. A new session ends its predecessor, which therefore
@@ -31,7 +31,8 @@ final class ShareSession implements Client.ConnectionSession {
   private final ConcurrentMap<Long, ShareSession> openSessions;
   private int epoch = INITIAL_EPOCH;
 
-  private ShareSession(ServedQueue queue, long leaseId, ConcurrentMap<Long, ShareSession> openSessions) {
+  private ShareSession(
+      ServedQueue queue, long leaseId, ConcurrentMap<Long, ShareSession> openSessions) {
     this.queue = queue;
     this.leaseId = leaseId;
     this.openSessions = openSessions;
@@ -42,7 +43,8 @@ final class ShareSession implements Client.ConnectionSession {
    *
    * @param openSessions the sessions of this process, by lease
    */
-  static ShareSession open(ServedQueue queue, long leaseId, ConcurrentMap<Long, ShareSession> openSessions) {
+  static ShareSession open(
+      ServedQueue queue, long leaseId, ConcurrentMap<Long, ShareSession> openSessions) {
     var session = new ShareSession(queue, leaseId, openSessions);
     if (openSessions.put(leaseId, session) != null) {
       session.releaseEvents();

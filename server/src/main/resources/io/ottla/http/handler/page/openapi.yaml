@@ -1546,8 +1546,9 @@ paths:
             - `key_required`: a compacted topic requires a key.
             - `schema_violation`: a value does not match its schema; see `index` and `pointer`.
             - `delay_exceeds_retention`: the topic's retention would delete the event before it is due.
-            - `id_reused`: this `id` was used for an event with a different key, value or delay. The other events for the same partition
-              are also rejected.
+            - `id_reused`: this `id` was used for an event with a different key, value or delay, or for a job that was discarded or has
+              expired. The id of a cancelled job is stored again, unless the event has the original's `timestamp`, or another queue still
+              has the job. The other events for the same partition are also rejected.
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}

@@ -1,0 +1,93 @@
+package io.ottla.state.datagroup;
+
+import io.ottla.state.partition.PartitionId;
+import io.ottla.state.producer.IdDedupToken.Fingerprint;
+import io.ottla.state.producer.IdWindow.IdEntry;
+import io.ottla.state.producer.IdWindow.JobLoss;
+import io.ottla.state.queue.DeliveryRange;
+import io.ottla.state.queue.QueueCommand;
+import io.ottla.state.queue.QueueTable;
+import io.ottla.state.queue.QueueTable.QueueKey;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Relates the event ids of a data group to their jobs.
+ *
+ * <h2>Invariants</h2>
+ *
+ * <ul>
+ *   <li>If a request or retention removes an unfinished job or a dead letter, its id has a {@link
+ *       JobLoss} for as long as it is in the window. A publish of that id is then either stored or
+ *       rejected, and never reported as repeated.
+ *   <li>Only a cancellation lets an id be stored again, and no queue then has both jobs unfinished.
+ * </ul>
+ *
+ * <p>Any thread may call {@link #lookUp}. The other methods are for the apply thread.
+ */
+record JobIds(EventIdTracker ids, QueueTable queues) {
+  /** Marks the ids of the jobs that a command is about to discard or give up. */
+  void beforeCommand(QueueKey key, QueueCommand command, long stableOffset) {
+    markDiscardedOrExpired(key, queues.jobsRemovedBy(key, command, stableOffset));
+  }
+
+  void afterCancellation(QueueKey key, long offset) {
+    ids.markJobLoss(partitionOf(key), offset, offset + 1, JobLoss.CANCELLED);
+  }
+
+  /** Marks the ids of the jobs in {@code [first, end)}, whose events are about to be deleted. */
+  void beforeTrim(PartitionId partition, long first, long end) {
+    // Retention usually deletes only events that are older than all ids.
+    if (ids.hasIdWithin(partition, first, end)) {
+      markDiscardedOrExpired(
+          keyOf(partition), queues.jobsOfAllQueues(keyOf(partition), first, end));
+    }
+  }
+
+  private void markDiscardedOrExpired(QueueKey key, List<DeliveryRange> jobs) {
+    for (DeliveryRange range : jobs) {
+      ids.markJobLoss(partitionOf(key), range.first(), range.end(), JobLoss.DISCARDED_OR_EXPIRED);
+    }
+  }
+
+  /** Returns the original event for each id that cannot be appended, by index in the list. */
+  Map<Integer, IdEntry> findDuplicates(PartitionId partition, List<Fingerprint> events) {
+    return withoutReplaceable(partition, events, ids.findDuplicates(partition, events));
+  }
+
+  /** Like {@link #findDuplicates}, for any thread. */
+  CommandResult.IdsChecked lookUp(PartitionId partition, List<Fingerprint> events, long nowMs) {
+    CommandResult.IdsChecked found = ids.lookUp(partition, events, nowMs);
+    return new CommandResult.IdsChecked(
+        null, withoutReplaceable(partition, events, found.duplicates()), found.windowMs());
+  }
+
+  /**
+   * Returns the duplicates without those that replace a cancelled job. An event with the timestamp
+   * of the original is a retry, and replaces nothing.
+   *
+   * @param duplicates the original events, by index in {@code events}
+   */
+  private Map<Integer, IdEntry> withoutReplaceable(
+      PartitionId partition, List<Fingerprint> events, Map<Integer, IdEntry> duplicates) {
+    Map<Integer, IdEntry> remaining = new HashMap<>();
+    duplicates.forEach(
+        (index, original) -> {
+          if (original.jobLoss() != JobLoss.CANCELLED
+              || original.timestampMs() == events.get(index).timestampMs()
+              || queues.isUnfinishedInAnyQueue(keyOf(partition), original.offset())) {
+            remaining.put(index, original);
+          }
+        });
+    return remaining;
+  }
+
+  private static PartitionId partitionOf(QueueKey key) {
+    return new PartitionId(key.topicId(), key.partition());
+  }
+
+  private static QueueKey keyOf(PartitionId partition) {
+    return new QueueKey(partition.topicId(), partition.partition(), 0);
+  }
+}
