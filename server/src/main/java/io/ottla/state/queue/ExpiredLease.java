@@ -5,7 +5,7 @@ package io.ottla.state.queue;
  * been unreachable, and the server cannot tell which. Immutable.
  *
  * <p>A retrying or dead event keeps this until it is delivered again or changed. Until then, the
- * worker can still accept the event or renew the lease, and the event may need {@linkplain
+ * worker can still {@linkplain LateAcks acknowledge} the event, and the event may need {@linkplain
  * QueueState#suspects isolation}. Like a failure reason, it is given up when memory is short.
  *
  * @param takenAtMs the start of the lease's time limit, in epoch milliseconds; 0 if it had none

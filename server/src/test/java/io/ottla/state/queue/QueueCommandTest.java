@@ -12,10 +12,13 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class QueueCommandTest {
+  /** The size of the fields after the acknowledgements, which begin with the take id. */
+  private static final int TRAILER_BYTES = Integer.BYTES + 1;
+
   @Test
   void rejectsUnknownAckType() {
     var rules = new QueueRules(1_000, new RetryPolicy(1, 1000, 3_600_000), false, 0);
-    int typePosition = AckAndTake.ofAcks(rules, List.of()).toBytes().length - Integer.BYTES;
+    int typePosition = AckAndTake.ofAcks(rules, List.of()).toBytes().length - TRAILER_BYTES;
     byte[] bytes = AckAndTake.ofAcks(rules, List.of(new Ack(AckType.ACCEPT, 1, 0, 1))).toBytes();
     bytes[typePosition] = -1;
 
@@ -28,7 +31,7 @@ class QueueCommandTest {
   void rejectsATakeWithoutAnId() {
     var rules = new QueueRules(1_000, RetryPolicy.DEFAULT, false, 0);
     ByteBuffer bytes = ByteBuffer.wrap(Takes.of(rules, 7, 1, List.of()).toBytes());
-    bytes.putInt(bytes.limit() - Integer.BYTES, 0);
+    bytes.putInt(bytes.limit() - TRAILER_BYTES, 0);
 
     assertThatThrownBy(() -> QueueCommand.read(bytes))
         .isInstanceOf(IOException.class)

@@ -298,13 +298,14 @@ public final class QueueModel implements Runnable {
     long expected = 0;
     for (int offset = (int) range.first(); offset < range.end(); offset++) {
       EventState event = events.get(offset);
-      boolean isLate = !targetsDeadLetters && event.lastLease == lease && !isStillLeased(offset);
-      if (isLate && !event.isFinished) {
-        expected += ackLate(event, ackType) ? 1 : 0;
-      } else if (!event.isFinished
-          && (targetsDeadLetters
-              ? event.isDead || discardsBlocking
-              : event.lease == lease && isStillLeased(offset))) {
+      boolean isHeld =
+          event.lastLease == lease && (ackType != AckType.ABANDON || isStillLeased(offset));
+      if (event.isFinished || !(targetsDeadLetters ? event.isDead || discardsBlocking : isHeld)) {
+        continue;
+      }
+      if (event.isDead && !targetsDeadLetters) {
+        expected += ackDeadLetter(event, ackType) ? 1 : 0;
+      } else {
         expected++;
         event.lastLease = ackType == AckType.RENEW || ackType == AckType.ABANDON ? lease : 0;
         event.isFinished =
@@ -323,17 +324,11 @@ public final class QueueModel implements Runnable {
     check(settled == expected, "ownership: an ack did not settle exactly the events of its lease");
   }
 
-  /** Applies an acknowledgement whose lease has ended, and returns whether it must succeed. */
-  private boolean ackLate(EventState event, AckType ackType) {
-    if (ackType == AckType.ACCEPT) {
-      event.isFinished = true;
-      event.isDead = false;
-    } else if (ackType == AckType.RENEW && !event.isDead) {
-      event.lease = event.lastLease;
-      event.dueMs = nowMs + rules.leaseMs();
-    } else if (ackType != AckType.RENEW && ackType != AckType.ABANDON) {
-      event.lastLease = 0;
-    }
+  /** Applies an acknowledgement whose lease has expired, and returns whether it must succeed. */
+  private static boolean ackDeadLetter(EventState event, AckType ackType) {
+    event.isFinished = ackType == AckType.ACCEPT;
+    event.isDead = !event.isFinished;
+    event.lastLease = ackType == AckType.RENEW ? event.lastLease : 0;
     return ackType == AckType.ACCEPT || ackType == AckType.RENEW;
   }
 

@@ -3074,8 +3074,8 @@ paths:
       x-stability: stable
       summary: Acknowledge events, or renew their leases
       description: |
-        A per-event acknowledgement overrides the acknowledgement of its batch. An `accept` or `renew` after the lease has expired still
-        succeeds if the event has not been delivered again. The `accept` also succeeds if the expiry has made the event a dead letter.
+        A per-event acknowledgement overrides the acknowledgement of its batch. An acknowledgement after the lease has expired still
+        succeeds if the event has not been delivered again. An `accept` also succeeds if the expiry has made the event a dead letter.
       requestBody:
         content:
           application/json:
