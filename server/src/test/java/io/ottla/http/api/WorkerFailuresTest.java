@@ -65,8 +65,10 @@ class WorkerFailuresTest {
     queue.send("PATCH", "/queue/$", "{'lease_ms':60000}").ok(200);
     assertThat(post("take", "").get("events")).isEmpty();
 
-    String transaction = "{'queue':'$','accept':%s,'events':[{'topic':'$-results','value':2}]}";
-    queue.send("POST", "/transaction", transaction.formatted(lease)).ok(201);
+    String events = "'events':[{'topic':'$-results','value':2}]";
+    queue
+        .send("POST", "/transaction", "{'queue':'$','accept':" + lease + "," + events + "}")
+        .ok(201);
 
     queue.awaitFields("accepted=1 retrying=0 dead=0");
   }
