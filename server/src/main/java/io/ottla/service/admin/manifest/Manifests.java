@@ -1,5 +1,7 @@
 package io.ottla.service.admin.manifest;
 
+import java.util.function.Supplier;
+import java.util.Set;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.runtime.Deployment;
@@ -34,9 +36,15 @@ import java.util.stream.Stream;
  * Applies and exports manifests on behalf of an operator. Thread-safe.
  *
  * <p>Invariants: no resource is changed until the entire manifest is valid. No resource is deleted.
- * Applying an export to its own cluster, or applying a manifest again, changes nothing.
+ * Applying an export to its own cluster, or applying a manifest again, changes nothing. Concurrent
+ * requests that apply the same manifest all succeed.
  */
 public final class Manifests {
+  /** The errors of a creation whose resource another request has created since the plan was made. */
+  private static final Set<ErrorCode> CONFLICTS =
+      Set.of(ErrorCode.TOPIC_EXISTS, ErrorCode.QUEUE_EXISTS, ErrorCode.INCOMING_WEBHOOK_EXISTS);
+
+
   private final Deployment deployment;
   private final Topics topics;
   private final Queues queues;
@@ -91,7 +99,7 @@ public final class Manifests {
         .ensureCluster(name)
         .then(_ -> planForExistingCluster(name, manifest))
         .then(steps -> allowsDataLoss ? ServiceResult.ok(steps) : requireNoDataLoss(steps))
-        .then(Manifests::run);
+        .then(steps -> run(steps, () -> applyToCluster(name, manifest, allowsDataLoss)));
   }
 
   private ServiceResult<List<Step>> plan(Optional<String> name, Manifest manifest) {
@@ -172,17 +180,28 @@ public final class Manifests {
     return ServiceResult.ok(steps);
   }
 
-  private static ServiceResult<List<ResourceChange>> run(List<Step> steps) {
-    for (int completed = 0; completed < steps.size(); completed++) {
-      Step step = steps.get(completed);
-      if (step.action().get() instanceof ServiceResult.Rejected<?>(ServiceError error)) {
+  /**
+   * Runs the steps, and returns the changes that they made.
+   *
+   * @param applyAgain called at the end if other requests have created some of the resources, whose
+   *     settings may differ from the declared ones
+   */
+  private static ServiceResult<List<ResourceChange>> run(
+      List<Step> steps, Supplier<ServiceResult<List<ResourceChange>>> applyAgain) {
+    List<ResourceChange> changes = new ArrayList<>();
+    for (Step step : steps) {
+      if (!(step.action().get() instanceof ServiceResult.Rejected<?>(ServiceError error))) {
+        changes.add(step.change());
+      } else if (!CONFLICTS.contains(error.code())) {
         String progress =
             "stopped after %s of %s changes (apply the manifest again to finish)"
-                .formatted(completed, steps.size());
+                .formatted(changes.size(), steps.size());
         return ServiceResult.rejected(step.location().locate(error.withContext(progress)));
       }
     }
-    return ServiceResult.ok(changesOf(steps));
+    return changes.size() == steps.size()
+        ? ServiceResult.ok(changes)
+        : applyAgain.get().map(rest -> Stream.concat(changes.stream(), rest.stream()).toList());
   }
 
   private static List<ResourceChange> changesOf(List<Step> steps) {

@@ -2603,7 +2603,7 @@ paths:
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [data_loss_not_allowed, topic_exists, queue_exists, incoming_webhook_exists, group_protocol, incompatible_schema]
+              x-codes: [data_loss_not_allowed, queue_exists, group_protocol, incompatible_schema]
         '422':
           description: A topic or queue cannot have the declared settings
           content:
