@@ -115,6 +115,12 @@ public sealed interface DataCommand {
   record FencePartitionCount(UUID topicId, int partition, int partitionCount)
       implements OfPartition {}
 
+  /**
+   * Makes the partition reject appends for a limited time, or accept them again. This lets the jobs
+   * of a topic be counted before it is deleted.
+   */
+  record FenceAppends(UUID topicId, int partition, boolean isFenced) implements OfPartition {}
+
   /** Changes the configuration of the partition. */
   record AlterPartition(UUID topicId, int partition, PartitionConfig config)
       implements OfPartition {}

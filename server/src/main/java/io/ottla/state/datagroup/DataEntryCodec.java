@@ -14,6 +14,7 @@ import io.ottla.state.datagroup.DataCommand.DropSplitCheckpoints;
 import io.ottla.state.datagroup.DataCommand.EvictSequences;
 import io.ottla.state.datagroup.DataCommand.ExpireKafkaProducers;
 import io.ottla.state.datagroup.DataCommand.ExpireProducers;
+import io.ottla.state.datagroup.DataCommand.FenceAppends;
 import io.ottla.state.datagroup.DataCommand.FencePartitionCount;
 import io.ottla.state.datagroup.DataCommand.LogAttempt;
 import io.ottla.state.datagroup.DataCommand.OfPartition;
@@ -77,6 +78,7 @@ import java.util.UUID;
  * 22 prepare erasure  long offset
  * 23 erase prefix     long offset | byte Kafka compression id
  * 25 complete compaction  long endOffset | long timeMs | long firstTombstoneOffset
+ * 26 fence appends    byte isFenced
  * 30 log attempt      long sourceId | LoggedAttempt
  * 40 offload          long baseOffset | text key | long sizeBytes | text sha256 | long logBytes
  * 41 recall           long baseOffset | long nextOffset | long positionBytes | batches
@@ -155,6 +157,7 @@ public final class DataEntryCodec {
   private static final byte FENCE_PARTITION_COUNT = 20;
   private static final byte PADDING = 24;
   private static final byte COMPLETE_COMPACTION = 25;
+  private static final byte FENCE_APPENDS = 26;
   private static final byte LOG_ATTEMPT = 30;
 
   private DataEntryCodec() {}
@@ -212,6 +215,7 @@ public final class DataEntryCodec {
       case CompleteCompaction _ -> 3 * Long.BYTES;
       case LogAttempt log -> Long.BYTES + log.attempt().toBytes().length;
       case FencePartitionCount _ -> Integer.BYTES;
+      case FenceAppends _ -> 1;
       case AdvanceLogStartOffset trim -> Long.BYTES + trim.aborted().size() * 2 * Long.BYTES;
       case OfSegments change -> SegmentCommandCodec.argumentBytes(change);
     };
@@ -252,6 +256,7 @@ public final class DataEntryCodec {
           case AlterPartition alter -> ALTER;
           case DropPartition drop -> DROP;
           case FencePartitionCount _ -> FENCE_PARTITION_COUNT;
+          case FenceAppends _ -> FENCE_APPENDS;
           case AdvanceLogStartOffset trim -> TRIM;
           case OfSegments change -> SegmentCommandCodec.kindOf(change);
           case CompleteCompaction _ -> COMPLETE_COMPACTION;
@@ -327,6 +332,7 @@ public final class DataEntryCodec {
       case AlterPartition alter -> writeConfig(alter.config(), out);
       case DropPartition drop -> {}
       case FencePartitionCount fence -> out.putInt(fence.partitionCount());
+      case FenceAppends fence -> out.put((byte) (fence.isFenced() ? 1 : 0));
       case AdvanceLogStartOffset trim -> {
         out.putLong(trim.newStartOffset());
         trim.aborted().forEach(range -> out.putLong(range.first()).putLong(range.end()));
@@ -506,6 +512,7 @@ public final class DataEntryCodec {
       case RESTORE_IDS -> new RestoreIds(topicId, partition, IdWindow.Snapshot.readFrom(body));
       case ALTER -> new AlterPartition(topicId, partition, readConfig(body));
       case FENCE_PARTITION_COUNT -> new FencePartitionCount(topicId, partition, body.getInt());
+      case FENCE_APPENDS -> new FenceAppends(topicId, partition, body.get() != 0);
       case DROP -> new DropPartition(topicId, partition);
       case TRIM -> new AdvanceLogStartOffset(topicId, partition, body.getLong(), readAborted(body));
       case COMPLETE_COMPACTION -> {

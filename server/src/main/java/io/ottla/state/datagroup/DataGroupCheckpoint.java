@@ -49,6 +49,7 @@ import java.util.UUID;
  * 11 fences          PartitionCountFences
  * 12 compactions     CompactionHistories
  * 20 webhook attempts  AttemptTable
+ * 21 append fences   AppendFences
  *
  * topicId            long msb | long lsb
  * }</pre>

@@ -119,6 +119,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
       new DataGroupQueues(new QueueTable(limits::get, partitions::size));
   private final CompactionHistories compactions = new CompactionHistories();
   private final PartitionCountFences fences = new PartitionCountFences();
+  private final AppendFences appendFences = new AppendFences();
   private final DataGroupAttempts attempts =
       new DataGroupAttempts(new AttemptTable(() -> limits.get().of(StateKind.WEBHOOK_ATTEMPTS)));
   private final StateDigests stateDigests = new StateDigests();
@@ -170,7 +171,8 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
             transactions.receipts(),
             fences,
             compactions,
-            attempts);
+            attempts,
+            appendFences);
     this.appender = new PartitionAppender(this, producers, eventIds, segmentLimit, listener);
     this.opener =
         new PartitionOpener(this, group, disk, directories, openFiles, producers, otherReplicas);
@@ -343,6 +345,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
         + groups().unknownHeapBytes()
         + queues().overheadBytes()
         + fences.heapBytes()
+        + appendFences.heapBytes()
         + compactions.heapBytes()
         + splitCheckpoints.heapBytes();
   }
@@ -450,7 +453,13 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
    */
   CommandResult apply(DataCommand command, Entry entry, int ordinal) throws IOException {
     return switch (command) {
-      case Append append -> appender.append(append, entry);
+      case Append append ->
+          appendFences.isFenced(
+                  new PartitionId(append.topicId(), append.partition()), entry.appendTimeMs())
+              ? CommandResult.NO_SUCH_PARTITION
+              : appender.append(append, entry);
+      case DataCommand.FenceAppends fence ->
+          appendFences.apply(fence, partitions, entry.appendTimeMs());
       case CreatePartition create -> create(create, 0, entry.index() << ORDINAL_BITS | ordinal);
       case RestorePartition restore ->
           create(

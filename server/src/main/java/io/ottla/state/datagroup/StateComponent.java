@@ -13,7 +13,8 @@ import java.util.function.Supplier;
  * <p>There are no default methods, so a new component has to handle every event explicitly.
  */
 sealed interface StateComponent
-    permits DataGroupAttempts,
+    permits AppendFences,
+        DataGroupAttempts,
         DataGroupConsumers,
         DataGroupLimits,
         DataGroupQueues,
@@ -32,7 +33,8 @@ sealed interface StateComponent
     RECEIPTS(10),
     PARTITION_COUNT_FENCES(11),
     COMPACTION_HISTORIES(12),
-    WEBHOOK_ATTEMPTS(20);
+    WEBHOOK_ATTEMPTS(20),
+    APPEND_FENCES(21);
 
     final byte id;
 

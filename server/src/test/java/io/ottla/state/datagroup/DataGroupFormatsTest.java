@@ -150,7 +150,8 @@ class DataGroupFormatsTest {
         new RestorePartition(ORDERS, "orders", 0, WITH_RETENTION, 5),
         new DataCommand.RestoreIds(ORDERS, 0, snapshot),
         new DataCommand.FencePartitionCount(ORDERS, 0, 2),
-        new Append(ORDERS, 0, batch("identified", utf8("1")), Optional.of(token)));
+        new Append(ORDERS, 0, batch("identified", utf8("1")), Optional.of(token)),
+        new DataCommand.FenceAppends(ORDERS, 0, true));
   }
 
   @Test

@@ -72,7 +72,7 @@ class StateComponentTest {
   private static Scope scope(Tag tag) {
     return switch (tag) {
       case GROUPS -> Scope.DATA_GROUP;
-      case QUEUES, PARTITION_COUNT_FENCES, COMPACTION_HISTORIES, WEBHOOK_ATTEMPTS ->
+      case QUEUES, PARTITION_COUNT_FENCES, COMPACTION_HISTORIES, WEBHOOK_ATTEMPTS, APPEND_FENCES ->
           Scope.PARTITION;
       case TRANSACTIONS, LIMITS, RECEIPTS -> Scope.INHERITED;
     };
@@ -86,6 +86,7 @@ class StateComponentTest {
           case QUEUES -> leaseEvent(partition);
           case WEBHOOK_ATTEMPTS -> logAttempt(partition);
           case TRANSACTIONS -> openTransaction(partition);
+          case APPEND_FENCES -> List.of(new DataCommand.FenceAppends(TOPIC, partition, true));
           case PARTITION_COUNT_FENCES ->
               List.of(new DataCommand.FencePartitionCount(TOPIC, partition, 3));
           case COMPACTION_HISTORIES ->
@@ -119,6 +120,7 @@ class StateComponentTest {
               .isPresent();
       case DataGroupReceipts receipts ->
           receipts.check(receipt(partition)) == TransactionResult.DUPLICATE;
+      case AppendFences fences -> fences.isFenced(new PartitionId(TOPIC, partition), 0);
       case PartitionCountFences fences -> fences.get(new PartitionId(TOPIC, partition)) == 3;
       case CompactionHistories histories ->
           histories.get(new PartitionId(TOPIC, partition)).compactedAtMs(0).orElse(0) == 7;
@@ -161,7 +163,7 @@ class StateComponentTest {
 
   @ParameterizedTest
   @EnumSource(
-      names = {"LIMITS", "PARTITION_COUNT_FENCES", "COMPACTION_HISTORIES"},
+      names = {"LIMITS", "PARTITION_COUNT_FENCES", "COMPACTION_HISTORIES", "APPEND_FENCES"},
       mode = EnumSource.Mode.EXCLUDE)
   void checkpointRestoresStateAndHeapUsage(Tag tag) throws IOException {
     assertThat(usage(component(replica, tag))).isZero();
@@ -242,6 +244,28 @@ class StateComponentTest {
     // An attempt log has no state apart from that of its records.
     assertThat(partitionsWithState(replica, tag))
         .isEqualTo(tag == Tag.WEBHOOK_ATTEMPTS ? List.of(1) : List.of(0, 1));
+  }
+
+  @Test
+  void fenceRejectsAppendsUntilItIsRemovedOrEnds() throws IOException {
+    populate(Tag.APPEND_FENCES, 0);
+    populate(Tag.APPEND_FENCES, 1);
+    long endMs = 1000 + AppendFences.DURATION_MS;
+
+    apply(new DataCommand.FenceAppends(TOPIC, 1, false));
+
+    assertThat(append(1, 1000)).isInstanceOf(CommandResult.Appended.class);
+    assertThat(append(0, endMs - 1)).isEqualTo(CommandResult.NO_SUCH_PARTITION);
+    assertThat(append(0, endMs)).isInstanceOf(CommandResult.Appended.class);
+  }
+
+  private CommandResult append(int partition, long timeMs) throws IOException {
+    RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE);
+    batch.append(0, null, null, List.of());
+    var append = new DataCommand.Append(TOPIC, partition, batch.build(), Optional.empty());
+    Entry entry = new Entry(journal.size() + 1, 1, timeMs, DataEntryCodec.encode(List.of(append)));
+    journal.add(entry);
+    return replica.stateMachine.apply(entry).getFirst();
   }
 
   @Test
