@@ -111,7 +111,7 @@ class ReplayEqualityTest {
     useQueue(name);
     useKafkaTransactions(name);
     compact(name + "-table");
-    server.api().delete("/topic/" + name + "/events?partition=0&before=1").expect(200);
+    server.api().delete("/topic/" + name + "/events?force=true&partition=0&before=1").expect(200);
   }
 
   private void useQueue(String name) throws Exception {

@@ -255,7 +255,7 @@ class SurvivingClientsTest {
   }
 
   private void restore(String time) throws Exception {
-    server.api().delete("/cluster/main").expect(204);
+    server.api().delete("/cluster/main?force=true").expect(204);
     server.post("/restore", "{'at':'" + time + "'}").expect(201);
   }
 }

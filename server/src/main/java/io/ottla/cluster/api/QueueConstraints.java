@@ -8,8 +8,12 @@ import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataResult;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.metadata.TopicConfig;
+import io.ottla.state.partition.PartitionId;
+import io.ottla.storage.segment.SegmentSummary;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
 
@@ -20,6 +24,9 @@ import java.util.TreeSet;
 public final class QueueConstraints {
   private static final int MAX_LISTED_QUEUES = 10;
   private static final long MS_PER_HOUR = 3_600_000;
+
+  /** How far ahead {@link #expiringOffsets} looks. */
+  private static final long EXPIRY_MARGIN_MS = 600_000;
 
   private QueueConstraints() {}
 
@@ -114,12 +121,57 @@ public final class QueueConstraints {
     return Optional.empty();
   }
 
+  /**
+   * Returns, by partition, the offset below which a lowered retention is about to delete events
+   * that queues read. These are the segments that expire within ten minutes, or are not entirely
+   * within the size limit. If a limit is lowered and the topic has queues, blocks to query the
+   * leaders.
+   */
+  public static ServiceResult<Map<Integer, Long>> expiringOffsets(
+      ServingCluster cluster, Topic topic, TopicConfig config) {
+    long maxAgeMs = ifLowered(timeLimitMs(topic.config()), timeLimitMs(config));
+    long maxBytes = ifLowered(sizeLimitBytes(topic.config()), sizeLimitBytes(config));
+    if (Math.min(maxAgeMs, maxBytes) == Long.MAX_VALUE
+        || cluster.view().queuesOf(topic.name()).isEmpty()) {
+      return ServiceResult.ok(Map.of());
+    }
+    Map<Integer, Long> offsets = new HashMap<>();
+    for (int partition = 0; partition < topic.partitions(); partition++) {
+      var query = new LeaderQuery.ListSegments(new PartitionId(topic.id(), partition));
+      switch (cluster.dataGroup(topic, partition).queryLeader(query)) {
+        case ServiceResult.Ok<List<SegmentSummary>>(var segments) ->
+            offsets.put(partition, firstRetainedOffset(cluster, segments, maxAgeMs, maxBytes));
+        case ServiceResult.Rejected<List<SegmentSummary>>(var error) -> {
+          return ServiceResult.rejected(error);
+        }
+      }
+    }
+    return ServiceResult.ok(offsets);
+  }
+
+  private static long ifLowered(long oldLimit, long newLimit) {
+    return newLimit < oldLimit ? newLimit : Long.MAX_VALUE;
+  }
+
+  private static long firstRetainedOffset(
+      ServingCluster cluster, List<SegmentSummary> segments, long maxAgeMs, long maxBytes) {
+    long remainingBytes = segments.stream().mapToLong(SegmentSummary::sizeBytes).sum();
+    for (SegmentSummary segment : segments) {
+      long ageMs = cluster.clock().ageMs(segment.lastAppendTimeMs()) + EXPIRY_MARGIN_MS;
+      if (ageMs <= maxAgeMs && remainingBytes <= maxBytes) {
+        return segment.baseOffset();
+      }
+      remainingBytes -= segment.sizeBytes();
+    }
+    return Long.MAX_VALUE;
+  }
+
   private static ServiceError retentionTooLow(
       Topic topic, String conflict, String setting, long minimum) {
     return ServiceError.of(
             ErrorCode.DELAY_EXCEEDS_RETENTION,
             ("an event of topic %s %s: set %s to at least %d, wait until the event is due, or"
-                    + " delete it with DELETE /topic/%s/events?partition=P&before=OFFSET")
+                    + " delete it with DELETE /topic/%s/events?partition=P&before=OFFSET&force=true")
                 .formatted(topic.name(), conflict, setting, minimum, topic.name()))
         .inField(setting);
   }

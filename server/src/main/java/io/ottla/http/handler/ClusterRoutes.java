@@ -189,8 +189,8 @@ public final class ClusterRoutes {
 
   /** {@code DELETE /cluster/{name}}: deletes a cluster and its directory. */
   private Reply delete(Request request) throws InvalidJsonException, ProblemException {
-    request.fields(Set.of());
-    orProblem(services.clusters().delete(request.pathParameter(0)));
+    boolean isForced = request.fields(Set.of("force")).bool("force").orElse(false);
+    orProblem(services.clusters().delete(request.pathParameter(0), isForced));
     return Reply.noContent();
   }
 

@@ -61,8 +61,8 @@ public final class TopicRoutes {
                   "configs"))
           .and(TopicFields.RETENTION);
 
-  private static final KnownFields ALTER_FIELDS = SETTING_FIELDS.and(Set.of("cluster"));
-  private static final KnownFields CREATE_FIELDS = ALTER_FIELDS.and(Set.of("name"));
+  private static final KnownFields ALTER_FIELDS = SETTING_FIELDS.and(Set.of("cluster", "force"));
+  private static final KnownFields CREATE_FIELDS = SETTING_FIELDS.and(Set.of("cluster", "name"));
 
   private final Services services;
 
@@ -201,7 +201,9 @@ public final class TopicRoutes {
   private Reply alter(Request request) throws InvalidJsonException, ProblemException {
     Fields fields = request.fields(ALTER_FIELDS);
     var topicRequest = parseTopicRequest(fields, request.pathParameter(0));
-    return Reply.json(200, TopicJson.of(orProblem(services.topics().alter(topicRequest))));
+    boolean isForced = fields.bool("force").orElse(false);
+    return Reply.json(
+        200, TopicJson.of(orProblem(services.topics().alter(topicRequest, isForced))));
   }
 
   record TrimResultJson(String topic, List<TrimmedPartition> partitions) {}
@@ -211,7 +213,7 @@ public final class TopicRoutes {
    * with {@code all} those of a partition or topic.
    */
   private Reply trim(Request request) throws InvalidJsonException, ProblemException {
-    Fields fields = request.fields(Set.of("cluster", "partition", "before", "all"));
+    Fields fields = request.fields(Set.of("cluster", "partition", "before", "all", "force"));
     String topic = request.pathParameter(0);
     OptionalInt partition = fields.partition();
     OptionalLong before = fields.longInteger("before", 0, Long.MAX_VALUE);
@@ -221,7 +223,9 @@ public final class TopicRoutes {
     if (before.isPresent() && partition.isEmpty()) {
       throw fields.invalid("before", "requires \"partition\", because offsets are per partition");
     }
-    var trimRequest = new TrimTopic.TrimRequest(fields.text("cluster"), topic, partition, before);
+    boolean isForced = fields.bool("force").orElse(false);
+    var trimRequest =
+        new TrimTopic.TrimRequest(fields.text("cluster"), topic, partition, before, isForced);
     return Reply.json(
         200, new TrimResultJson(topic, orProblem(services.trimTopic().trim(trimRequest))));
   }

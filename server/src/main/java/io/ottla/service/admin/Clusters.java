@@ -157,15 +157,20 @@ public final class Clusters {
             .map(expanded -> ClusterDescriptions.of(expanded)));
   }
 
-  /** Deletes a cluster, and blocks until its directory has been removed. */
-  public ServiceResult<Done> delete(String name) {
+  /**
+   * Deletes a cluster, and blocks until its directory has been removed.
+   *
+   * @param isForced see {@link QueueLosses#check}. The jobs of an offline cluster are not checked
+   */
+  public ServiceResult<Done> delete(String name, boolean isForced) {
     var audit = AuditedOperation.begin(OperationType.CLUSTER_DELETE, name).in(name);
     Supplier<ServiceResult<Done>> deletion = () -> deployment.deleteCluster(name);
     return audit.end(
         deployment
             .resolveCluster(Optional.of(name))
             .toOptional()
-            .map(cluster -> QueueLosses.logClusterDeletion(cluster, deletion))
+            .map(QueueLosses::ofClusterDeletion)
+            .map(losses -> losses.check(isForced).then(_ -> losses.logClusterDeletion(deletion)))
             .orElseGet(deletion));
   }
 

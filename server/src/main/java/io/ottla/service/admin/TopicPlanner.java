@@ -12,6 +12,7 @@ import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.queue.QueueLosses;
 import io.ottla.state.limit.LimitExceeded;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterView;
@@ -103,7 +104,9 @@ public final class TopicPlanner {
 
   /** Validates a request for {@link Topics#alter} without changing anything. */
   public ServiceResult<Done> validateAlter(TopicRequest request) {
-    return planChange(request).then(TopicPlanner::checkChange).map(_ -> Done.DONE);
+    return planChange(request)
+        .then(change -> checkChange(change, /* isForced= */ false))
+        .map(_ -> Done.DONE);
   }
 
   /**
@@ -111,19 +114,22 @@ public final class TopicPlanner {
    * {@link TopicSettings#checkSubject} to the caller.
    *
    * @param addedEarlier the number of partitions that other topics will gain first, by topic name
+   * @param isForced see {@link QueueLosses#check}
    */
   public ServiceResult<ValidatedTopic> previewAlter(
-      TopicRequest request, Map<String, Integer> addedEarlier) {
+      TopicRequest request, Map<String, Integer> addedEarlier, boolean isForced) {
     return planChange(request)
         .then(TopicPlanner::checkStoredEvents)
+        .then(change -> checkJobs(change, isForced))
         .then(change -> checkGroups(change, addedEarlier))
         .map(change -> new ValidatedTopic(change.partitions(), change.config()));
   }
 
   /** Makes the checks of a planned change that may block. */
-  static ServiceResult<PlannedChange> checkChange(PlannedChange change) {
+  static ServiceResult<PlannedChange> checkChange(PlannedChange change, boolean isForced) {
     return checkSubject(change)
         .then(TopicPlanner::checkStoredEvents)
+        .then(checked -> checkJobs(checked, isForced))
         .then(checked -> checkGroups(checked, Map.of()));
   }
 
@@ -140,6 +146,12 @@ public final class TopicPlanner {
             .or(() -> QueueConstraints.checkRetention(cluster, change.topic(), change.config()))
             .or(() -> TieredTopics.checkCompaction(cluster, change.topic(), change.config()));
     return error.isPresent() ? ServiceResult.rejected(error.get()) : ServiceResult.ok(change);
+  }
+
+  private static ServiceResult<PlannedChange> checkJobs(PlannedChange change, boolean isForced) {
+    return QueueLosses.ofRetention(change.cluster(), change.topic(), change.config())
+        .then(losses -> losses.check(isForced))
+        .map(_ -> change);
   }
 
   /**

@@ -31,6 +31,8 @@ public enum QueueHealth {
   BLOCKED,
   DEAD_LETTERS,
   RETRYING,
+  /** Jobs wait for an open Kafka transaction to end. */
+  OPEN_TRANSACTION,
   OK;
 
   private static final long LOSS_PERIOD_MS = 3_600_000;
@@ -86,7 +88,10 @@ public enum QueueHealth {
     if (counts.dead() > 0) {
       return DEAD_LETTERS;
     }
-    return counts.retrying() > 0 ? RETRYING : OK;
+    if (counts.retrying() > 0) {
+      return RETRYING;
+    }
+    return counts.unstable() > 0 ? OPEN_TRANSACTION : OK;
   }
 
   /** Returns whether this condition loses work, so that no other state may hide it. */

@@ -1,5 +1,7 @@
 package io.ottla.service.queue;
 
+import io.ottla.cluster.api.LeaderRetry;
+import io.ottla.cluster.api.QueueConstraints;
 import io.ottla.cluster.api.QueueQuery;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.platform.result.Done;
@@ -8,91 +10,235 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Topic;
-import io.ottla.state.queue.QueueState.QueueCounts;
+import io.ottla.state.metadata.TopicConfig;
+import io.ottla.state.queue.JobCount;
+import io.ottla.state.queue.QueueState;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts and logs the jobs that a request removes from queues. Counting blocks to query the
- * leaders, and misses events that are published concurrently. Stateless.
+ * The unfinished jobs and dead letters that an operation would remove from queues and webhooks.
+ * Every such operation calls {@link #check} before it changes anything. Immutable.
+ *
+ * <p>Counts reach to the log end offset, so they include the jobs behind an open transaction. They
+ * also include events that a queue has yet to recognize as aborted or filtered. Counting blocks to
+ * query the leaders.
+ *
+ * <p>A concurrent publish is not counted. It is beyond the offsets that a deletion of events or a
+ * reset has fixed before the check, and stays in its topic if its queue is deleted. The deletion of
+ * a topic must fence appends first.
  */
 public final class QueueLosses {
   private static final Logger LOG = LoggerFactory.getLogger(QueueLosses.class);
   private static final int MAX_NAMED_QUEUES = 10;
+  private static final String USE_FORCE = "use force=true over HTTP, or --force in the CLI";
 
-  private QueueLosses() {}
+  private final ServingCluster cluster;
+  private final String operation;
+  private final String remedy;
+
+  /** The affected partitions of queues, by the offset below which their jobs are removed. */
+  private final Map<Long, List<QueuePartition>> partitionsByEndOffset;
+
+  private record Count(QueuePartition partition, ServiceResult<JobCount> jobs) {}
+
+  private QueueLosses(
+      ServingCluster cluster,
+      String operation,
+      String remedy,
+      List<QueuePartition> partitions,
+      ToLongFunction<QueuePartition> endOffset) {
+    this.cluster = cluster;
+    this.operation = operation;
+    this.remedy = remedy;
+    this.partitionsByEndOffset =
+        partitions.stream().collect(Collectors.groupingBy(endOffset::applyAsLong));
+  }
+
+  public static QueueLosses ofTopicDeletion(ServingCluster cluster, Topic topic) {
+    return ofAllJobs(cluster, "deleting topic " + topic.name(), partitionsOf(cluster, topic));
+  }
 
   /**
-   * Returns how many jobs the deletion of a topic removes, by the id of each source that has any.
+   * Returns the losses if a topic's oldest events are deleted.
    *
-   * @param isForced if false, fails with {@code DATA_LOSS_NOT_ALLOWED} if there are any, and with a
-   *     retriable error if a partition is unavailable. If true, omits such partitions
+   * @param newStartOffsets the first offset to keep, by the number of each affected partition
    */
-  public static ServiceResult<Map<Long, Long>> ofTopicDeletion(
-      ServingCluster cluster, Topic topic, boolean isForced) {
-    List<ServedQueue> queues =
-        cluster.view().queuesOf(topic.name()).stream()
-            .map(queue -> ServedQueue.of(cluster, queue, _ -> true).forTopic(topic))
+  public static QueueLosses ofEventDeletion(
+      ServingCluster cluster, Topic topic, Map<Integer, Long> newStartOffsets) {
+    return ofJobsBelow(cluster, "deleting events of topic " + topic.name(), topic, newStartOffsets);
+  }
+
+  /** Returns the losses that {@link QueueConstraints#expiringOffsets} predicts. May block. */
+  public static ServiceResult<QueueLosses> ofRetention(
+      ServingCluster cluster, Topic topic, TopicConfig config) {
+    String operation = "lowering the retention of topic " + topic.name();
+    return QueueConstraints.expiringOffsets(cluster, topic, config)
+        .map(offsets -> ofJobsBelow(cluster, operation, topic, offsets));
+  }
+
+  /** Returns the losses if a queue's definition is replaced by one that may lack some topics. */
+  public static QueueLosses ofQueueChange(ServingCluster cluster, Queue before, Queue after) {
+    Queue removed =
+        before.with(
+            before.sources().stream()
+                .filter(source -> after.source(source.topic()).isEmpty())
+                .toList());
+    String operation = "removing a topic from " + before.name();
+    return ofAllJobs(cluster, operation, partitionsOf(cluster, List.of(removed)));
+  }
+
+  static QueueLosses ofQueueDeletion(ServingCluster cluster, Queue queue) {
+    return ofAllJobs(cluster, "deleting " + queue.name(), partitionsOf(cluster, List.of(queue)));
+  }
+
+  /** Only Kafka clients can reset a queue, and they cannot force that. */
+  static QueueLosses ofReset(QueuePartition partition, long offset) {
+    return new QueueLosses(
+        partition.cluster(),
+        "moving the start to offset " + offset,
+        "first delete the queue with force=true over HTTP, or with ottla queue delete --force",
+        List.of(partition),
+        _ -> offset);
+  }
+
+  public static QueueLosses ofClusterDeletion(ServingCluster cluster) {
+    String operation = "deleting cluster " + cluster.name();
+    return ofAllJobs(cluster, operation, partitionsOf(cluster, cluster.view().queues()));
+  }
+
+  private static QueueLosses ofAllJobs(
+      ServingCluster cluster, String operation, List<QueuePartition> partitions) {
+    return new QueueLosses(cluster, operation, USE_FORCE, partitions, _ -> QueueState.NEVER);
+  }
+
+  private static QueueLosses ofJobsBelow(
+      ServingCluster cluster, String operation, Topic topic, Map<Integer, Long> endOffsets) {
+    List<QueuePartition> affected =
+        partitionsOf(cluster, topic).stream()
+            .filter(partition -> endOffsets.containsKey(partition.key().partition()))
             .toList();
-    Map<Long, Long> bySource = new HashMap<>();
-    QueueCounts total = QueueCounts.NONE;
-    for (ServedQueue queue : ServedQueue.batched(queues)) {
-      if (!isForced
-          && queue.awaitReady().then(ServedQueue::counts)
-              instanceof ServiceResult.Rejected<?>(ServiceError error)
-          && queue.refresh().isPresent()) {
+    return new QueueLosses(
+        cluster,
+        operation,
+        USE_FORCE,
+        affected,
+        partition -> endOffsets.getOrDefault(partition.key().partition(), 0L));
+  }
+
+  private static List<QueuePartition> partitionsOf(ServingCluster cluster, Topic topic) {
+    return partitionsOf(cluster, cluster.view().queuesOf(topic.name())).stream()
+        .filter(partition -> partition.topic().id().equals(topic.id()))
+        .toList();
+  }
+
+  private static List<QueuePartition> partitionsOf(
+      ServingCluster cluster, Collection<Queue> queues) {
+    return queues.stream()
+        .flatMap(queue -> ServedQueue.of(cluster, queue, _ -> true).partitions().stream())
+        .toList();
+  }
+
+  /**
+   * Decides whether the operation may proceed. It may if it is forced, or removes no job.
+   *
+   * @return {@code DATA_LOSS_NOT_ALLOWED} with the number of jobs, or a retriable error if a
+   *     partition is unavailable for longer than an election
+   */
+  public ServiceResult<Done> check(boolean isForced) {
+    if (isForced || partitionsByEndOffset.isEmpty()) {
+      return ServiceResult.ok(Done.DONE);
+    }
+    return LeaderRetry.call(cluster, this::requireNoJobs).mapError(error -> error.inField("force"));
+  }
+
+  private ServiceResult<Done> requireNoJobs() {
+    JobCount total = JobCount.NONE;
+    SortedSet<String> queues = new TreeSet<>();
+    for (Count count : countAll()) {
+      if (count.jobs() instanceof ServiceResult.Rejected<?>(ServiceError error)
+          && stillExists(count.partition())) {
         return ServiceResult.rejected(
-            error.withContext("without \"force\", the topic's unfinished jobs must be counted"));
+            error.withContext("without \"force\", the unfinished jobs must be counted"));
       }
-      QueueCounts counts = availableCounts(queue);
-      if (jobsOf(counts) > 0) {
-        bySource.put(queue.partitions().getFirst().key().sourceId(), jobsOf(counts));
-        total = total.plus(counts);
+      JobCount jobs = count.jobs().toOptional().orElse(JobCount.NONE);
+      if (jobs.total() > 0) {
+        total = total.plus(jobs);
+        queues.add(count.partition().queue().name());
       }
     }
-    return isForced || bySource.isEmpty()
-        ? ServiceResult.ok(bySource)
-        : ServiceResult.rejected(forceRequired(topic, total, namesOf(queues, topic, bySource)));
+    return queues.isEmpty()
+        ? ServiceResult.ok(Done.DONE)
+        : ServiceResult.rejected(refuse(total, queues));
   }
 
-  private static String namesOf(List<ServedQueue> queues, Topic topic, Map<Long, Long> bySource) {
-    String names =
-        queues.stream()
-            .map(ServedQueue::queue)
-            .filter(queue -> bySource.containsKey(sourceId(queue, topic)))
-            .map(Queue::name)
-            .limit(MAX_NAMED_QUEUES)
-            .collect(Collectors.joining(", "));
-    return bySource.size() > MAX_NAMED_QUEUES ? names + ", ..." : names;
+  private boolean stillExists(QueuePartition partition) {
+    return cluster.view().queueOfSource(partition.key().sourceId()).isPresent()
+        && cluster.view().topic(partition.topic().id()).isPresent();
   }
 
-  private static long sourceId(Queue queue, Topic topic) {
-    return queue.source(topic.name()).orElseThrow().id();
-  }
-
-  private static ServiceError forceRequired(Topic topic, QueueCounts total, String queues) {
-    return ServiceError.of(
-            ErrorCode.DATA_LOSS_NOT_ALLOWED,
-            ("topic %s has %s and %s in its queues and webhooks (%s): finish them, delete those"
-                    + " queues, or delete the topic with force=true (ottla topic delete --force)")
-                .formatted(
-                    topic.name(),
-                    pluralize(total.unfinished(), "unfinished job"),
-                    pluralize(total.dead(), "dead letter"),
-                    queues))
-        .inField("force");
+  /** Also logs the reason, because some Kafka responses have no field for it. */
+  private ServiceError refuse(JobCount total, SortedSet<String> queues) {
+    String names = queues.stream().limit(MAX_NAMED_QUEUES).collect(Collectors.joining(", "));
+    String detail =
+        "%s would remove %s and %s of %s: finish or discard them, or %s"
+            .formatted(
+                operation,
+                pluralize(total.unfinished(), "unfinished job"),
+                pluralize(total.dead(), "dead letter"),
+                queues.size() > MAX_NAMED_QUEUES ? names + ", ..." : names,
+                remedy);
+    LOG.warn(
+        "refused to remove jobs: cluster={} queue={} reason={}",
+        cluster.name(),
+        queues.first(),
+        detail);
+    return ServiceError.of(ErrorCode.DATA_LOSS_NOT_ALLOWED, detail);
   }
 
   private static String pluralize(long count, String noun) {
     return count + " " + noun + (count == 1 ? "" : "s");
   }
 
-  /** Logs each queue of a deleted topic, with the result of {@link #ofTopicDeletion}. */
+  private List<Count> countAll() {
+    List<Count> counts = new ArrayList<>();
+    partitionsByEndOffset.forEach(
+        (endOffset, partitions) -> {
+          var batch = new QueryBatch(partitions);
+          var query = new QueueQuery.CountJobsBelow(endOffset);
+          partitions.forEach(each -> counts.add(new Count(each, batch.query(each, query))));
+        });
+    return counts;
+  }
+
+  /** Counts the jobs in the available partitions, by the id of each source that has any. */
+  public Map<Long, Long> countBySource() {
+    Map<Long, Long> bySource = new HashMap<>();
+    for (Count count : countAll()) {
+      long jobs = count.jobs().toOptional().orElse(JobCount.NONE).total();
+      if (jobs > 0) {
+        bySource.merge(count.partition().key().sourceId(), jobs, Long::sum);
+      }
+    }
+    return bySource;
+  }
+
+  /** Counts the jobs in the available partitions. */
+  long count() {
+    return countBySource().values().stream().mapToLong(Long::longValue).sum();
+  }
+
+  /** Logs each queue of a deleted topic, with the result of {@link #countBySource}. */
   public static void logTopicDeletion(
       ServingCluster cluster, Topic topic, Map<Long, Long> bySource) {
     for (Queue queue : cluster.view().queuesOf(topic.name())) {
@@ -101,41 +247,23 @@ public final class QueueLosses {
           cluster.name(),
           queue.name(),
           topic.name(),
-          bySource.getOrDefault(sourceId(queue, topic), 0L));
+          bySource.getOrDefault(queue.source(topic.name()).orElseThrow().id(), 0L));
     }
   }
 
-  /** Deletes a cluster by calling {@code deletion}, and logs the jobs that its queues had. */
-  public static ServiceResult<Done> logClusterDeletion(
-      ServingCluster cluster, Supplier<ServiceResult<Done>> deletion) {
-    List<ServedQueue> queues =
-        cluster.view().queues().stream()
-            .map(queue -> ServedQueue.of(cluster, queue, _ -> true))
-            .toList();
-    List<Long> jobs = ServedQueue.batched(queues).stream().map(QueueLosses::countJobs).toList();
+  /** Deletes the cluster by calling {@code deletion}, and logs the jobs that its queues had. */
+  public ServiceResult<Done> logClusterDeletion(Supplier<ServiceResult<Done>> deletion) {
+    List<Queue> queues = List.copyOf(cluster.view().queues());
+    Map<Long, Long> bySource = countBySource();
     ServiceResult<Done> result = deletion.get();
     if (result instanceof ServiceResult.Ok<Done>) {
-      for (int i = 0; i < queues.size(); i++) {
-        logDiscarded(cluster, queues.get(i).queue(), "cluster_deleted", jobs.get(i));
+      for (Queue queue : queues) {
+        long jobs =
+            queue.sources().stream().mapToLong(each -> bySource.getOrDefault(each.id(), 0L)).sum();
+        logDiscarded(cluster, queue, "cluster_deleted", jobs);
       }
     }
     return result;
-  }
-
-  /** Counts the unfinished events and dead letters in those partitions that are available. */
-  static long countJobs(ServedQueue queue) {
-    return jobsOf(availableCounts(queue));
-  }
-
-  private static QueueCounts availableCounts(ServedQueue queue) {
-    return queue.partitions().stream()
-        .map(queue.batchedQuery(new QueueQuery.CountEvents()))
-        .map(counts -> counts.orElse(QueueCounts.NONE))
-        .reduce(QueueCounts.NONE, QueueCounts::plus);
-  }
-
-  private static long jobsOf(QueueCounts counts) {
-    return counts.unfinished() + counts.dead();
   }
 
   /** Logs that a request has given up jobs, unless their count is 0. */

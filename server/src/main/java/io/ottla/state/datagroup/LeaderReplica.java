@@ -87,7 +87,15 @@ public interface LeaderReplica {
       QueueKey key, QueueRules rules, long clockMs, Function<QueueView, T> query) {
     return reader()
         .offsets(key.topicId(), key.partition())
-        .flatMap(offsets -> queues().query(key, rules, clockMs, offsets.lastStableOffset(), query));
+        .flatMap(
+            offsets ->
+                queues()
+                    .query(
+                        key,
+                        rules,
+                        clockMs,
+                        offsets.lastStableOffset(),
+                        view -> query.apply(view.withLogEndOffset(offsets.logEndOffset()))));
   }
 
   /**

@@ -39,6 +39,9 @@ public final class QueueView {
   /** The number of leased ranges at which takes stop. At least 1. */
   final long maxLeasedRanges;
 
+  /** The partition's log end offset. Only counts look beyond the last stable offset. */
+  private long logEndOffset;
+
   QueueView(
       QueueState state,
       DueIndex index,
@@ -53,6 +56,14 @@ public final class QueueView {
     this.stableOffset = stableOffset;
     this.endOffset = state.scan == null ? stableOffset : state.cursor.nextOffset();
     this.maxLeasedRanges = maxLeasedRanges;
+    this.logEndOffset = stableOffset;
+  }
+
+  /** Returns a view whose counts include the events from the last stable offset to this one. */
+  public QueueView withLogEndOffset(long offset) {
+    var view = new QueueView(state, index, rules, nowMs, stableOffset, maxLeasedRanges);
+    view.logEndOffset = offset;
+    return view;
   }
 
   /** Returns the state of the queue's scans, or empty if it needs none. */
@@ -363,7 +374,31 @@ public final class QueueView {
         state.dropped,
         state.cancelled,
         state.discarded,
-        scan().map(ScanView::counts).or(() -> ScanView.countsOfEarlierFilters(state)));
+        scan().map(ScanView::counts).or(() -> ScanView.countsOfEarlierFilters(state)),
+        countUntaken(stableOffset, logEndOffset));
+  }
+
+  /** Counts the unfinished events and dead letters below an offset. */
+  public JobCount countJobsBelow(long offset) {
+    long end = Math.min(offset, logEndOffset);
+    long unfinished = countUntaken(state.scan == null ? 0 : state.scan.examinedOffset(), end);
+    unfinished += state.leased.within(0, end).stream().mapToLong(DeliveryRange::count).sum();
+    unfinished += countBelow(state.untried, end) + countBelow(state.retrying, end);
+    if (state.scan != null) {
+      unfinished += countBelow(state.scan.blocked, end) + countBelow(state.scan.rescan, end);
+    }
+    return new JobCount(unfinished, countBelow(state.dead, end));
+  }
+
+  private static long countBelow(PackedRangeSet ranges, long offset) {
+    return ranges.countBelow(offset, Long.MIN_VALUE);
+  }
+
+  /** Counts the events in {@code [first, end)} that the cursor has not taken. */
+  private long countUntaken(long first, long end) {
+    return first >= end
+        ? 0
+        : state.cursor.countBelow(index, end) - state.cursor.countBelow(index, first);
   }
 
   @Nullable DeliveryRange ifDue(@Nullable DeliveryRange range) {

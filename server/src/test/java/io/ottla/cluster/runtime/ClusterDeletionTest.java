@@ -44,7 +44,7 @@ class ClusterDeletionTest {
             }
           });
 
-      assertThatThrownBy(() -> new Clusters(deployment.deployment()).delete("c1"))
+      assertThatThrownBy(() -> new Clusters(deployment.deployment()).delete("c1", false))
           .isInstanceOf(UncheckedIOException.class);
 
       events.publish(deployment, 5);
@@ -53,7 +53,7 @@ class ClusterDeletionTest {
     try (var deployment = TestDeployment.open(data)) {
       deployment.awaitReady();
       events.awaitAll(deployment);
-      value(new Clusters(deployment.deployment()).delete("c1"));
+      value(new Clusters(deployment.deployment()).delete("c1", false));
       assertThat(data.resolve("c1")).doesNotExist();
     }
   }
@@ -69,7 +69,8 @@ class ClusterDeletionTest {
           });
       var clusters = new Clusters(deployment.deployment());
 
-      assertThatThrownBy(() -> clusters.delete("c1")).isInstanceOf(UncheckedIOException.class);
+      assertThatThrownBy(() -> clusters.delete("c1", false))
+          .isInstanceOf(UncheckedIOException.class);
       assertThat(deployment.deployment().onlineClusters()).isEmpty();
       assertThat(
               new DescribeClusters(deployment.deployment(), AuthorizationContext.UNLIMITED)
@@ -80,7 +81,7 @@ class ClusterDeletionTest {
                   assertThat(offline.state()).isEqualTo(OfflineCluster.OfflineState.DELETING));
 
       disk.setFault((operation, path) -> {});
-      value(clusters.delete("c1"));
+      value(clusters.delete("c1", false));
       assertThat(data.resolve("c1")).doesNotExist();
       assertThat(
               new DescribeClusters(deployment.deployment(), AuthorizationContext.UNLIMITED)
@@ -99,7 +100,7 @@ class ClusterDeletionTest {
               throw new IOException("No space left on device");
             }
           });
-      assertThatThrownBy(() -> new Clusters(deployment.deployment()).delete("c1"))
+      assertThatThrownBy(() -> new Clusters(deployment.deployment()).delete("c1", false))
           .isInstanceOf(UncheckedIOException.class);
     }
 

@@ -93,7 +93,7 @@ class DeploymentTest {
   void neverReusesClusterNumber() throws IOException {
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c1", 1);
-      value(new Clusters(deployment.deployment()).delete("c1"));
+      value(new Clusters(deployment.deployment()).delete("c1", false));
       assertThat(data.resolve("c1")).doesNotExist();
     }
 

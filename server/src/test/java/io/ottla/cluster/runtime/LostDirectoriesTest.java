@@ -96,7 +96,7 @@ class LostDirectoriesTest {
           .anyMatch(reason -> reason.contains("cluster delete --log-directory c1"));
 
       var clusters = new Clusters(deployment.deployment());
-      assertThat(error(clusters.delete("c1")).code()).isEqualTo(ErrorCode.CLUSTER_DAMAGED);
+      assertThat(error(clusters.delete("c1", false)).code()).isEqualTo(ErrorCode.CLUSTER_DAMAGED);
       value(clusters.deleteOffline("c1"));
 
       assertThat(new Readiness(deployment.deployment()).reasonsNotReady()).isEmpty();
@@ -121,7 +121,7 @@ class LostDirectoriesTest {
 
       assertThat(error(clusters.deleteOffline("orders-v2")).code())
           .isEqualTo(ErrorCode.CLUSTER_NOT_FOUND);
-      value(clusters.delete("orders"));
+      value(clusters.delete("orders", false));
       assertThat(deployment.deployment().onlineClusters()).isEmpty();
       assertThat(deployment.deployment().offlineClusters()).hasSize(1);
 
@@ -373,7 +373,7 @@ class LostDirectoriesTest {
           .anyMatch(reason -> reason.contains("log_directory c2 is damaged"));
       events.awaitAll(deployment);
       assertNoFallbackToHealthyCluster(deployment);
-      assertThat(error(new Clusters(deployment.deployment()).delete("c2")).code())
+      assertThat(error(new Clusters(deployment.deployment()).delete("c2", false)).code())
           .isEqualTo(ErrorCode.CLUSTER_DAMAGED);
     }
     assertThat(data.resolve("c2/broker-1/raft")).exists();
@@ -425,7 +425,7 @@ class LostDirectoriesTest {
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c2", 1);
       deletedNumber = createAndGetNumber(deployment, "deleted");
-      value(new Clusters(deployment.deployment()).delete("deleted"));
+      value(new Clusters(deployment.deployment()).delete("deleted", false));
     }
     Files.delete(data.resolve("deployment.json"));
     Files.delete(data.resolve("deployment.copy"));

@@ -151,7 +151,7 @@ class AnyNodeTest {
       assertThat(send("POST", "/manifest", manifest).ok(200).get("changes")).isEmpty();
       assertThat(get("/manifest").get("yaml").asString()).contains(lease);
     }
-    send("DELETE", "/queue/$", null);
+    send("DELETE", "/queue/$?force=true", null);
   }
 
   @Test

@@ -257,7 +257,7 @@ class CloudEventsTest {
       }
       return List.copyOf(byMessageId.values());
     } finally {
-      api.delete("/webhook/" + name);
+      api.delete("/webhook/" + name + "?force=true");
       endpoint.stop(0);
     }
   }

@@ -295,7 +295,7 @@ class EventIdsTest {
   void retryDoesNotBringBackADeletedEvent() {
     createTopic("'partitions':1");
     publish("{'id':'a','value':1}").ok(201);
-    api.delete("/topic/" + topic + "/events?all=true").ok(200);
+    api.delete("/topic/" + topic + "/events?force=true&all=true").ok(200);
 
     assertThat(publish("{'id':'a','value':1}").ok(201).has("repeated")).isTrue();
     assertThat(readValues()).isEmpty();

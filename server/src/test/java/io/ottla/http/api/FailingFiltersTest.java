@@ -210,7 +210,7 @@ class FailingFiltersTest {
     registerAvro("mag");
     registerAvro("depth");
     createQueue("value.magnitude > 1").ok(201);
-    queue.send("DELETE", "/queue/$", "").ok(204);
+    queue.send("DELETE", "/queue/$?force=true", "").ok(204);
     queue.send("PATCH", "/topic/$", "{'schema_validation':'framed'}").ok(200);
 
     JsonNode problem = createQueue("value.magnitude > 1").problem(422, "invalid_filter");

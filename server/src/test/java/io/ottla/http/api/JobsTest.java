@@ -193,7 +193,7 @@ class JobsTest {
     String position = "topic=$&partition=0&offset=0";
     assertThat(job(position).get("state").asString()).isEqualTo("finished");
 
-    send("DELETE", "/topic/$/events?all=true", "").ok(200);
+    send("DELETE", "/topic/$/events?force=true&all=true", "").ok(200);
 
     get("/jobs?" + position).problem(404, "job_not_found");
   }

@@ -207,7 +207,7 @@ class KeySchemasTest {
           .isEqualTo("{\"id\":1}");
       assertThat(request.getRequestHeaders().getFirst("ottla-key-schema-id")).isEqualTo("%s", id);
     } finally {
-      api.delete("/webhook/" + name);
+      api.delete("/webhook/" + name + "?force=true");
       endpoint.stop(0);
     }
   }

@@ -248,7 +248,7 @@ class ManifestsTest {
       Api.Response planned = send("dry_run=true", yaml);
       assertThat(export("")).as(description).isEqualTo(before);
 
-      assertThat(send("allow_data_loss=true", yaml)).as(description).isEqualTo(planned);
+      assertThat(send("force=true", yaml)).as(description).isEqualTo(planned);
 
       if (planned.status() == 200) {
         assertThat(changes(send("", yaml))).as(description).isEmpty();

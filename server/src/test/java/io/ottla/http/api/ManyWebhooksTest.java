@@ -66,7 +66,7 @@ class ManyWebhooksTest {
     assertThat(valueOf("ottla_queue_oldest_seconds", "(other)")).isGreaterThan(3000);
     assertThat(valueOf("ottla_queue_outcomes_total", expired)).isZero();
 
-    send("DELETE", "/topic/paused/events?partition=0&before=1", "").ok(200);
+    send("DELETE", "/topic/paused/events?force=true&partition=0&before=1", "").ok(200);
 
     await().until(() -> valueOf("ottla_queue_outcomes_total", expired) == 1);
   }
@@ -80,7 +80,7 @@ class ManyWebhooksTest {
       await().until(() -> countOf("erased", "unscanned") == 0);
     }
 
-    send("DELETE", "/topic/erased/events?partition=0&before=2", "").ok(200);
+    send("DELETE", "/topic/erased/events?force=true&partition=0&before=2", "").ok(200);
 
     assertThat(countOf("erased", "expired")).isZero();
   }
@@ -89,7 +89,7 @@ class ManyWebhooksTest {
   void listDoesNotWaitForAWebhookThatWasDeletedMeanwhile() {
     createWebhookWithTopic("deleted");
     ServedQueue webhook = find("deleted");
-    assertThat(queues().delete(webhook).toOptional()).isPresent();
+    assertThat(queues().delete(webhook, true).toOptional()).isPresent();
     await().until(() -> webhook.counts().toOptional().isEmpty());
 
     var result =

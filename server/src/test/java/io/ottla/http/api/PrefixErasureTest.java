@@ -241,7 +241,7 @@ class PrefixErasureTest {
     deletions++;
     for (int partition = 0; partition < PARTITIONS; partition++) {
       String query = "?partition=" + partition + "&before=" + startOffset(partition);
-      send("DELETE", "/topic/t/events" + query, null).ok(200);
+      send("DELETE", "/topic/t/events" + query + "&force=true", null).ok(200);
     }
   }
 

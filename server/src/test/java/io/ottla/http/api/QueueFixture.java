@@ -59,6 +59,10 @@ final class QueueFixture extends AppenderBase<ILoggingEvent>
     }
   }
 
+  String name() {
+    return queueName;
+  }
+
   Api.Response send(String method, String target, String body) {
     return api.send(
         method, target.replace("$", queueName), body.replace('\'', '"').replace("$", queueName));

@@ -254,7 +254,7 @@ class QueuesTest {
     publish("[{'value':1,'partition':1},{'value':2,'partition':1}]");
     JsonNode staleJob = take("'wait_ms':50000");
     assertThat(values(staleJob)).containsExactly(1);
-    api.delete("/topic/" + name + "/events?partition=1&before=2").ok(200);
+    api.delete("/topic/" + name + "/events?force=true&partition=1&before=2").ok(200);
     assertThat(counts()).isEqualTo("expired=2");
 
     api.delete("/topic/" + name + "?force=true").ok(204);

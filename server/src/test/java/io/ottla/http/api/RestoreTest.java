@@ -85,7 +85,7 @@ class RestoreTest {
       createTopicsWithSchemas(api);
       producerId = registerProducer(api);
       post(api, "/events", NUMBERED_PUBLISH.formatted(producerId)).ok(201);
-      api.delete("/topic/t/events?partition=0&before=1").ok(200);
+      api.delete("/topic/t/events?force=true&partition=0&before=1").ok(200);
       post(api, "/offset", "{'group':'g','topic':'t','to':'latest'}").ok(200);
       JsonNode taken = post(api, "/queue/q/take", "{'max_events':1,'wait_ms':50000}").ok(200);
       post(api, "/queue/q/ack", "{'reject':" + taken.get("lease") + "}").ok(200);
@@ -575,7 +575,7 @@ class RestoreTest {
 
       // The restarts may have caused an election, and another one would end a forwarded request.
       Api api = nodes.api(nodes.controllerId());
-      api.delete("/cluster/c").ok(204);
+      api.delete("/cluster/c?force=true").ok(204);
       post(api, "/restore", "{}").ok(201);
 
       assertThat(events(api, "t").findValuesAsString("value")).containsExactly("1");

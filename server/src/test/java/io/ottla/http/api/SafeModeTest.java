@@ -67,7 +67,7 @@ class SafeModeTest {
       assertReportsSafeMode(api);
 
       JsonNode paused = api.send("PATCH", "/webhook/bad", "{\"paused\":true}").ok(200);
-      api.delete("/webhook/bad").ok(204);
+      api.delete("/webhook/bad?force=true").ok(204);
       api.delete("/topic/bad").ok(204);
 
       assertThat(paused.get("state").asString()).isEqualTo("paused");

@@ -133,7 +133,7 @@ class ScannedQueuesTest {
       send("PATCH", "/topic/" + name, "{'retention_ms':-1}").ok(200);
       publish("{'value':0}");
       awaitCounts("filtered=" + count);
-      send("PATCH", "/topic/" + name, "{'retention_ms':1}").ok(200);
+      send("PATCH", "/topic/" + name, "{'force':true,'retention_ms':1}").ok(200);
       await()
           .until(
               () -> api.get("/topic/" + name).ok(200).findValue("start_offset").asInt(),

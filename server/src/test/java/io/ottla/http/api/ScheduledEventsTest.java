@@ -147,7 +147,7 @@ class ScheduledEventsTest {
     alter("'retention_bytes':4096").problem(422, "delay_exceeds_retention");
     alter("'retention_hours':3,'retention_bytes':8192").ok(200);
 
-    api.delete("/topic/" + name + "/events?all=true").ok(200);
+    api.delete("/topic/" + name + "/events?force=true&all=true").ok(200);
     alter("'retention_hours':2,'retention_bytes':4096").ok(200);
   }
 
@@ -172,7 +172,7 @@ class ScheduledEventsTest {
     try {
       publish("[{'value':1},{'value':2,'delay_ms':3600000}]").ok(201);
 
-      api.delete("/topic/" + name + "/events?all=true").ok(200);
+      api.delete("/topic/" + name + "/events?force=true&all=true").ok(200);
 
       String warning = "\\[WARN].* queue=" + name + " .* expiredTotal=2 .*";
       await()
@@ -269,8 +269,7 @@ class ScheduledEventsTest {
   }
 
   private void delete(String pathPrefix) {
-    String query = pathPrefix.equals("/topic/") ? "?force=true" : "";
-    assertThat(api.delete(pathPrefix + name + query).status()).isEqualTo(204);
+    assertThat(api.delete(pathPrefix + name + "?force=true").status()).isEqualTo(204);
   }
 
   private Api.Response alter(String fields) {

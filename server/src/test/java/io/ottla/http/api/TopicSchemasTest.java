@@ -446,7 +446,7 @@ class TopicSchemasTest {
           .isEqualTo("application/json");
       assertThat(request.getRequestHeaders().getFirst("ottla-schema-id")).isEqualTo("%s", id);
     } finally {
-      api.delete("/webhook/" + name);
+      api.delete("/webhook/" + name + "?force=true");
       endpoint.stop(0);
     }
   }

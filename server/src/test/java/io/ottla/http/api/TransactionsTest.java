@@ -175,7 +175,7 @@ class TransactionsTest {
   @Test
   void leaseOfDeletedEventIsLostAndNotAlreadyCommitted() {
     String lease = take();
-    deployment.api().delete("/topic/" + name + "/events?all=true").ok(200);
+    deployment.api().delete("/topic/" + name + "/events?force=true&all=true").ok(200);
 
     transact(lease + "," + EVENTS).problem(409, "lease_lost");
   }

@@ -1,9 +1,14 @@
 package io.ottla.http.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -40,6 +45,53 @@ class UnhandledEventsTest {
   }
 
   @Test
+  void jobsThatArePublishedDuringADeletionAreCountedOrRejected() {
+    queue.send("POST", "/queue", "{'name':'$','topics':['$']}").ok(201);
+    var acknowledged = new AtomicInteger();
+    Runnable publisher =
+        () -> {
+          while (queue.send("POST", "/events", "{'topic':'$','value':1}").status() == 201) {
+            acknowledged.incrementAndGet();
+          }
+        };
+    List<CompletableFuture<Void>> publishers =
+        Stream.generate(() -> CompletableFuture.runAsync(publisher, Thread::startVirtualThread))
+            .limit(8)
+            .toList();
+    await().until(() -> acknowledged.get() > 20);
+
+    queue.send("DELETE", "/topic/$?force=true", "").ok(204);
+
+    publishers.forEach(CompletableFuture::join);
+    assertThat(queue.get("/queue/$").get("expired").asInt()).isEqualTo(acknowledged.get());
+  }
+
+  @Test
+  void retentionNeedsForceOnlyIfItIsAboutToDeleteJobs() {
+    queue.send("POST", "/queue", "{'name':'$','topics':['$']}").ok(201);
+    queue.publish("{'value':1},{'value':2}");
+
+    queue.send("PATCH", "/topic/$", "{'retention_hours':2,'retention_bytes':100000}").ok(200);
+    queue.send("PATCH", "/topic/$", "{'retention_ms':1}").problem(409, "data_loss_not_allowed");
+    queue.send("PATCH", "/topic/$", "{'retention_ms':1,'force':true}").ok(200);
+
+    queue.awaitFields("status=losing_events expired=2");
+    queue.awaitWarning("expiredTotal=2");
+  }
+
+  @Test
+  void finishedAndFilteredEventsAreDeletedWithoutForce() {
+    queue.send("POST", "/queue", "{'name':'$','topics':['$'],'filter':'value > 1'}").ok(201);
+    queue.publish("{'value':1},{'value':2},{'value':1},{'value':3}");
+    queue.settleNext("accept");
+    queue.awaitFields("ready=1 filtered=2");
+
+    queue.send("DELETE", "/topic/$/events?partition=0&before=3", "").ok(200);
+
+    queue.awaitFields("ready=1 expired=0");
+  }
+
+  @Test
   void topicWithoutUnfinishedJobsNeedsNoForceButLeavesItsQueueUnhealthy() {
     queue.send("POST", "/queue", "{'name':'$','topics':['$']}").ok(201);
     queue.publish("{'value':1}");
@@ -71,7 +123,8 @@ class UnhandledEventsTest {
     createQueueWithOneDeadAndTwoUnfinished();
     queue.send("PATCH", "/queue/$", "{'paused':true}").ok(200);
 
-    queue.send("DELETE", "/topic/$/events?all=true", "").ok(200);
+    queue.send("DELETE", "/topic/$/events?all=true", "").problem(409, "data_loss_not_allowed");
+    queue.send("DELETE", "/topic/$/events?all=true&force=true", "").ok(200);
 
     queue.awaitFields("status=losing_events expired=3");
     queue.awaitWarning("expiredTotal=3");
@@ -82,7 +135,7 @@ class UnhandledEventsTest {
   void removingATopicFromAQueueDiscardsItsJobs() {
     createQueueWithOneDeadAndTwoUnfinished();
 
-    queue.send("PATCH", "/queue/$", "{'topics':['other']}").ok(200);
+    queue.send("PATCH", "/queue/$", "{'topics':['other'],'force':true}").ok(200);
 
     queue.awaitFields("discarded=3");
     queue.awaitWarning("discarded=3");
@@ -103,7 +156,7 @@ class UnhandledEventsTest {
   void deletingAQueueLogsWhatItDiscards() {
     createQueueWithOneDeadAndTwoUnfinished();
 
-    queue.send("DELETE", "/queue/$", "").ok(204);
+    queue.send("DELETE", "/queue/$?force=true", "").ok(204);
 
     queue.awaitWarning("discarded=3");
   }
@@ -157,7 +210,8 @@ class UnhandledEventsTest {
     queue.send("POST", "/queue", "{'cluster':'c2','name':'$','topics':['t']}").ok(201);
     queue.send("POST", "/events", "{'cluster':'c2','topic':'t','value':1}").ok(201);
 
-    deployment.api().delete("/cluster/c2").ok(204);
+    deployment.api().delete("/cluster/c2").problem(409, "data_loss_not_allowed");
+    deployment.api().delete("/cluster/c2?force=true").ok(204);
 
     queue.awaitWarning("cause=cluster_deleted discarded=1");
   }

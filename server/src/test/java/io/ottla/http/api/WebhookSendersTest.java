@@ -34,7 +34,7 @@ class WebhookSendersTest {
 
   @AfterEach
   void deleteWebhook() {
-    api.delete("/webhook/" + name);
+    api.delete("/webhook/" + name + "?force=true");
   }
 
   @Test
@@ -59,7 +59,7 @@ class WebhookSendersTest {
     publish(0);
     awaitField("state", "down");
 
-    send("PATCH", "/webhook/$", "{'topics':['$-empty']}").ok(200);
+    send("PATCH", "/webhook/$", "{'force':true,'topics':['$-empty']}").ok(200);
 
     awaitField("state", "sending");
   }

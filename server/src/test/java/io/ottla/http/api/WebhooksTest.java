@@ -544,7 +544,7 @@ class WebhooksTest {
     createWebhook(",'order':'partition'");
     send("POST", "/events?topic=$", "[{'value':0,'delay_ms':600000},{'value':1}]").ok(201);
 
-    api.delete("/topic/" + name + "/events?partition=0&before=1").ok(200);
+    api.delete("/topic/" + name + "/events?force=true&partition=0&before=1").ok(200);
 
     assertThat(nextRequest().getRequestBody()).hasContent("1");
   }

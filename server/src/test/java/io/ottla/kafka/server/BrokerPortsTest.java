@@ -375,7 +375,7 @@ class BrokerPortsTest {
   void deletingClusterClosesItsPorts() {
     List<Integer> initialPorts = openPorts(unwrap(create("c1", 1, OptionalInt.of(KafkaPorts.ANY))));
 
-    unwrap(services.clusters().delete("c1"));
+    unwrap(services.clusters().delete("c1", false));
 
     await().until(() -> !isListening(initialPorts.getFirst()));
   }

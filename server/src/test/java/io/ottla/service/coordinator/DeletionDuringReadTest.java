@@ -171,7 +171,7 @@ class DeletionDuringReadTest {
     try (PendingReads reads = new PendingReads()) {
       reads.awaitPollWaiting();
 
-      value(new Clusters(fixture.deployment.deployment()).delete("c1"));
+      value(new Clusters(fixture.deployment.deployment()).delete("c1", false));
 
       reads.assertAllFailWith(ErrorCode.CLUSTER_NOT_FOUND);
     }

@@ -316,7 +316,8 @@ class DataGroupTransactionsTest {
         (key, count) ->
             assertThat(leader.queryQueue(key, rules, nowMs, QueueView::counts))
                 .contains(
-                    new QueueCounts(0, 0, 0, 0, 0, 0, 0, count, count, 0, 0, 0, Optional.empty())));
+                    new QueueCounts(
+                        0, 0, 0, 0, 0, 0, 0, count, count, 0, 0, 0, Optional.empty(), 0)));
   }
 
   private QueueKey openQueueAt(long offset) throws IOException {

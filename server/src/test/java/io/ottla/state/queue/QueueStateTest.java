@@ -50,7 +50,7 @@ class QueueStateTest {
     }
 
     assertThat(worker.counts())
-        .isEqualTo(new QueueCounts(0, 0, 0, 0, 20, 30, 100, 0, 0, 0, 0, 0, Optional.empty()));
+        .isEqualTo(new QueueCounts(0, 0, 0, 0, 20, 30, 100, 0, 0, 0, 0, 0, Optional.empty(), 0));
   }
 
   @ParameterizedTest
@@ -104,7 +104,7 @@ class QueueStateTest {
 
     assertThat(worker.apply(take).delivered()).isEqualTo(first);
     assertThat(worker.counts())
-        .isEqualTo(new QueueCounts(7, 3, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, Optional.empty()));
+        .isEqualTo(new QueueCounts(7, 3, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, Optional.empty(), 0));
   }
 
   @Test
@@ -167,7 +167,7 @@ class QueueStateTest {
     assertThat(table.schedules().checkSchedule(TOPIC, 100)).isEmpty();
     worker.process(10, _ -> AckType.ACCEPT);
     assertThat(worker.counts())
-        .isEqualTo(new QueueCounts(0, 0, 1, 0, 0, 100, 0, 0, 0, 0, 0, 0, Optional.empty()));
+        .isEqualTo(new QueueCounts(0, 0, 1, 0, 0, 100, 0, 0, 0, 0, 0, 0, Optional.empty(), 0));
   }
 
   @Test
@@ -217,7 +217,7 @@ class QueueStateTest {
     table.trim(TOPIC, 0, endOffset);
 
     assertThat(worker.counts())
-        .isEqualTo(new QueueCounts(0, 0, 0, 0, 0, 0, 0, 2, 3, 0, 0, 0, Optional.empty()));
+        .isEqualTo(new QueueCounts(0, 0, 0, 0, 0, 0, 0, 2, 3, 0, 0, 0, Optional.empty(), 0));
     assertThat(table.heapBytes()).isZero();
   }
 
@@ -252,7 +252,7 @@ class QueueStateTest {
     assertThat(counts.accepted()).isEqualTo(3000);
     assertThat(counts.dropped()).isPositive().isEqualTo(3000 - counts.retrying());
     assertThat(small.counts())
-        .isEqualTo(new QueueCounts(0, 0, 0, 100, 0, 5900, 100, 0, 0, 0, 0, 0, Optional.empty()));
+        .isEqualTo(new QueueCounts(0, 0, 0, 100, 0, 5900, 100, 0, 0, 0, 0, 0, Optional.empty(), 0));
     assertThat(table.heapBytes()).isLessThanOrEqualTo(8000);
   }
 
@@ -296,7 +296,7 @@ class QueueStateTest {
     }
 
     assertThat(worker.counts())
-        .isEqualTo(new QueueCounts(0, 0, 0, 0, 0, 1000, 0, 0, 0, 0, 0, 0, Optional.empty()));
+        .isEqualTo(new QueueCounts(0, 0, 0, 0, 0, 1000, 0, 0, 0, 0, 0, 0, Optional.empty(), 0));
   }
 
   @Test
@@ -414,7 +414,7 @@ class QueueStateTest {
     table.apply(worker.key, new QueueCommand.Open(6, true, 1), 1, endOffset);
 
     assertThat(worker.counts())
-        .isEqualTo(new QueueCounts(4, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 3, Optional.empty()));
+        .isEqualTo(new QueueCounts(4, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 3, Optional.empty(), 0));
     QueueTable restarted = new QueueTable(() -> limits, () -> 10);
     restarted.load(table.toBytes());
     assertThat(restarted.lossesBySource()).containsEntry(1L, new QueueTable.Losses(1, 0, nowMs));

@@ -60,10 +60,10 @@ public final class ManifestRoutes {
 
   /** {@code POST /manifest}: creates or updates the declared resources. */
   private Reply apply(Request request) throws InvalidJsonException, ProblemException {
-    Fields fields = request.fields(Set.of("cluster", "yaml", "dry_run", "allow_data_loss"));
+    Fields fields = request.fields(Set.of("cluster", "yaml", "dry_run", "force"));
     Optional<String> cluster = fields.text("cluster");
     boolean isDryRun = fields.bool("dry_run").orElse(false);
-    boolean allowsDataLoss = fields.bool("allow_data_loss").orElse(false);
+    boolean isForced = fields.bool("force").orElse(false);
     Manifest manifest = ManifestParser.parse(fields.requiredText("yaml"));
 
     Manifests manifests = services.manifests(request.permissions());
@@ -71,7 +71,7 @@ public final class ManifestRoutes {
         orProblem(
             isDryRun
                 ? manifests.dryRun(cluster, manifest)
-                : manifests.apply(cluster, manifest, allowsDataLoss));
+                : manifests.apply(cluster, manifest, isForced));
     int unchanged = manifest.size() - changes.size();
     return Reply.json(
         200, new ChangesJson(changes.stream().map(ChangeJson::of).toList(), unchanged));

@@ -112,9 +112,11 @@ final class QueueMetrics {
     addEvents(label, "retrying", counts.retrying());
     addEvents(counts.dead() > 0 ? labelWith("dead", queue, label) : label, "dead", counts.dead());
     addCondition(queue, label, QueueHealth.NO_TOPIC, !queue.hasTopic());
+    if (counts.scan().isPresent() || counts.blocked() > 0) {
+      addEvents(label, "blocked", counts.blocked());
+    }
     if (counts.scan().isPresent()) {
       ScanCounts scan = counts.scan().get();
-      addEvents(label, "blocked", scan.blocked());
       addEvents(label, "unscanned", scan.unscanned());
       addCondition(queue, label, QueueHealth.FILTER_FAILING, counts.filterFails());
       long stalled = scan.stalledPartitions();

@@ -158,7 +158,7 @@ public final class QueueRoutes {
           counts.inFlight(),
           counts.scheduled(),
           counts.retrying(),
-          counts.scanOrNone().blocked(),
+          counts.blocked(),
           counts.scanOrNone().unscanned(),
           counts.dead(),
           counts.accepted(),
@@ -335,7 +335,8 @@ public final class QueueRoutes {
                 "order",
                 "paused",
                 "topics",
-                "owner"));
+                "owner",
+                "force"));
     UnaryOperator<QueueSettings> update = parseSettingsUpdate(fields);
     ServedQueue queue = findQueue(services, request, fields, MANAGE_QUEUE);
     for (String field : List.of("lease_ms", "time_limit_ms")) {
@@ -348,17 +349,19 @@ public final class QueueRoutes {
     UnaryOperator<Queue> change =
         current ->
             current.with(update.apply(current.settings())).with(owner.orElse(current.owner()));
+    boolean isForced = fields.bool("force").orElse(false);
     var result =
         fields.has("topics")
-            ? queues.alter(queue, parseTopics(fields), change)
+            ? queues.alter(queue, parseTopics(fields), change, isForced)
             : queues.alter(queue, change);
     return Reply.json(200, QueueJson.of(services, request.permissions(), orProblem(result), true));
   }
 
   private Reply delete(Request request) throws InvalidJsonException, ProblemException {
-    ServedQueue queue =
-        findQueue(services, request, request.fields(Set.of("cluster")), MANAGE_QUEUE);
-    orProblem(services.queues(request.permissions(), MANAGE_QUEUE).delete(queue));
+    Fields fields = request.fields(Set.of("cluster", "force"));
+    boolean isForced = fields.bool("force").orElse(false);
+    ServedQueue queue = findQueue(services, request, fields, MANAGE_QUEUE);
+    orProblem(services.queues(request.permissions(), MANAGE_QUEUE).delete(queue, isForced));
     return Reply.noContent();
   }
 

@@ -291,7 +291,7 @@ public final class WebhookRoutes {
   }
 
   private Reply alter(Request request) throws InvalidJsonException, ProblemException {
-    Fields fields = request.fields(withSettingFields("paused", "new_secret"));
+    Fields fields = request.fields(withSettingFields("paused", "new_secret", "force"));
     UnaryOperator<QueueSettings> settingsUpdate = QueueRoutes.parseSettingsUpdate(fields);
     boolean generatesSecret = fields.bool("new_secret").orElse(false);
     if (generatesSecret && fields.has("secret")) {
@@ -306,16 +306,18 @@ public final class WebhookRoutes {
             current
                 .with(settingsUpdate.apply(current.settings()))
                 .with(update.applyTo(current.webhook()));
+    boolean isForced = fields.bool("force").orElse(false);
     ServiceResult<ServedQueue> result =
         fields.has("topics")
-            ? managedQueues(request).alter(queue, QueueRoutes.parseTopics(fields), change)
+            ? managedQueues(request).alter(queue, QueueRoutes.parseTopics(fields), change, isForced)
             : managedQueues(request).alter(queue, change);
     return Reply.json(200, toJson(request, orProblem(result), true));
   }
 
   private Reply delete(Request request) throws InvalidJsonException, ProblemException {
-    ServedQueue queue = find(request, request.fields(CLUSTER_FIELD), MANAGE_WEBHOOK);
-    orProblem(managedQueues(request).delete(queue));
+    Fields fields = request.fields(Set.of("cluster", "force"));
+    boolean isForced = fields.bool("force").orElse(false);
+    orProblem(managedQueues(request).delete(find(request, fields, MANAGE_WEBHOOK), isForced));
     return Reply.noContent();
   }
 

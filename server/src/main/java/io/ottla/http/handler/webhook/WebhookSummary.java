@@ -112,7 +112,7 @@ final class WebhookSummary {
     return counts.ready()
         + counts.inFlight()
         + counts.retrying()
-        + counts.scanOrNone().blocked()
+        + counts.blocked()
         + counts.scanOrNone().unscanned();
   }
 

@@ -52,7 +52,7 @@ final class DeleteGroups implements Handler<DeleteGroupsRequestData> {
                     queues
                         .find(cluster, groupId)
                         .then(call.services().shareMembers()::requireNoMembers))
-                .then(queues::delete)
+                .then(queue -> queues.delete(queue, /* isForced= */ false))
             : call.services().coordinatedGroups(call.permissions()).delete(cluster, groupId);
     return switch (result) {
       case ServiceResult.Ok<Done> _ -> Errors.NONE;

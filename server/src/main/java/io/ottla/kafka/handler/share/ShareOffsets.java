@@ -7,8 +7,10 @@ import static io.ottla.kafka.handler.topic.Administration.toKafkaUuid;
 import io.ottla.cluster.api.QueueQuery;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.kafka.request.Call;
+import io.ottla.kafka.request.ErrorCodes;
 import io.ottla.kafka.request.Response;
 import io.ottla.kafka.wire.RequestBudget;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
@@ -43,6 +45,7 @@ import org.apache.kafka.common.message.DescribeShareGroupOffsetsResponseData.Des
 import org.apache.kafka.common.message.DescribeShareGroupOffsetsResponseData.DescribeShareGroupOffsetsResponseTopic;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AlterShareGroupOffsetsResponse;
+import org.apache.kafka.common.requests.ApiError;
 import org.apache.kafka.common.requests.DeleteShareGroupOffsetsResponse;
 import org.apache.kafka.common.requests.DescribeShareGroupOffsetsResponse;
 
@@ -127,7 +130,7 @@ final class ShareOffsets {
       var topicResult = new AlterShareGroupOffsetsResponseTopic().setTopicName(topic.topicName());
       for (var requested : topic.partitions()) {
         call.budget().step();
-        Errors error =
+        ApiError error =
             queue
                 .flatMap(
                     servedQueue ->
@@ -136,9 +139,12 @@ final class ShareOffsets {
                     partition ->
                         seen.add(partition.key())
                             ? reset(partition, requested.startOffset())
-                            : Errors.INVALID_REQUEST)
-                .orElse(Errors.UNKNOWN_TOPIC_OR_PARTITION);
-        var result = new AlterShareGroupOffsetsResponsePartition().setErrorCode(error.code());
+                            : new ApiError(Errors.INVALID_REQUEST))
+                .orElse(new ApiError(Errors.UNKNOWN_TOPIC_OR_PARTITION));
+        var result =
+            new AlterShareGroupOffsetsResponsePartition()
+                .setErrorCode(error.error().code())
+                .setErrorMessage(error.message());
         topicResult.partitions().add(result.setPartitionIndex(requested.partitionIndex()));
       }
       queue.ifPresent(_ -> response.responses().add(topicResult));
@@ -146,10 +152,12 @@ final class ShareOffsets {
     return new Response.Ready(new AlterShareGroupOffsetsResponse(response));
   }
 
-  private static Errors reset(QueuePartition partition, long offset) {
-    return partition.reset(offset) instanceof ServiceResult.Ok
-        ? Errors.NONE
-        : Errors.REQUEST_TIMED_OUT;
+  private static ApiError reset(QueuePartition partition, long offset) {
+    return partition.reset(offset) instanceof ServiceResult.Rejected<?>(ServiceError error)
+        ? new ApiError(
+            error.code().retriable() ? Errors.REQUEST_TIMED_OUT : ErrorCodes.of(error.code()),
+            error.detail())
+        : ApiError.NONE;
   }
 
   private static ServiceResult<ServedQueue> addTopicsIfNoMembers(

@@ -99,6 +99,7 @@ final class DeleteRecords implements Handler<DeleteRecordsRequestData> {
                 OptionalInt.of(partition.partitionIndex()),
                 partition.offset() == HIGH_WATERMARK
                     ? OptionalLong.empty()
-                    : OptionalLong.of(partition.offset())));
+                    : OptionalLong.of(partition.offset()),
+                /* isForced= */ false));
   }
 }

@@ -1,7 +1,5 @@
 package io.ottla.service.admin.manifest;
 
-import java.util.function.Supplier;
-import java.util.Set;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.runtime.Deployment;
@@ -30,6 +28,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -40,10 +40,11 @@ import java.util.stream.Stream;
  * requests that apply the same manifest all succeed.
  */
 public final class Manifests {
-  /** The errors of a creation whose resource another request has created since the plan was made. */
+  /**
+   * The errors of a creation whose resource another request has created since the plan was made.
+   */
   private static final Set<ErrorCode> CONFLICTS =
       Set.of(ErrorCode.TOPIC_EXISTS, ErrorCode.QUEUE_EXISTS, ErrorCode.INCOMING_WEBHOOK_EXISTS);
-
 
   private final Deployment deployment;
   private final Topics topics;
@@ -67,7 +68,7 @@ public final class Manifests {
     this.permissions = permissions;
   }
 
-  /** Returns the changes that {@link #apply} would make if data loss were allowed. */
+  /** Returns the changes that {@link #apply} would make if it were forced. */
   public ServiceResult<List<ResourceChange>> dryRun(Optional<String> cluster, Manifest manifest) {
     return plan(cluster, manifest).map(Manifests::changesOf);
   }
@@ -79,44 +80,44 @@ public final class Manifests {
    * @return the changes, or an error. Its message says so if some changes may have been made
    */
   public ServiceResult<List<ResourceChange>> apply(
-      Optional<String> cluster, Manifest manifest, boolean allowsDataLoss) {
+      Optional<String> cluster, Manifest manifest, boolean isForced) {
     Optional<ClusterView> preview = deployment.creator().preview(cluster);
     if (preview.isEmpty()) {
-      return applyToCluster(cluster, manifest, allowsDataLoss);
+      return applyToCluster(cluster, manifest, isForced);
     }
-    return planAgainst(Optional.empty(), preview.get(), manifest)
+    return planAgainst(Optional.empty(), preview.get(), manifest, isForced)
         .then(
             steps ->
                 steps.isEmpty()
                     ? ServiceResult.ok(List.of())
-                    : applyToCluster(cluster, manifest, allowsDataLoss));
+                    : applyToCluster(cluster, manifest, isForced));
   }
 
   private ServiceResult<List<ResourceChange>> applyToCluster(
-      Optional<String> name, Manifest manifest, boolean allowsDataLoss) {
+      Optional<String> name, Manifest manifest, boolean isForced) {
     return deployment
         .creator()
         .ensureCluster(name)
-        .then(_ -> planForExistingCluster(name, manifest))
-        .then(steps -> allowsDataLoss ? ServiceResult.ok(steps) : requireNoDataLoss(steps))
-        .then(steps -> run(steps, () -> applyToCluster(name, manifest, allowsDataLoss)));
+        .then(_ -> planForExistingCluster(name, manifest, isForced))
+        .then(steps -> isForced ? ServiceResult.ok(steps) : requireNoDataLoss(steps))
+        .then(steps -> run(steps, () -> applyToCluster(name, manifest, isForced)));
   }
 
   private ServiceResult<List<Step>> plan(Optional<String> name, Manifest manifest) {
     return deployment
         .creator()
         .preview(name)
-        .map(view -> planAgainst(Optional.empty(), view, manifest))
-        .orElseGet(() -> planForExistingCluster(name, manifest));
+        .map(view -> planAgainst(Optional.empty(), view, manifest, /* isForced= */ true))
+        .orElseGet(() -> planForExistingCluster(name, manifest, /* isForced= */ true));
   }
 
   private ServiceResult<List<Step>> planForExistingCluster(
-      Optional<String> name, Manifest manifest) {
+      Optional<String> name, Manifest manifest, boolean isForced) {
     return currentCluster(name)
         .then(
             cluster ->
                 name.isPresent() ? ServiceResult.ok(cluster) : requireReachable(cluster, manifest))
-        .then(cluster -> planAgainst(Optional.of(cluster), cluster.view(), manifest));
+        .then(cluster -> planAgainst(Optional.of(cluster), cluster.view(), manifest, isForced));
   }
 
   /** Fails if requests without a cluster name would not reach a topic of the manifest. */
@@ -136,14 +137,14 @@ public final class Manifests {
   }
 
   private ServiceResult<List<Step>> planAgainst(
-      Optional<ServingCluster> cluster, ClusterView view, Manifest manifest) {
+      Optional<ServingCluster> cluster, ClusterView view, Manifest manifest, boolean isForced) {
     var schemas = new SchemaSteps(new Schemas(deployment, permissions), permissions, view);
     return schemas
         .plan(manifest.schemas())
         .then(
             first ->
                 planner(cluster, schemas.view())
-                    .plan(manifest)
+                    .plan(manifest, isForced)
                     .map(rest -> Stream.concat(first.stream(), rest.stream()).toList()));
   }
 
@@ -169,7 +170,7 @@ public final class Manifests {
       for (ResourceChange.FieldChange field : change.fields()) {
         if (field.canLoseData()) {
           String detail =
-              "changing %s of %s %s can delete data, and requires \"allow_data_loss\""
+              "changing %s of %s %s can delete data, and requires \"force\""
                   .formatted(field.name(), change.kind(), change.name());
           ServiceError error =
               ServiceError.of(ErrorCode.DATA_LOSS_NOT_ALLOWED, detail).inField(field.name());

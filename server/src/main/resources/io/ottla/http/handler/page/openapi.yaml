@@ -234,12 +234,15 @@ paths:
       x-stability: stable
       summary: Delete a cluster with its topics and directories
       description: If the deletion fails partway, retry the request.
+      parameters:
+        - $ref: '#/components/parameters/Force'
       responses:
         '204': {description: The cluster was deleted}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/ClusterNotFound'}
+        '409': {$ref: '#/components/responses/DataLossNotAllowed'}
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
@@ -990,6 +993,7 @@ paths:
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/TopicNotFound'}
+        '409': {$ref: '#/components/responses/DataLossNotAllowed'}
         '422':
           description: |
             - `partitions_cannot_shrink`: the partition count can only be increased.
@@ -1015,23 +1019,14 @@ paths:
         to it.
       parameters:
         - $ref: '#/components/parameters/Cluster'
-        - name: force
-          in: query
-          description: Delete the topic even if queues or webhooks have unfinished jobs or dead letters in it. They count as `expired`.
-          schema: {type: boolean, default: false}
-          example: true
+        - $ref: '#/components/parameters/Force'
       responses:
         '204': {description: The topic was deleted}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/TopicNotFound'}
-        '409':
-          description: '`data_loss_not_allowed`: the topic has unfinished jobs or dead letters, and `force` is not set'
-          content:
-            application/problem+json:
-              schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [data_loss_not_allowed]
+        '409': {$ref: '#/components/responses/DataLossNotAllowed'}
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
@@ -1058,6 +1053,7 @@ paths:
         - {name: partition, in: query, description: 'Required with `before`', schema: {type: integer, format: int32, minimum: 0}, example: 0}
         - {name: before, in: query, description: Deletes the events of the partition below this offset, schema: {type: integer, format: int64, minimum: 0}, example: 17}
         - {name: all, in: query, description: '`true` deletes all current events of the `partition`, or else of the topic', schema: {type: boolean}}
+        - $ref: '#/components/parameters/Force'
       responses:
         '200':
           description: The resulting offset range of each partition
@@ -1086,12 +1082,15 @@ paths:
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/TopicNotFound'}
         '409':
-          description: '`transaction_open`: the range includes a transaction that did not end within two seconds. Nothing was deleted.'
+          description: |
+            Nothing was deleted.
+            - `data_loss_not_allowed`: the range includes unfinished jobs or dead letters, and `force` is not set.
+            - `transaction_open`: the range includes a transaction that did not end within two seconds.
           headers: {Retry-After: {$ref: '#/components/headers/Retry-After'}}
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [transaction_open]
+              x-codes: [data_loss_not_allowed, transaction_open]
         '422':
           description: |
             `partition_out_of_range`, `offset_beyond_end`, or `topic_compacted`: a compacted topic must retain the latest event of each key
@@ -2558,7 +2557,7 @@ paths:
                   type: string
                 cluster: {description: Omit it for the default cluster, type: string}
                 dry_run: {description: 'Only validate, and return the changes, including those that can delete data. Default: `false`.', type: boolean}
-                allow_data_loss: {description: 'Allow changes that can delete data, such as a lower retention. Default: `false`.', type: boolean}
+                force: {description: 'Allow changes that can delete data, such as a lower retention. Default: `false`.', type: boolean}
             example: {yaml: 'topics: [{name: shipments, partitions: 6}]', dry_run: true}
       responses:
         '200':
@@ -2587,7 +2586,7 @@ paths:
                               name: {type: string}
                               before: {description: The previous value for display. URLs are hidden, type: [string, 'null']}
                               after: {description: The new value for display. URLs are hidden, type: [string, 'null']}
-                              data_loss: {description: Whether the change requires `allow_data_loss`, type: boolean}
+                              data_loss: {description: Whether the change requires `force`, type: boolean}
                   unchanged: {description: The number of declared resources that do not differ, type: integer}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
@@ -2599,7 +2598,7 @@ paths:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [cluster_not_found, topic_not_found, queue_not_found]
         '409':
-          description: A change requires `allow_data_loss`, or conflicts with an existing resource
+          description: A change requires `force`, or conflicts with an existing resource
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
@@ -2862,6 +2861,7 @@ paths:
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/QueueOrTopicNotFound'}
+        '409': {$ref: '#/components/responses/DataLossNotAllowed'}
         '422': {$ref: '#/components/responses/UnusableTopicOrFilter'}
         '429': {$ref: '#/components/responses/TooManyQueues'}
         '500': {$ref: '#/components/responses/ServerError'}
@@ -2873,12 +2873,15 @@ paths:
       x-stability: stable
       summary: Delete a queue, but not its topics
       description: Requires the operator role or ownership of the queue.
+      parameters:
+        - $ref: '#/components/parameters/Force'
       responses:
         '204': {description: The queue was deleted}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/QueueNotFound'}
+        '409': {$ref: '#/components/responses/DataLossNotAllowed'}
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
@@ -3290,7 +3293,7 @@ paths:
           description: Only webhooks in this condition, which is their `state`, or their `status` while they are sending or lose work. Also returns `summary`.
           schema:
             type: string
-            enum: [down, throttled, no_topic, losing_events, filter_failing, paused, suspended, stalled, unreadable, failing, blocked, dead_letters, retrying, ok]
+            enum: [down, throttled, no_topic, losing_events, filter_failing, paused, suspended, stalled, unreadable, failing, blocked, dead_letters, retrying, open_transaction, ok]
         - $ref: '#/components/parameters/View'
         - $ref: '#/components/parameters/Limit'
         - $ref: '#/components/parameters/Cursor'
@@ -3350,6 +3353,7 @@ paths:
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/QueueOrTopicNotFound'}
+        '409': {$ref: '#/components/responses/DataLossNotAllowed'}
         '422': {$ref: '#/components/responses/UnusableTopicOrFilter'}
         '429': {$ref: '#/components/responses/TooManyQueues'}
         '500': {$ref: '#/components/responses/ServerError'}
@@ -3360,12 +3364,15 @@ paths:
       tags: [Webhooks]
       x-stability: stable
       summary: Delete a webhook
+      parameters:
+        - $ref: '#/components/parameters/Force'
       responses:
         '204': {description: The webhook was deleted}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/QueueNotFound'}
+        '409': {$ref: '#/components/responses/DataLossNotAllowed'}
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
@@ -5178,6 +5185,12 @@ components:
       description: Any user name, with the token as password
 
   parameters:
+    Force:
+      name: force
+      in: query
+      description: Proceed even if queues or webhooks lose unfinished jobs or dead letters
+      schema: {type: boolean, default: false}
+      example: true
     Raw:
       name: raw
       in: query
@@ -5364,6 +5377,12 @@ components:
       schema: {type: integer, minimum: 1}
 
   responses:
+    DataLossNotAllowed:
+      description: '`data_loss_not_allowed`: the request would remove unfinished jobs or dead letters, and `force` is not set'
+      content:
+        application/problem+json:
+          schema: {$ref: '#/components/schemas/Problem'}
+          x-codes: [data_loss_not_allowed]
     InvalidRequest:
       description: The request is invalid; see `field` and `detail`. For `cluster_required`, set `cluster` to one of the `candidates`.
       content:
@@ -6250,6 +6269,7 @@ components:
         schema_validation: {$ref: '#/components/schemas/SchemaValidation'}
         replication_factor: {$ref: '#/components/schemas/DeclaredReplicationFactor'}
         configs: {$ref: '#/components/schemas/TopicConfigChanges'}
+        force: {description: 'Proceed even if a lower retention is about to delete unfinished jobs or dead letters. Default: `false`.', type: boolean}
 
     SchemaValidation:
       description: |
@@ -7299,6 +7319,7 @@ components:
           maxItems: 100
           items: {type: string}
         owner: {description: Transfers the queue. Requires the operator role., $ref: '#/components/schemas/Owner'}
+        force: {description: 'Proceed even if a removed topic has unfinished jobs or dead letters. Default: `false`.', type: boolean}
 
     Queue:
       type: object
@@ -7330,7 +7351,7 @@ components:
         expired: {description: 'Unfinished events and dead letters lost to retention, deletion or damage', type: integer, format: int64}
         aborted: {description: Skipped records of aborted transactions, type: integer, format: int64}
         dropped: {description: Unfinished events and dead letters evicted at the `queue_state` limit, type: integer, format: int64}
-        blocked: {description: Events that wait for an earlier event of their key, type: integer, format: int64}
+        blocked: {description: Events that wait for an earlier event of their key or for an open transaction, type: integer, format: int64}
         unscanned: {description: New and redriven events whose key or filter has not been examined yet, type: integer, format: int64}
         filtered: {description: Events that were passed over because they did not match or were aborted, type: integer, format: int64}
         filter_errors: {description: Events that were passed over because the filter failed on them, type: integer, format: int64}
@@ -7368,7 +7389,7 @@ components:
         expired: {description: 'Unfinished events and dead letters lost to retention, deletion or damage', type: integer, format: int64}
         aborted: {description: Skipped records of aborted transactions, type: integer, format: int64}
         dropped: {description: Unfinished events and dead letters evicted at the `queue_state` limit, type: integer, format: int64}
-        blocked: {description: Events that wait for an earlier event of their key, type: integer, format: int64}
+        blocked: {description: Events that wait for an earlier event of their key or for an open transaction, type: integer, format: int64}
         unscanned: {description: New and redriven events whose key or filter has not been examined yet, type: integer, format: int64}
         filtered: {description: Events that were passed over because they did not match or were aborted, type: integer, format: int64}
         filter_errors: {description: Events that were passed over because the filter failed on them, type: integer, format: int64}
@@ -7643,7 +7664,7 @@ components:
     QueueStatus:
       description: The first of these conditions that applies
       type: string
-      x-extensible-enum: [no_topic, losing_events, filter_failing, paused, suspended, no_workers, stalled, unreadable, failing, blocked, dead_letters, retrying, ok]
+      x-extensible-enum: [no_topic, losing_events, filter_failing, paused, suspended, no_workers, stalled, unreadable, failing, blocked, dead_letters, retrying, open_transaction, ok]
 
     NextCursor:
       description: The opaque `cursor` of the next page; null on the last page. A page may be short or empty although more follow.
@@ -7734,6 +7755,7 @@ components:
         paused: {description: Whether delivery is paused. Acknowledgements are still accepted., type: boolean}
         topics: {description: Replaces the topics, type: [array, 'null'], minItems: 1, maxItems: 100, items: {type: string}}
         new_secret: {description: Generates a signing secret. Previous secrets also sign for 24 hours., type: boolean}
+        force: {description: 'Proceed even if a removed topic has unfinished jobs or dead letters. Default: `false`.', type: boolean}
 
     Webhook:
       type: object
@@ -7766,7 +7788,7 @@ components:
         expired: {description: 'Unfinished events and dead letters lost to retention, deletion or damage', type: integer, format: int64}
         aborted: {description: Skipped records of aborted transactions, type: integer, format: int64}
         dropped: {description: Unfinished events and dead letters evicted at the `queue_state` limit, type: integer, format: int64}
-        blocked: {description: Events that wait for an earlier event of their key, type: integer, format: int64}
+        blocked: {description: Events that wait for an earlier event of their key or for an open transaction, type: integer, format: int64}
         unscanned: {description: New and redriven events whose key or filter has not been examined yet, type: integer, format: int64}
         filtered: {description: Events that were passed over because they did not match or were aborted, type: integer, format: int64}
         filter_errors: {description: Events that were passed over because the filter failed on them, type: integer, format: int64}

@@ -167,8 +167,18 @@ class ShareConsumersTest {
     assertThatThrownBy(() -> admin.deleteTopics(List.of(name)).all().get())
         .hasCauseInstanceOf(PolicyViolationException.class)
         .hasMessageContaining("4 unfinished jobs");
+    assertThatThrownBy(() -> admin.deleteShareGroups(List.of(name)).all().get())
+        .hasCauseInstanceOf(PolicyViolationException.class);
+    acceptAll();
     admin.deleteShareGroups(List.of(name)).all().get();
     admin.deleteTopics(List.of(name)).all().get();
+  }
+
+  private void acceptAll() {
+    try (var consumer = consumer()) {
+      poll(consumer).forEach(consumer::acknowledge);
+      consumer.commitSync();
+    }
   }
 
   @Test
@@ -196,6 +206,7 @@ class ShareConsumersTest {
     assertThatThrownBy(() -> setGroupConfig("errors.deadletterqueue.topic.name", "x"))
         .hasMessageContaining("unknown group config");
 
+    acceptAll();
     admin.alterShareGroupOffsets(name, Map.of(partition, 3L)).all().get();
 
     var offsetInfo =
@@ -207,7 +218,8 @@ class ShareConsumersTest {
             .get(partition);
     assertThat(List.of(offsetInfo.startOffset(), offsetInfo.lag().orElseThrow()))
         .containsExactly(3L, 1L);
-    assertThat(counts().discarded()).isEqualTo(3);
+    assertThat(counts().discarded()).isZero();
+    acceptAll();
     admin.deleteShareGroupOffsets(name, Set.of(name)).all().get();
     assertThat(counts()).isEqualTo(QueueCounts.NONE);
     assertThat(listShareGroups()).containsOnlyOnce(name);
