@@ -137,11 +137,11 @@ export class Ottla {
    * Creates or updates the resources of a manifest, like `ottla apply`. Requires the operator role. See docs/manifests.md.
    *
    * @param yaml the text of the manifest
-   * @throws OttlaError if the manifest is invalid, or could delete data and `allowDataLoss` is not set
+   * @throws OttlaError if the manifest is invalid, or could delete data and `force` is not set
    * @experimental
    */
-  apply(yaml: string, { dryRun = false, allowDataLoss = false } = {}): Promise<types.ManifestChanges> {
-    return this.#transport.sendIdempotent('POST', ['manifest'], { yaml, dry_run: dryRun, allow_data_loss: allowDataLoss });
+  apply(yaml: string, { dryRun = false, force = false } = {}): Promise<types.ManifestChanges> {
+    return this.#transport.sendIdempotent('POST', ['manifest'], { yaml, dry_run: dryRun, force: force });
   }
 
   /**

@@ -106,6 +106,7 @@ export type QueueStatus =
   | 'failing'
   | 'blocked'
   | 'dead_letters'
+  | 'open_transaction'
   | 'retrying'
   | 'ok';
 

@@ -47,14 +47,17 @@ export class Resources<Description, Settings extends object, Changes extends obj
     return this.items([this.#kind], `${this.#noun}s`, conditions);
   }
 
-  /** Changes the given settings, and keeps the others. */
-  alter(name: string, changes: Changes): Promise<Description> {
-    return this.transport.sendIdempotent('PATCH', [this.#kind, name], changes);
+  /** Changes the given settings, and keeps the others. See `delete` for `force`. */
+  alter(name: string, changes: Changes, { force = false } = {}): Promise<Description> {
+    return this.transport.sendIdempotent('PATCH', [this.#kind, name], force ? { ...changes, force } : changes);
   }
 
-  /** Deletes a resource, without retries. */
-  async delete(name: string): Promise<void> {
-    await this.transport.request('DELETE', this.transport.path([this.#kind, name]));
+  /**
+   * Deletes a resource, without retries. Fails with `data_loss_not_allowed` if that would remove unfinished jobs or dead letters, unless
+   * `force` is set. Incoming webhooks have no jobs, and reject `force`.
+   */
+  async delete(name: string, { force = false } = {}): Promise<void> {
+    await this.transport.request('DELETE', this.transport.path([this.#kind, name], { force: force || undefined }));
   }
 
   protected async *items<Item>(segments: string[], field: string, conditions?: object): AsyncGenerator<Item, void> {
@@ -68,12 +71,7 @@ export class Resources<Description, Settings extends object, Changes extends obj
 }
 
 /** Manages topics. @experimental */
-export class Topics extends Resources<Topic, TopicSettings, TopicSettings> {
-  /** Deletes a topic, without retries. Without `force`, fails with `data_loss_not_allowed` while a queue has unfinished jobs in it. */
-  override async delete(name: string, { force }: { force?: boolean } = {}): Promise<void> {
-    await this.transport.request('DELETE', this.transport.path(['topic', name], { force }));
-  }
-}
+export class Topics extends Resources<Topic, TopicSettings, TopicSettings> {}
 
 /** `search` is a part of the name or URL, and `limit` is the size of a page. @experimental */
 export type WebhookConditions = { search?: string; state?: Webhook['state']; topic?: string; limit?: number };

@@ -92,7 +92,7 @@ test('the pages', async (suite) => {
       await until(() => program.output);
       assert.equal(await program.kill('SIGTERM'), 0);
       assert.equal(program.output, 'Reminding bob\n');
-      for (const path of ['queue/expiry-mails', 'topic/expiries']) await fetch(`${server.url}/${path}`, { method: 'DELETE' });
+      for (const path of ['queue/expiry-mails', 'topic/expiries']) await fetch(`${server.url}/${path}?force=true`, { method: 'DELETE' });
     }
   });
 
@@ -169,7 +169,7 @@ test('the pages', async (suite) => {
     await until(() => accepted('receipts'));
     assert.equal(worker.output, 'Sending u42 a receipt for 99\n');
     await worker.kill();
-    await fetch(`${server.url}/queue/receipts`, { method: 'DELETE' });
+    await fetch(`${server.url}/queue/receipts?force=true`, { method: 'DELETE' });
   });
 
   await it('the curl worker survives a failed job and a killed server', async (t) => {

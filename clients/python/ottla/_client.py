@@ -255,15 +255,15 @@ class Ottla:
         reader = TopicReader(self._transport, topic, start, filter, raw)
         return self._transport.retry(lambda: reader.read(cursor, round(wait * 1000), max_events))
 
-    def apply(self, yaml: str, *, dry_run: bool = False, allow_data_loss: bool = False) -> ManifestChanges:
+    def apply(self, yaml: str, *, dry_run: bool = False, force: bool = False) -> ManifestChanges:
         """Creates or updates the resources in the text of a manifest, like `ottla apply`. Requires the operator role.
 
         Stability: experimental.
 
         Raises:
-            OttlaError: If the manifest is invalid, or could delete data and `allow_data_loss` is not set.
+            OttlaError: If the manifest is invalid, or could delete data and `force` is not set.
         """
-        fields = {"yaml": yaml, "dry_run": dry_run, "allow_data_loss": allow_data_loss}
+        fields = {"yaml": yaml, "dry_run": dry_run, "force": force}
         return cast(ManifestChanges, self._transport.send_idempotent("POST", self._transport.path("manifest"), fields))
 
     def request(self, method: str, path: str, body: Mapping[str, object] | bytes | None = None) -> Any:

@@ -29,9 +29,13 @@ class _Resources(Generic[_D]):
         """Returns the settings and state of a resource."""
         return cast(_D, self._transport.send_idempotent("GET", self._path(name)))
 
-    def delete(self, name: str) -> None:
-        """Deletes a resource, without retries."""
-        self._transport.request("DELETE", self._path(name))
+    def delete(self, name: str, *, force: bool = False) -> None:
+        """Deletes a resource, without retries.
+
+        Fails with `data_loss_not_allowed` if that would remove unfinished jobs or dead letters, unless `force` is set. Incoming webhooks
+        have no jobs, and reject `force`.
+        """
+        self._transport.request("DELETE", self._path(name, force="true" if force else None))
 
     def _create(self, name: str, exist_ok: bool, settings: Mapping[str, object]) -> _D:
         body = dict(settings, name=name)
@@ -44,8 +48,8 @@ class _Resources(Generic[_D]):
                 raise
         return self.describe(name)
 
-    def _alter(self, name: str, changes: Mapping[str, object]) -> _D:
-        return cast(_D, self._transport.send_idempotent("PATCH", self._path(name), changes))
+    def _alter(self, name: str, changes: Mapping[str, object], force: bool = False) -> _D:
+        return cast(_D, self._transport.send_idempotent("PATCH", self._path(name, force="true" if force else None), changes))
 
     def _items(self, field: str, *segments: str, **conditions: object) -> Iterator[Any]:
         cursor = None
@@ -69,13 +73,9 @@ class Topics(_Resources[models.Topic]):
         """Creates a topic, and waits until it is writable. With `exist_ok`, an existing one is returned unchanged."""
         return self._create(name, exist_ok, settings)
 
-    def alter(self, name: str, **changes: Unpack[models.TopicSettings]) -> models.Topic:
-        """Changes the given settings, and keeps the others."""
-        return self._alter(name, changes)
-
-    def delete(self, name: str, *, force: bool = False) -> None:
-        """Deletes a topic, without retries. Without `force`, fails with `data_loss_not_allowed` while a queue has unfinished jobs in it."""
-        self._transport.request("DELETE", self._path(name, force="true" if force else None))
+    def alter(self, name: str, *, force: bool = False, **changes: Unpack[models.TopicSettings]) -> models.Topic:
+        """Changes the given settings, and keeps the others. See `delete` for `force`."""
+        return self._alter(name, changes, force)
 
     def list(self) -> Iterator[models.Topic]:
         """Yields the topics, including internal ones."""
@@ -100,9 +100,9 @@ class Queues(_Resources[models.Queue]):
         """Creates a queue. `start` is `earliest`, `latest`, or an ISO 8601 time. With `exist_ok`, an existing one is returned unchanged."""
         return self._create(name, exist_ok, dict(settings, topics=topics) | encode("from", start))
 
-    def alter(self, name: str, **changes: Unpack[models.QueueChanges]) -> models.Queue:
-        """Changes the given settings, and keeps the others."""
-        return self._alter(name, changes)
+    def alter(self, name: str, *, force: bool = False, **changes: Unpack[models.QueueChanges]) -> models.Queue:
+        """Changes the given settings, and keeps the others. See `delete` for `force`."""
+        return self._alter(name, changes, force)
 
     def list(self) -> Iterator[models.Queue]:
         """Yields the queues, including webhooks."""
@@ -128,9 +128,9 @@ class Webhooks(_Resources[models.Webhook]):
         """Creates a webhook, and returns it with its signing secret. See `Queues.create` for `start` and `exist_ok`."""
         return self._create(name, exist_ok, dict(settings, topics=topics, url=url) | encode("from", start))
 
-    def alter(self, name: str, **changes: Unpack[models.WebhookChanges]) -> models.Webhook:
-        """Changes the given settings, and keeps the others."""
-        return self._alter(name, changes)
+    def alter(self, name: str, *, force: bool = False, **changes: Unpack[models.WebhookChanges]) -> models.Webhook:
+        """Changes the given settings, and keeps the others. See `delete` for `force`."""
+        return self._alter(name, changes, force)
 
     def list(
         self, *, search: str | None = None, state: models.WebhookState | None = None, topic: str | None = None

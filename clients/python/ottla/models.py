@@ -146,6 +146,7 @@ class Queue(QueueChanges):
         "failing",
         "blocked",
         "dead_letters",
+        "open_transaction",
         "retrying",
         "ok",
     ] | str

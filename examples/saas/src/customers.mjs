@@ -44,7 +44,7 @@ export class Customers {
 
   /** The tombstone comes last, so that the customer can repeat a request that failed halfway. */
   async erase(id) {
-    await this.#ottla.webhooks.delete(webhookOf(id)).catch(ignore('queue_not_found'));
+    await this.#ottla.webhooks.delete(webhookOf(id), { force: true }).catch(ignore('queue_not_found'));
     await this.cancelReminder(id);
     await this.#ottla.publish('customers', { key: id, value: null });
   }

@@ -162,7 +162,7 @@ class JobsAndWebhooksIT {
       assertThat(failed.exitCode()).isEqualTo(1);
       assertThat(failed.lines().getLast()).contains("400", "first second");
       assertThat(run("webhook list --state paused")).contains("hook c1 paused");
-      run("webhook delete hook");
+      run("webhook delete --force hook");
       assertThat(attempt("", "webhook describe hook").exitCode()).isEqualTo(3);
     }
   }
@@ -238,7 +238,7 @@ class JobsAndWebhooksIT {
     try {
       eventually(until);
     } finally {
-      run("queue delete " + queue);
+      run("queue delete --force " + queue);
     }
     assertThat(worker.get(HangTimeout.SECONDS, TimeUnit.SECONDS).err()).contains("queue_not_found");
   }

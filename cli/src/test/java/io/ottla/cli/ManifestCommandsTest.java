@@ -40,7 +40,7 @@ class ManifestCommandsTest {
 
     assertThat(result.out())
         .isEqualTo("update topic orders\n  retention_hours: 168 -> 1 (can delete data)\n");
-    assertThat(result.err()).contains("1 to change, 2 unchanged", "require --allow-data-loss");
+    assertThat(result.err()).contains("1 to change, 2 unchanged", "require --force");
     assertThat(result.exitCode()).isEqualTo(1);
     assertThat(sentBody()).isEqualTo("{\"yaml\":\"topics: []\",\"dry_run\":true}");
   }
@@ -50,9 +50,9 @@ class ManifestCommandsTest {
     shell.server.stub("POST /manifest", 200, "{\"changes\":[],\"unchanged\":0}");
 
     assertThat(shell.run("apply", "-").exitCode()).isZero();
-    assertThat(sentBody()).contains("\"allow_data_loss\":false");
-    assertThat(shell.run("apply", "--allow-data-loss", "-").exitCode()).isZero();
-    assertThat(sentBody()).contains("\"allow_data_loss\":true");
+    assertThat(sentBody()).contains("\"force\":false");
+    assertThat(shell.run("apply", "--force", "-").exitCode()).isZero();
+    assertThat(sentBody()).contains("\"force\":true");
   }
 
   @Test

@@ -77,9 +77,10 @@ function CommandDialog({ command, perform, onClose }) {
   const initial = Object.fromEntries(fields.map((field) => [field.name, initialText(field, values)]));
   const [texts, setTexts] = useState(initial);
   const shown = fields.filter((field) => field.isShown?.(texts) ?? true);
-  const [run, state] = useAction(() => {
+  const [run, state] = useAction((force) => {
     const changed = shown.filter(({ name }) => texts[name] !== initial[name]);
-    return perform(command, Object.fromEntries(changed.map(({ name, parse = String }) => [name, parse(texts[name])])));
+    const changes = Object.fromEntries(changed.map(({ name, parse = String }) => [name, parse(texts[name])]));
+    return perform(command, force ? { ...changes, force } : changes);
   });
   const invalid = shown.find(({ name }) => name === state.problem?.document?.field);
   const container = useRef(null);

@@ -9,7 +9,7 @@ import { Dialog, Field, Form, Section } from './ui.js';
  * The delete button with its confirmation. It is placed at the end of a view, away from routine actions.
  *
  * @param {{noun: string, name: string, path: string, cluster: (string|undefined), summary: string, onDeleted: function(): void,
- *   force: (boolean|undefined), children: ?}} properties `summary` is shown next to the button; the others are passed to `DeleteDialog`
+ *   children: ?}} properties `summary` is shown next to the button; the others are passed to `DeleteDialog`
  */
 export function DeleteSection({ summary, children, ...deletion }) {
   const [isOpen, setOpen] = useState(false);
@@ -21,9 +21,9 @@ export function DeleteSection({ summary, children, ...deletion }) {
 }
 
 /** Deletes the resource at the API path `path` after the user has typed its name. `children` describes the consequences. */
-export function DeleteDialog({ noun, name, path, cluster, force, onDeleted, onClose, children }) {
+export function DeleteDialog({ noun, name, path, cluster, onDeleted, onClose, children }) {
   const [typed, setTyped] = useState('');
-  const [run, state] = useAction(async () => {
+  const [run, state] = useAction(async (force) => {
     await send('DELETE', path, { query: { cluster, force } });
     onClose();
     onDeleted();

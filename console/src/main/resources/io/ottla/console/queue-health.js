@@ -116,6 +116,12 @@ export const CONDITIONS = [
     plural: 'are paused',
     explanation: 'Delivery is paused. Events wait for as long as their topic retains them.',
   },
+  {
+    name: 'open_transaction',
+    tone: 'idle',
+    text: 'Open transaction',
+    explanation: 'Jobs wait for a Kafka transaction to end. They count as blocked, and are listed once it has ended.',
+  },
   { name: 'ok', tone: 'good', text: 'Healthy' },
 ];
 

@@ -101,14 +101,13 @@ function advancedFields(resource, isNew) {
 function settingFields(resource, queue) {
   // Order by key can be chosen only at creation.
   const orderings = ORDERINGS.filter(({ value }) => !queue || (value === 'key') === (queue.order === 'key'));
-  const topicsHint = queue ? 'Separated by commas. Removing a topic discards its unfinished events here.' : 'Separated by commas.';
   return [
     resource === 'webhook' && {
       name: 'url',
       label: 'Endpoint URL',
       input: { type: 'url', required: true, placeholder: 'https://example.com/webhooks' },
     },
-    { name: 'topics', label: 'Topics', ...AS_LIST, input: { required: true, hint: topicsHint } },
+    { name: 'topics', label: 'Topics', ...AS_LIST, input: { required: true, hint: 'Separated by commas.' } },
     {
       name: 'filter',
       label: 'Filter',

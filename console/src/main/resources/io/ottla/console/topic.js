@@ -8,7 +8,7 @@ import { NO_POLLING, useAction, useLive } from './live.js';
 import { canOperate, canProduce } from './permissions.js';
 import { h, useState } from './preact.js';
 import { Produce } from './produce.js';
-import { ReaderLosses, Readers } from './readers.js';
+import { Readers } from './readers.js';
 import { link, navigate } from './route.js';
 import { TopicSchema } from './schemas.js';
 import { Table } from './table.js';
@@ -191,10 +191,10 @@ function SettingsForm({ cluster, topic, reload }) {
   const fields = { ...before, ...edits };
   const set = (name) => (value) => setEdits({ ...edits, [name]: value });
   const changed = Object.entries(fields).filter(([name, value]) => value !== before[name]);
-  const [save, state] = useAction(async () => {
+  const [save, state] = useAction(async (force) => {
     const parsers = { compression: String, configs: (text) => configChanges(configs, text) };
     const values = changed.map(([name, value]) => [name, (parsers[name] ?? Number)(value)]);
-    await sendJson('PATCH', pathOf('topic', topic.name), { cluster, ...Object.fromEntries(values) });
+    await sendJson('PATCH', pathOf('topic', topic.name), { cluster, force, ...Object.fromEntries(values) });
     setEdits({});
     reload();
   });
@@ -248,13 +248,11 @@ function DeleteTopic({ cluster, topic: { name, partition_details: partitions } }
   const summary = 'Deleting a topic deletes its events on all brokers.';
   return h(
     DeleteSection,
-    // The dialog counts the jobs that are lost.
-    { noun: 'topic', name, path: pathOf('topic', name), cluster, force: true, summary, onDeleted: () => navigate(['topics'], { cluster }) },
+    { noun: 'topic', name, path: pathOf('topic', name), cluster, summary, onDeleted: () => navigate(['topics'], { cluster }) },
     h(
       'p',
       null,
       `${number(count)} events in ${partitions.length} partitions will be deleted, along with the committed offsets for this topic.`,
     ),
-    h(ReaderLosses, { cluster, topic: name }),
   );
 }

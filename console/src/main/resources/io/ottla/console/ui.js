@@ -245,8 +245,8 @@ export function useFields(initial) {
 /**
  * A form with a submit button and an error message.
  *
- * @param {{submitLabel: string, run: function(): void, state: {isRunning: boolean, problem: ?Error}, isDisabled: (boolean|undefined),
- *   kind: (string|undefined), children: ?}} properties
+ * @param {{submitLabel: string, run: function(boolean=): void, state: {isRunning: boolean, problem: ?}, isDisabled: (boolean|undefined),
+ *   kind: (string|undefined), children: ?}} properties If the server requires `force`, a second button calls `run` with true
  */
 export function Form({ submitLabel, run, state, isDisabled, kind = '', children }) {
   const submit = (event) => {
@@ -261,6 +261,8 @@ export function Form({ submitLabel, run, state, isDisabled, kind = '', children 
     h(
       'div',
       { class: 'actions' },
+      state.problem?.document?.field === 'force' &&
+        h('button', { type: 'button', class: 'danger', disabled: isDisabled, onClick: () => run(true) }, 'Proceed and lose the jobs'),
       h(
         'button',
         { type: 'submit', class: `main ${kind}`, disabled: isDisabled || state.isRunning },

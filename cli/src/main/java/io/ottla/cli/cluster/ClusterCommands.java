@@ -5,6 +5,7 @@ import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
+import io.ottla.cli.terminal.ForceOption;
 import io.ottla.cli.terminal.NamesOption;
 import io.ottla.cli.terminal.QuantityConverter;
 import io.ottla.client.admin.ClusterDescription;
@@ -222,13 +223,14 @@ public final class ClusterCommands {
         description = "Instead of NAME, the directory of an offline cluster whose name is lost.")
     private @Nullable String logDirectory;
 
+    @Mixin private ForceOption force;
     @Mixin private Confirmation confirmation;
 
     @Override
     protected void run(OttlaAdmin admin) {
       if (name != null && logDirectory == null) {
         confirm(confirmation, () -> "delete cluster " + name + " with all its topics and files?");
-        admin.deleteCluster(name);
+        admin.deleteCluster(name, force.isForced());
         report("deleted cluster " + name);
       } else if (name == null && logDirectory != null) {
         confirm(confirmation, () -> "delete the offline cluster in " + logDirectory + "?");

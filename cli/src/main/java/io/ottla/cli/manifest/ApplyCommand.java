@@ -28,7 +28,7 @@ import picocli.CommandLine.Parameters;
       "Stability: stable."
     })
 public final class ApplyCommand extends AdminCommand {
-  private static final String ALLOW_DATA_LOSS = "--allow-data-loss";
+  private static final String FORCE = "--force";
 
   /** Protects this process from a wrong file. The server's limit is lower. */
   private static final int MAX_INPUT_BYTES = 16 << 20;
@@ -42,11 +42,11 @@ public final class ApplyCommand extends AdminCommand {
   private boolean isDryRun;
 
   @Option(
-      names = ALLOW_DATA_LOSS,
+      names = FORCE,
       description =
           "Allow changes that can delete data: a lower retention, compaction, and removing a topic"
               + " from a queue.")
-  private boolean allowsDataLoss;
+  private boolean isForced;
 
   @Mixin private ClusterOption cluster;
 
@@ -57,8 +57,8 @@ public final class ApplyCommand extends AdminCommand {
     console().flush();
     String summary = isDryRun ? "dry run: %s to change, %s unchanged" : "%s changed, %s unchanged";
     console().printMessage(summary.formatted(result.changes().size(), result.unchanged()));
-    if (isDryRun && result.canLoseData() && !allowsDataLoss) {
-      throw CommandFailure.failed("these changes can delete data, and require " + ALLOW_DATA_LOSS);
+    if (isDryRun && result.canLoseData() && !isForced) {
+      throw CommandFailure.failed("these changes can delete data, and require " + FORCE);
     }
   }
 
@@ -89,13 +89,13 @@ public final class ApplyCommand extends AdminCommand {
     try {
       return isDryRun
           ? admin.manifests().dryRun(cluster.name(), yaml)
-          : admin.manifests().apply(cluster.name(), yaml, allowsDataLoss);
+          : admin.manifests().apply(cluster.name(), yaml, isForced);
     } catch (OttlaException e) {
       if (!e.attributes().containsKey("line")) {
         throw e;
       }
       // The other fields in the message are those of the file, and must not become option names.
-      String message = e.getMessage().replace("\"allow_data_loss\"", ALLOW_DATA_LOSS);
+      String message = e.getMessage().replace("\"force\"", FORCE);
       throw CommandFailure.failed("%s: %s (%s)".formatted(inputName(), message, e.code()));
     }
   }

@@ -83,8 +83,7 @@ abstract class DeliveryOptions {
         paramLabel = "TOPIC",
         completionCandidates = Completions.Topics.class,
         description =
-            "Replace the source topics. This discards the unfinished events and dead letters"
-                + " of topics that are not listed.")
+            "Replace the source topics. Removing one that has unfinished jobs requires --force.")
     private @Nullable List<String> topics;
 
     @Override

@@ -7,6 +7,7 @@ import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
+import io.ottla.cli.terminal.ForceOption;
 import io.ottla.cli.terminal.QuantityConverter;
 import io.ottla.client.admin.ClearedKey;
 import io.ottla.client.admin.OttlaAdmin;
@@ -125,6 +126,7 @@ public final class QueueCommands {
       description = {"Changes, pauses or resumes a queue.", "Stability: stable."})
   static final class QueueAlter extends QueueSubcommand {
     @Mixin private DeliveryOptions.Alter delivery;
+    @Mixin private ForceOption force;
     @Mixin private LeaseOptions lease;
 
     @Option(
@@ -139,7 +141,7 @@ public final class QueueCommands {
       if (changes.isEmpty()) {
         throw CommandFailure.usage("specify at least one setting to change for queue " + name);
       }
-      printQueue(admin.alterQueue(cluster.name(), name, changes));
+      printQueue(admin.alterQueue(cluster.name(), name, force.addTo(changes)));
     }
   }
 
@@ -147,12 +149,13 @@ public final class QueueCommands {
       name = "delete",
       description = {"Deletes a queue, but not its topics.", "Stability: stable."})
   static final class QueueDelete extends QueueSubcommand {
+    @Mixin private ForceOption force;
     @Mixin private Confirmation confirmation;
 
     @Override
     protected void run(OttlaAdmin admin) {
       confirm(confirmation, () -> "delete queue " + name + " and its record of processed events?");
-      admin.deleteQueue(cluster.name(), name);
+      admin.deleteQueue(cluster.name(), name, force.isForced());
       report("deleted queue " + name);
     }
   }

@@ -5,6 +5,7 @@ import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
+import io.ottla.cli.terminal.ForceOption;
 import io.ottla.cli.terminal.TimestampConverter;
 import io.ottla.client.admin.DeliveryAttempt;
 import io.ottla.client.admin.OttlaAdmin;
@@ -147,6 +148,7 @@ public final class WebhookCommands {
     private boolean newSecret;
 
     @Mixin private DeliveryOptions.Alter delivery;
+    @Mixin private ForceOption force;
     @Mixin private EndpointOptions options;
 
     @Override
@@ -159,7 +161,7 @@ public final class WebhookCommands {
       if (changes.isEmpty()) {
         throw CommandFailure.usage("specify at least one setting to change for webhook " + name);
       }
-      printWebhook(admin.webhooks(cluster.name()).alter(name, changes), newSecret);
+      printWebhook(admin.webhooks(cluster.name()).alter(name, force.addTo(changes)), newSecret);
     }
   }
 
@@ -167,12 +169,13 @@ public final class WebhookCommands {
       name = "delete",
       description = {"Deletes a webhook, but not its topics.", "Stability: stable."})
   static final class WebhookDelete extends WebhookSubcommand {
+    @Mixin private ForceOption force;
     @Mixin private Confirmation confirmation;
 
     @Override
     protected void run(OttlaAdmin admin) {
-      confirm(confirmation, () -> "delete webhook " + name + " and its pending deliveries?");
-      admin.webhooks(cluster.name()).delete(name);
+      confirm(confirmation, () -> "delete webhook " + name + " and its record of deliveries?");
+      admin.webhooks(cluster.name()).delete(name, force.isForced());
       report("deleted webhook " + name);
     }
   }

@@ -5,6 +5,7 @@ import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
+import io.ottla.cli.terminal.ForceOption;
 import io.ottla.cli.terminal.NamesOption;
 import io.ottla.cli.terminal.Table;
 import io.ottla.client.admin.OttlaAdmin;
@@ -128,6 +129,8 @@ public final class TopicCommands {
         description = "Resets a Kafka topic setting to its default. Repeatable.")
     private List<String> deletedConfigs = new ArrayList<>();
 
+    @Mixin private ForceOption force;
+
     @Override
     protected void run(OttlaAdmin admin) {
       Settings changes =
@@ -135,7 +138,7 @@ public final class TopicCommands {
       if (changes.isEmpty()) {
         throw CommandFailure.usage("specify at least one setting to change for topic " + name);
       }
-      TopicDescription topic = admin.alterTopic(cluster.name(), name, changes);
+      TopicDescription topic = admin.alterTopic(cluster.name(), name, force.addTo(changes));
       print(topic.json(), TopicTables.topics(List.of(topic)));
     }
   }
@@ -144,21 +147,13 @@ public final class TopicCommands {
       name = "delete",
       description = {"Deletes a topic and its events.", "Stability: stable."})
   static final class TopicDelete extends TopicSubcommand {
-    @Option(
-        names = "--force",
-        description = "Delete it even if queues or webhooks have unfinished jobs in it.")
-    private boolean force;
-
+    @Mixin private ForceOption force;
     @Mixin private Confirmation confirmation;
 
     @Override
     protected void run(OttlaAdmin admin) {
       confirm(confirmation, () -> "delete topic " + name + " and all its events?");
-      if (force) {
-        admin.forceDeleteTopic(cluster.name(), name);
-      } else {
-        admin.deleteTopic(cluster.name(), name);
-      }
+      admin.deleteTopic(cluster.name(), name, force.isForced());
       report("deleted topic " + name);
     }
   }
@@ -185,6 +180,7 @@ public final class TopicCommands {
     @Option(names = "--all", description = "Delete all events of the topic, or of --partition.")
     private boolean all;
 
+    @Mixin private ForceOption force;
     @Mixin private Confirmation confirmation;
 
     @Override
@@ -199,8 +195,8 @@ public final class TopicCommands {
       confirm(confirmation, () -> "permanently delete " + describeDeletion() + "?");
       RemainingEvents remaining =
           partition != null && beforeOffset != null
-              ? admin.deleteEvents(cluster.name(), name, partition, beforeOffset)
-              : admin.deleteAllEvents(cluster.name(), name, partition);
+              ? admin.deleteEvents(cluster.name(), name, partition, beforeOffset, force.isForced())
+              : admin.deleteAllEvents(cluster.name(), name, partition, force.isForced());
       Table table = new Table("PARTITION", "START", "END");
       for (RemainingEvents.Partition range : remaining.partitions()) {
         table.addRow(range.partition(), range.startOffset(), range.endOffset());

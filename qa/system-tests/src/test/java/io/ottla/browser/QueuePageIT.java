@@ -116,9 +116,8 @@ class QueuePageIT {
     console.post("/queue", "{'name':'remind','topics':['reminders']}", 201);
     console.post("/events?topic=reminders", "{'id':'trial-7','value':1,'delay_ms':259200000}", 201);
     console.open("topic/c1/reminders/settings");
-    console.click("Delete this topic");
-    assertThat(console.dialog())
-        .containsText("1 queue (remind) will lose 0 pending jobs, 1 scheduled job");
+    console.deleteResource("topic", "reminders");
+    assertThat(console.dialog()).containsText("1 unfinished job and 0 dead letters of remind");
     console.open("queue/c1/remind/scheduled?utc=true");
     assertThat(console.rows("Scheduled jobs")).containsText("in 3 days");
     LocalDate day = LocalDate.now(ZoneOffset.UTC).plusDays(2);

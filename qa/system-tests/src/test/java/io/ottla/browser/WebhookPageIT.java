@@ -135,7 +135,7 @@ class WebhookPageIT {
     console.open("");
     assertThat(console.link("1 webhook is down.")).isVisible();
     console.open("nowhere");
-    console.api().delete("/webhook/unreachable").expect(204);
+    console.api().delete("/webhook/unreachable?force=true").expect(204);
   }
 
   @Test

@@ -244,6 +244,7 @@ class KafkaToolsIT {
         "--topic",
         name);
     assertThat(cluster.api().text("/queue/" + name)).contains("\"ready\":300");
+    cluster.api().delete("/topic/" + name + "/events?all=true&force=true").expect(200);
     run(release, shareGroupTool, "--delete", "--group", name);
     assertThat(cluster.api().get("/queue/" + name).status()).isEqualTo(404);
   }

@@ -56,7 +56,7 @@ final class BenchTarget {
     @Override
     public void close() throws IOException {
       try {
-        api.delete("/cluster/" + cluster).expect(204);
+        api.delete("/cluster/" + cluster + "?force=true").expect(204);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         throw new InterruptedIOException(

@@ -42,11 +42,11 @@ public final class Manifests {
    *
    * @param cluster the cluster name; may be null if there is at most one
    * @param yaml the manifest
-   * @param allowDataLoss whether to allow changes that can delete data, such as a shorter retention
+   * @param force whether to allow changes that can delete data, such as a shorter retention
    * @return the changes that were made
    */
-  public ManifestChanges apply(@Nullable String cluster, String yaml, boolean allowDataLoss) {
-    return ManifestChanges.of(send(post(cluster, yaml).field("allow_data_loss", allowDataLoss)));
+  public ManifestChanges apply(@Nullable String cluster, String yaml, boolean force) {
+    return ManifestChanges.of(send(post(cluster, yaml).field("force", force)));
   }
 
   /**

@@ -91,9 +91,11 @@ public final class OttlaAdmin implements AutoCloseable {
    * Stops a cluster and deletes its files.
    *
    * @param cluster the cluster name
+   * @param force whether to proceed even if queues or webhooks lose unfinished jobs or dead
+   *     letters. Otherwise the request then fails with {@code data_loss_not_allowed}
    */
-  public void deleteCluster(String cluster) {
-    send(Request.delete("cluster", cluster));
+  public void deleteCluster(String cluster, boolean force) {
+    send(Request.delete("cluster", cluster).query("force", force ? true : null));
   }
 
   /**
@@ -186,9 +188,14 @@ public final class OttlaAdmin implements AutoCloseable {
    *
    * @param cluster the cluster name; null to let the server choose
    * @param queue the queue name
+   * @param force whether to proceed even if it has unfinished jobs or dead letters. Otherwise the
+   *     request then fails with {@code data_loss_not_allowed}
    */
-  public void deleteQueue(@Nullable String cluster, String queue) {
-    send(Request.delete("queue", queue).query("cluster", cluster));
+  public void deleteQueue(@Nullable String cluster, String queue, boolean force) {
+    send(
+        Request.delete("queue", queue)
+            .query("cluster", cluster)
+            .query("force", force ? true : null));
   }
 
   /**
@@ -265,7 +272,7 @@ public final class OttlaAdmin implements AutoCloseable {
    *
    * @param cluster the cluster name; null to let the server choose
    * @param topic the topic name
-   * @param changes the settings to change
+   * @param changes the settings to change, and optionally {@code force}
    * @return the topic after the changes
    */
   public TopicDescription alterTopic(@Nullable String cluster, String topic, Settings changes) {
@@ -274,24 +281,18 @@ public final class OttlaAdmin implements AutoCloseable {
   }
 
   /**
-   * Deletes a topic and its records. Fails with {@code data_loss_not_allowed} while a queue has
-   * unfinished jobs or dead letters in it.
+   * Deletes a topic and its records.
    *
    * @param cluster the cluster name; null to let the server choose
    * @param topic the topic name
+   * @param force whether to proceed even if queues or webhooks lose unfinished jobs or dead
+   *     letters. Otherwise the request then fails with {@code data_loss_not_allowed}
    */
-  public void deleteTopic(@Nullable String cluster, String topic) {
-    send(Request.delete("topic", topic).query("cluster", cluster));
-  }
-
-  /**
-   * Deletes a topic and its records, even if queues have unfinished jobs or dead letters in it.
-   *
-   * @param cluster the cluster name; null to let the server choose
-   * @param topic the topic name
-   */
-  public void forceDeleteTopic(@Nullable String cluster, String topic) {
-    send(Request.delete("topic", topic).query("cluster", cluster).query("force", true));
+  public void deleteTopic(@Nullable String cluster, String topic, boolean force) {
+    send(
+        Request.delete("topic", topic)
+            .query("cluster", cluster)
+            .query("force", force ? true : null));
   }
 
   /**
@@ -301,12 +302,14 @@ public final class OttlaAdmin implements AutoCloseable {
    * @param topic the topic name
    * @param partition the partition number
    * @param beforeOffset the first offset to keep
+   * @param force whether to proceed even if queues or webhooks lose unfinished jobs or dead
+   *     letters. Otherwise the request then fails with {@code data_loss_not_allowed}
    * @return the remaining offset range
    */
   public RemainingEvents deleteEvents(
-      @Nullable String cluster, String topic, int partition, long beforeOffset) {
+      @Nullable String cluster, String topic, int partition, long beforeOffset, boolean force) {
     return RemainingEvents.of(
-        send(deletionRequest(cluster, topic, partition).query("before", beforeOffset)));
+        send(deletionRequest(cluster, topic, partition, force).query("before", beforeOffset)));
   }
 
   /**
@@ -315,18 +318,22 @@ public final class OttlaAdmin implements AutoCloseable {
    * @param cluster the cluster name; null to let the server choose
    * @param topic the topic name
    * @param partition the partition number; null for all partitions
+   * @param force whether to proceed even if queues or webhooks lose unfinished jobs or dead
+   *     letters. Otherwise the request then fails with {@code data_loss_not_allowed}
    * @return the remaining offset ranges
    */
   public RemainingEvents deleteAllEvents(
-      @Nullable String cluster, String topic, @Nullable Integer partition) {
-    return RemainingEvents.of(send(deletionRequest(cluster, topic, partition).query("all", true)));
+      @Nullable String cluster, String topic, @Nullable Integer partition, boolean force) {
+    return RemainingEvents.of(
+        send(deletionRequest(cluster, topic, partition, force).query("all", true)));
   }
 
   private static Request deletionRequest(
-      @Nullable String cluster, String topic, @Nullable Integer partition) {
+      @Nullable String cluster, String topic, @Nullable Integer partition, boolean force) {
     return Request.delete("topic", topic, "events")
         .query("cluster", cluster)
-        .query("partition", partition);
+        .query("partition", partition)
+        .query("force", force ? true : null);
   }
 
   /**

@@ -73,9 +73,11 @@ public final class Webhooks {
    * Deletes the webhook. Its events stay in their topic.
    *
    * @param name the name
+   * @param force whether to proceed even if it has undelivered events or dead letters. Otherwise
+   *     the request then fails with {@code data_loss_not_allowed}
    */
-  public void delete(String name) {
-    client.send(Request.delete("webhook", name));
+  public void delete(String name, boolean force) {
+    client.send(Request.delete("webhook", name).query("force", force ? true : null));
   }
 
   /**

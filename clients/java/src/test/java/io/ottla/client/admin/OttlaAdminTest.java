@@ -177,7 +177,7 @@ class OttlaAdminTest {
   void deletesCluster() {
     server.stub("DELETE /cluster/c1", 204, "");
 
-    admin.deleteCluster("c1");
+    admin.deleteCluster("c1", false);
 
     assertThat(server.requests()).containsExactly("DELETE /cluster/c1");
   }
@@ -250,7 +250,7 @@ class OttlaAdminTest {
   void deletesTopic() {
     server.stub("DELETE /topic/liked?cluster=c1", 204, "");
 
-    admin.deleteTopic("c1", "liked");
+    admin.deleteTopic("c1", "liked", false);
 
     assertThat(server.requests()).hasSize(1);
   }

@@ -68,7 +68,7 @@ class BackendClientIT {
     assertThat(admin.jobs(null).describe("renewal-mails", JobSelector.id("renewal-u42")))
         .extracting(JobDescription::state)
         .containsExactly("cancelled");
-    admin.deleteQueue(null, "renewal-mails");
+    admin.deleteQueue(null, "renewal-mails", true);
   }
 
   @Test
@@ -89,7 +89,7 @@ class BackendClientIT {
     assertThat(jobs.describe(name, selector).getFirst().dueAt()).isNotNull().isEqualTo(dueAt);
     assertThat(jobs.clearKey(name, null, "k".getBytes(UTF_8)).dead()).isEqualTo(3);
     assertThat(jobs.redriveAll(name).count()).isEqualTo(3);
-    admin.deleteQueue(null, name);
+    admin.deleteQueue(null, name, true);
   }
 
   @Test
@@ -116,7 +116,7 @@ class BackendClientIT {
     assertThat(webhooks.resend(name, null, Instant.EPOCH, null)).isEqualTo(new ResentEvents(0, 1));
     incoming.delete(name);
     assertThat(webhooks.test(name).succeeded()).isFalse();
-    webhooks.delete(name);
+    webhooks.delete(name, true);
   }
 
   @Test

@@ -437,7 +437,13 @@ final class Attacker implements AutoCloseable {
 
   private void deleteEvents(String topic, int partitions, long beforeOffset) throws Exception {
     for (int partition = 0; partition < partitions; partition++) {
-      delete("/topic/" + topic + "/events?before=" + beforeOffset + "&partition=" + partition);
+      delete(
+          "/topic/"
+              + topic
+              + "/events?force=true&before="
+              + beforeOffset
+              + "&partition="
+              + partition);
     }
   }
 

@@ -76,10 +76,10 @@ final class Bystander implements AutoCloseable {
     assertThat(take(name, name, expected.size(), "accept"))
         .containsExactlyInAnyOrderElementsOf(expected);
     cancelReminder(name);
-    api.delete("/queue/" + name).expect(204);
+    api.delete("/queue/" + name + "?force=true").expect(204);
     assertThat(take(scanned, name, expected.size(), "accept"))
         .containsExactlyInAnyOrderElementsOf(expected);
-    api.delete("/queue/" + scanned).expect(204);
+    api.delete("/queue/" + scanned + "?force=true").expect(204);
   }
 
   private void cancelReminder(String queue) throws Exception {

@@ -44,7 +44,7 @@ enum Operation {
   void perform(MatrixServer server, List<Feature> features) throws Exception {
     switch (this) {
       case RETENTION -> {
-        forEach(features, feature -> feature.topic.alter("{'retention_hours':0.001}"));
+        forEach(features, feature -> feature.topic.alter("{'retention_hours':0.001,'force':true}"));
         forEach(features, feature -> awaitRetention(feature.topic));
       }
       case COMPACTION -> {

@@ -74,7 +74,7 @@ final class TestTopic {
   }
 
   Reply deleteEvents() throws Exception {
-    lastChange = admin.send("DELETE /topic/%s/events?all=true".formatted(name));
+    lastChange = admin.send("DELETE /topic/%s/events?force=true&all=true".formatted(name));
     return lastChange;
   }
 

@@ -68,7 +68,7 @@ class WorkerIT {
       assertThat(deliveredValues).containsExactly("0", "1", "1");
       assertThat(admin.describeQueue(null, "workers").json())
           .contains("\"scheduled\":1,", "\"dead\":1,", "\"accepted\":1,");
-      admin.deleteQueue(null, "workers");
+      admin.deleteQueue(null, "workers", true);
       assertThatThrownBy(() -> OttlaWorker.of(url, "workers").run(_ -> {}))
           .isInstanceOf(OttlaException.class)
           .hasMessageContaining("queue workers does not exist");

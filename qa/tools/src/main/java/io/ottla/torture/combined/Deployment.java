@@ -197,7 +197,7 @@ final class Deployment implements AutoCloseable {
 
   void deleteCluster() throws IOException, InterruptedException {
     try (Api api = new Api(nodes.getFirst().url(), READY_TIMEOUT)) {
-      api.delete("/cluster/" + CLUSTER).expect(204);
+      api.delete("/cluster/" + CLUSTER + "?force=true").expect(204);
     }
   }
 
