@@ -107,6 +107,18 @@ test('the Node client in a backend', async (suite) => {
     assert.deepEqual([status, expired], ['no_topic', 2]);
   });
 
+  await it('removes the jobs of a queue only by force', async ({ ottla, name }) => {
+    await ottla.queues.create(name, { topics: [name] });
+    await fill(name, range(2));
+
+    await assert.rejects(ottla.topics.alter(name, { retention_ms: 500_000 }), { code: 'data_loss_not_allowed' });
+    await assert.rejects(ottla.queues.delete(name), { code: 'data_loss_not_allowed' });
+    await ottla.topics.alter(name, { retention_ms: 500_000 }, { force: true });
+    await ottla.queues.delete(name, { force: true });
+
+    await assert.rejects(ottla.queues.describe(name), { code: 'queue_not_found' });
+  });
+
   await it('backfills the jobs that an earlier filter skipped', async ({ ottla, name }) => {
     await ottla.queues.create(name, { topics: [name], filter: 'value > 9' });
     await fill(name, [0, 1, 2, 10]);

@@ -158,6 +158,19 @@ class BackendTest(unittest.IsolatedAsyncioTestCase):
         queue = await self.ottla.queues.describe(self.name)
         self.assertEqual([raised.exception.code, queue["status"], queue["expired"]], ["data_loss_not_allowed", "no_topic", 2])
 
+    async def test_removes_the_jobs_of_a_queue_only_by_force(self):
+        await self.ottla.queues.create(self.name, [self.name])
+        await self.fill(range(2))
+
+        with self.assertRaises(OttlaError) as altered:
+            await self.ottla.topics.alter(self.name, retention_ms=500_000)
+        with self.assertRaises(OttlaError) as deleted:
+            await self.ottla.queues.delete(self.name)
+        await self.ottla.topics.alter(self.name, retention_ms=500_000, force=True)
+        await self.ottla.queues.delete(self.name, force=True)
+
+        self.assertEqual([altered.exception.code, deleted.exception.code], ["data_loss_not_allowed"] * 2)
+
     async def test_backfills_the_jobs_that_an_earlier_filter_skipped(self):
         await self.ottla.queues.create(self.name, [self.name], filter="value > 9")
         await self.fill([0, 1, 2, 10])

@@ -160,8 +160,14 @@ class TopicCommandsTest {
   @Test
   void deletePassesForce() {
     shell.server.stub("DELETE /topic/liked?force=true", 204, "");
+    shell.server.stub(
+        "DELETE /topic/liked/events?force=true&all=true",
+        200,
+        "{\"topic\":\"liked\",\"partitions\":[]}");
 
     assertThat(shell.run("topic", "delete", "liked", "--force").exitCode()).isZero();
+    assertThat(shell.run("topic", "delete-events", "liked", "--all", "--force").exitCode())
+        .isZero();
   }
 
   @Test
