@@ -1,6 +1,7 @@
 package io.ottla.state.datagroup;
 
 import io.ottla.platform.memory.HeapLimit;
+import io.ottla.replication.api.Entry;
 import io.ottla.state.limit.UsageReport;
 import io.ottla.state.partition.PartitionId;
 import java.io.IOException;
@@ -42,13 +43,13 @@ final class AppendFences implements StateComponent {
     return sinceMs != null && Math.abs(nowMs - sinceMs) < DURATION_MS;
   }
 
-  CommandResult apply(DataCommand.FenceAppends command, PartitionTable partitions, long nowMs) {
+  CommandResult apply(DataCommand.FenceAppends command, PartitionTable partitions, Entry entry) {
     PartitionId id = new PartitionId(command.topicId(), command.partition());
     if (!partitions.contains(id)) {
       return CommandResult.NO_SUCH_PARTITION;
     }
     if (command.isFenced()) {
-      fencedAtMs.put(id, nowMs);
+      fencedAtMs.put(id, entry.appendTimeMs());
     } else {
       fencedAtMs.remove(id);
     }

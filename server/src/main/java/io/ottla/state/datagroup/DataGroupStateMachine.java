@@ -173,7 +173,8 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
             compactions,
             attempts,
             appendFences);
-    this.appender = new PartitionAppender(this, producers, eventIds, segmentLimit, listener);
+    this.appender =
+        new PartitionAppender(this, producers, eventIds, segmentLimit, appendFences, listener);
     this.opener =
         new PartitionOpener(this, group, disk, directories, openFiles, producers, otherReplicas);
   }
@@ -453,13 +454,8 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
    */
   CommandResult apply(DataCommand command, Entry entry, int ordinal) throws IOException {
     return switch (command) {
-      case Append append ->
-          appendFences.isFenced(
-                  new PartitionId(append.topicId(), append.partition()), entry.appendTimeMs())
-              ? CommandResult.NO_SUCH_PARTITION
-              : appender.append(append, entry);
-      case DataCommand.FenceAppends fence ->
-          appendFences.apply(fence, partitions, entry.appendTimeMs());
+      case Append append -> appender.append(append, entry);
+      case DataCommand.FenceAppends fence -> appendFences.apply(fence, partitions, entry);
       case CreatePartition create -> create(create, 0, entry.index() << ORDINAL_BITS | ordinal);
       case RestorePartition restore ->
           create(

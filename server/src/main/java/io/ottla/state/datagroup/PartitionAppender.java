@@ -45,6 +45,7 @@ final class PartitionAppender {
   private final DataGroupProducers producers;
   private final EventIdTracker eventIds;
   private final SegmentLimit segmentLimit;
+  private final AppendFences fences;
   private final PartitionListener listener;
 
   PartitionAppender(
@@ -52,16 +53,22 @@ final class PartitionAppender {
       DataGroupProducers producers,
       EventIdTracker eventIds,
       SegmentLimit segmentLimit,
+      AppendFences fences,
       PartitionListener listener) {
     this.state = state;
     this.producers = producers;
     this.eventIds = eventIds;
     this.segmentLimit = segmentLimit;
+    this.fences = fences;
     this.listener = listener;
   }
 
   CommandResult append(Append append, Entry entry) throws IOException {
-    return append(append, entry, /* isLimited= */ true);
+    PartitionId id = new PartitionId(append.topicId(), append.partition());
+    // Publishers retry this result until the topic is gone.
+    return fences.isFenced(id, entry.appendTimeMs())
+        ? CommandResult.NO_SUCH_PARTITION
+        : append(append, entry, /* isLimited= */ true);
   }
 
   /**

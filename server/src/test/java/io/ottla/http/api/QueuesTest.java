@@ -264,7 +264,7 @@ class QueuesTest {
     JsonNode job = take("'wait_ms':50000,'accept':" + staleJob.get("lease"));
     assertThat(values(job)).containsExactly(3);
     assertThat(job.get("lost")).hasSize(1);
-    assertThat(api.delete(path).status()).isEqualTo(204);
+    assertThat(api.delete(path + "?force=true").status()).isEqualTo(204);
     send("POST", path + "/take", "{}").problem(404, "queue_not_found");
     assertThat(send("POST", "/queue", "{'name':'$','topics':['$']}").ok(201).get("ready").asInt())
         .isOne();

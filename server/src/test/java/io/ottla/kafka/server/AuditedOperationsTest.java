@@ -91,6 +91,8 @@ class AuditedOperationsTest {
       POST /queue/q/backfill
         changed queue.backfill c1/q count=0
       DELETE /queue/q
+        failed queue.delete c1/q data_loss_not_allowed
+      DELETE /queue/q?force=true
         changed queue.delete c1/q
       POST /queue {'name':'q','topics':['jobs']}
         changed queue.create c1/q *

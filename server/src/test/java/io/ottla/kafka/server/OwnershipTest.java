@@ -211,10 +211,10 @@ class OwnershipTest {
             "PATCH /queue/team-jobs {'paused':true}",
             "POST /queue/team-jobs/reschedule?id=a&delay_ms=0",
             "POST /queue/team-jobs/cancel?id=a",
-            "PATCH /queue/team-jobs {'topics':['extra']}",
+            "PATCH /queue/team-jobs {'topics':['extra'],'force':true}",
             "POST /queue/team-jobs/redrive?all=true",
             "POST /queue/team-jobs/discard?all=true",
-            "DELETE /queue/team-jobs")) {
+            "DELETE /queue/team-jobs?force=true")) {
       assertForbidden("bob", request);
       assertForbidden("reader", request);
       server.ok("ada", request);
@@ -236,7 +236,7 @@ class OwnershipTest {
     assertThat(server.http("ada", "PATCH /queue/team-topics {'topics':[]}").statusCode())
         .isEqualTo(400);
     assertThat(server.ok("ada", "GET /queue/team-topics").get("ready").asInt()).isEqualTo(2);
-    server.ok("ada", "PATCH /queue/team-topics {'topics':['extra']}");
+    server.ok("ada", "PATCH /queue/team-topics {'topics':['extra'],'force':true}");
 
     assertThat(server.ok("ada", "GET /queue/team-topics").get("ready").asInt()).isEqualTo(1);
     assertThat(server.ok("ada", "POST /queue/team-topics/take").at("/events/0/value").asInt())
@@ -256,7 +256,7 @@ class OwnershipTest {
     server.ok("root", "PATCH /queue/team-hook {'owner':'token:bob'}");
 
     assertForbidden("ada", "DELETE /queue/team-moved");
-    server.ok("bob", "DELETE /queue/team-moved");
+    server.ok("bob", "DELETE /queue/team-moved?force=true");
     assertForbidden("bob", "DELETE /queue/team-hook");
   }
 

@@ -133,11 +133,11 @@ final class Attacker implements AutoCloseable {
       case QUEUES ->
           new Attack(this::createQueue, 32)
               .rejectedWith("too_many_queues")
-              .freedBy(() -> delete(queuePath(1)));
+              .freedBy(() -> delete(queuePath(1) + "?force=true"));
       case QUEUE_PARTITIONS ->
           new Attack(this::widenQueue, 4)
               .rejectedWith("too_many_queues")
-              .freedBy(() -> delete(queuePath(0)));
+              .freedBy(() -> delete(queuePath(0) + "?force=true"));
       case INCOMING_WEBHOOKS -> attackOnIncomingWebhooks();
       case SCHEMAS -> attackOnSchemas();
       case HTTP_PRODUCER_STATE ->

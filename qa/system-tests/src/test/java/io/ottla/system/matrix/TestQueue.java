@@ -37,7 +37,7 @@ record TestQueue(Caller caller, String name) {
   }
 
   void delete() throws Exception {
-    caller.ok("DELETE " + path());
+    caller.ok("DELETE " + path() + "?force=true");
   }
 
   /** Takes one event, checks its value, and returns its lease. */
