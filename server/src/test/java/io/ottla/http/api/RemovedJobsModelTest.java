@@ -59,7 +59,7 @@ class RemovedJobsModelTest {
   private final List<State> jobs = new ArrayList<>();
   private Kind kind;
 
-  private enum Kind {
+  enum Kind {
     QUEUE("/queue", ""),
     SCANNED_QUEUE("/queue", ",'order':'key','filter':'value > 0'"),
     WEBHOOK("/webhook", ",'url':'http://127.0.0.1:1'");
@@ -73,7 +73,7 @@ class RemovedJobsModelTest {
     }
   }
 
-  private enum Operation {
+  enum Operation {
     DELETE_TOPIC,
     DELETE_EVENTS,
     SHORTEN_RETENTION,
