@@ -140,7 +140,7 @@ class AuditedOperationsTest {
         changed schema.register c1/m version=1 id=* type=JSON
       POST /manifest {'yaml':'webhooks: [{name: w, url: s3cr3t}]'}
         failed request / invalid_request
-      DELETE /webhook/w
+      DELETE /webhook/w?force=true
         changed webhook.delete c1/w
       POST /registry/c1/subjects/s/versions {'schemaType':'JSON','schema':'{\\'title\\':\\'s3cr3t\\'}'}
         changed schema.register c1/s version=1 id=* type=JSON
