@@ -422,12 +422,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
   }
 
   private boolean isInUse(String directoryName) {
-    for (PartitionReplica replica : partitionsOnDisk()) {
-      if (replica.directoryName().equals(directoryName)) {
-        return true;
-      }
-    }
-    return false;
+    return partitionsOnDisk().stream().anyMatch(each -> each.directoryName().equals(directoryName));
   }
 
   @Override

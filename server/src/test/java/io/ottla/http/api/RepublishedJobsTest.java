@@ -109,7 +109,7 @@ class RepublishedJobsTest {
     String accepted = "{'id':'accepted','value':1}";
     queue.publish(accepted + "," + REMINDER);
     queue.settleNext("accept");
-    queue.send("DELETE", "/topic/$/events?all=true", "").ok(200);
+    queue.send("DELETE", "/topic/$/events?all=true&force=true", "").ok(200);
 
     queue.publish(accepted);
     assertRefused(REMINDER, "expired");
