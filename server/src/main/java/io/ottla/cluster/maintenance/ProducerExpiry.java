@@ -10,7 +10,7 @@ import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.security.authorization.Owner;
 import io.ottla.state.datagroup.DataCommand;
-import io.ottla.state.datagroup.DataCommand.ExpireKafkaProducers;
+import io.ottla.state.datagroup.DataCommand.ExpireIdleProducers;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataCommand;
@@ -38,8 +38,8 @@ import org.slf4j.LoggerFactory;
  * expire after {@link #UNUSED_TIMEOUT}. No registered producer expires while any data group is
  * leaderless, because it may be active there.
  *
- * <p>Kafka producers are not registered in the metadata. Each data group expires them independently
- * after {@link #KAFKA_IDLE_TIMEOUT}.
+ * <p>Kafka producers, and HTTP producers that have chosen a UUID, are not registered in the
+ * metadata. Each data group expires them independently after {@link #UNREGISTERED_IDLE_TIMEOUT}.
  */
 public final class ProducerExpiry {
   /** The time after which an idle producer expires. */
@@ -52,9 +52,10 @@ public final class ProducerExpiry {
   static final Duration UNUSED_TIMEOUT = Duration.ofHours(1);
 
   /**
-   * The idle timeout of Kafka producers. Matches the default of {@code producer.id.expiration.ms}.
+   * The idle timeout of unregistered producers. Matches the default of Kafka's {@code
+   * producer.id.expiration.ms}.
    */
-  static final Duration KAFKA_IDLE_TIMEOUT = Duration.ofHours(24);
+  static final Duration UNREGISTERED_IDLE_TIMEOUT = Duration.ofHours(24);
 
   private static final Logger LOG = LoggerFactory.getLogger(ProducerExpiry.class);
   private static final Duration SUBMIT_TIMEOUT = Duration.ofSeconds(10);
@@ -82,7 +83,9 @@ public final class ProducerExpiry {
             .localLeader()
             .ifPresent(leader -> propagate(group, leader.producersLastUsedMs().keySet()));
       }
-      expireKafkaProducers(group, cluster.clock(), KAFKA_IDLE_TIMEOUT);
+      for (StateKind kind : ExpireIdleProducers.KINDS) {
+        expireUnregistered(group, kind, cluster.clock(), UNREGISTERED_IDLE_TIMEOUT);
+      }
     }
   }
 
@@ -90,7 +93,7 @@ public final class ProducerExpiry {
    * Expires an owner's HTTP and Kafka producers that have been idle for at least {@code minIdle}.
    * Blocks until every data group has dropped their state.
    *
-   * @return the number of HTTP producers that expired, or a retriable error if a group is
+   * @return the number of registered producers that expired, or a retriable error if a group is
    *     unavailable, in which case some producers may have expired
    */
   public ServiceResult<Integer> expireOwnedBy(Owner owner, Duration minIdle) {
@@ -111,12 +114,16 @@ public final class ProducerExpiry {
             .map(Producer::id)
             .toList();
     ServiceResult<Done> result = expire(ids);
-    var expireKafka = new ExpireKafkaProducers(idleBeforeMs, Optional.of(owner));
+    List<DataCommand> expireUnregistered =
+        ExpireIdleProducers.KINDS.stream()
+            .<DataCommand>map(
+                kind -> new ExpireIdleProducers(kind, idleBeforeMs, Optional.of(owner)))
+            .toList();
     for (DataGroup group : cluster.dataGroups()) {
       result =
           result
               .then(_ -> propagate(group, lastUsedMs.keySet()))
-              .then(_ -> group.execute(List.of(expireKafka)));
+              .then(_ -> group.execute(expireUnregistered));
     }
     return result.map(_ -> ids.size());
   }
@@ -143,16 +150,19 @@ public final class ProducerExpiry {
   }
 
   /**
-   * Expires idle Kafka producers in a data group, if its leader is local. Does nothing until the
-   * {@link GuardedClock} has confirmed that the timeout has really elapsed.
+   * Expires idle unregistered producers in a data group, if its leader is local. Does nothing until
+   * the {@link GuardedClock} has confirmed that the timeout has really elapsed.
    */
-  static void expireKafkaProducers(DataGroup group, GuardedClock clock, Duration idleTimeout) {
-    ExpireKafkaProducers command =
-        new ExpireKafkaProducers(clock.millis() - idleTimeout.toMillis());
+  static void expireUnregistered(
+      DataGroup group, StateKind kind, GuardedClock clock, Duration idleTimeout) {
+    ExpireIdleProducers command =
+        new ExpireIdleProducers(kind, clock.millis() - idleTimeout.toMillis());
     if (clock.ageMs(command.idleBeforeMs()) < idleTimeout.toMillis()) {
       return;
     }
-    if (group.localLeader().filter(leader -> leader.wouldExpire(command)).isPresent()) {
+    if (group.localLeader().stream()
+        .flatMapToLong(leader -> leader.unregisteredProducersLastUsedMs(kind, Optional.empty()))
+        .anyMatch(usedMs -> usedMs < command.idleBeforeMs())) {
       group.accumulator().submitAndAwait(List.of(command));
     }
   }

@@ -7,10 +7,9 @@ import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.security.authorization.Owner;
 import io.ottla.state.datagroup.CommandResult;
 import io.ottla.state.datagroup.DataCommand.EvictSequences;
-import io.ottla.state.datagroup.DataCommand.ExpireKafkaProducers;
+import io.ottla.state.datagroup.DataCommand.ExpireIdleProducers;
 import io.ottla.state.datagroup.LeaderReplica;
 import io.ottla.state.limit.StateKind;
-import io.ottla.state.limit.StateUsage;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataUsage;
 import io.ottla.state.metadata.Producer;
@@ -34,12 +33,13 @@ import org.slf4j.LoggerFactory;
  * one thread.
  *
  * <p>If more than half of a data group's limit is used, HTTP producers that have been idle for
- * {@link #IDLE_THRESHOLD} keep only their latest sequence numbers. The state of a Kafka producer is
- * too small to trim, so it is evicted entirely after {@link #KAFKA_IDLE_TIMEOUT}.
+ * {@link #IDLE_THRESHOLD} keep only their latest sequence numbers. Unregistered producers, which
+ * include all Kafka producers, are evicted entirely after {@link #UNREGISTERED_IDLE_TIMEOUT}.
  *
  * <p>An owner that is about to exhaust its share loses its longest idle producers of either
- * protocol, an eighth at a time, but none that has appended within {@link #RETRY_WINDOW}. Other
- * owners are not affected.
+ * protocol, an eighth at a time, but none that has appended within {@link #RETRY_WINDOW}.
+ * Unregistered producers go first, because they can continue by themselves. Other owners are not
+ * affected.
  *
  * <p>Eviction is a replicated command, so all replicas evict the same state. It is submitted only
  * if the leader has something to evict.
@@ -52,22 +52,26 @@ public final class ProducerStateEviction {
    */
   static final Duration IDLE_THRESHOLD = Duration.ofMinutes(10);
 
-  /** The time after which an idle Kafka producer is evicted before its owner is at the limit. */
-  static final Duration KAFKA_IDLE_TIMEOUT = Duration.ofHours(1);
+  /**
+   * The time after which an idle unregistered producer is evicted before its owner is at the limit.
+   */
+  static final Duration UNREGISTERED_IDLE_TIMEOUT = Duration.ofHours(1);
 
   /**
-   * The time after its append in which a batch may be retried. By default, the Java client gives up
-   * after two minutes, and librdkafka after five.
+   * The time after its append in which a batch may be retried. By default, our libraries and
+   * Kafka's Java client give up after two minutes, and librdkafka after five.
    */
   static final Duration RETRY_WINDOW = Duration.ofMinutes(6);
 
   /**
-   * The time that a new leader waits before it evicts Kafka producers. Clients with longer timeouts
-   * may have been retrying throughout an outage.
+   * The time that a new leader waits before it evicts unregistered producers. Clients with longer
+   * timeouts may have been retrying throughout an outage.
    */
   static final Duration NEW_LEADER_DELAY = Duration.ofSeconds(30);
 
-  /** The time between two expiries of HTTP producers, each of which queries all data groups. */
+  /**
+   * The time between two expiries of registered producers, each of which queries all data groups.
+   */
   static final Duration HTTP_EXPIRY_INTERVAL = Duration.ofSeconds(5);
 
   private static final int EVICTION_DIVISOR = 8;
@@ -95,7 +99,13 @@ public final class ProducerStateEviction {
       Optional<LeaderReplica> leader = group.localLeader();
       if (leader.isPresent()) {
         if (hasLedLongEnough(group)) {
-          evictKafkaProducers(group, leader.get());
+          evictUnregistered(
+              group,
+              leader.get(),
+              StateKind.KAFKA_PRODUCER_STATE,
+              KafkaProducerStates.BYTES_PER_PRODUCER);
+          evictUnregistered(
+              group, leader.get(), StateKind.HTTP_PRODUCER_STATE, SequenceWindow.MIN_BYTES);
         }
         trimHttpProducers(group, leader.get());
       }
@@ -116,25 +126,23 @@ public final class ProducerStateEviction {
     return clock.millis() - term.firstSeenMs() >= NEW_LEADER_DELAY.toMillis();
   }
 
-  private void evictKafkaProducers(DataGroup group, LeaderReplica leader) {
-    if (leader.producerUsage(StateKind.KAFKA_PRODUCER_STATE).exceedsHalf()) {
-      ProducerExpiry.expireKafkaProducers(group, clock, KAFKA_IDLE_TIMEOUT);
+  private void evictUnregistered(
+      DataGroup group, LeaderReplica leader, StateKind kind, long bytesPerProducer) {
+    if (leader.producerUsage(kind).exceedsHalf()) {
+      ProducerExpiry.expireUnregistered(group, kind, clock, UNREGISTERED_IDLE_TIMEOUT);
     }
-    StateUsage usage = leader.producerUsage(StateKind.KAFKA_PRODUCER_STATE);
-    for (String ownerId : usage.holdersAtLimit(KafkaProducerStates.BYTES_PER_PRODUCER)) {
+    for (String ownerId : leader.producerUsage(kind).holdersAtLimit(bytesPerProducer)) {
       Optional<Owner> owner = Optional.of(new Owner(ownerId));
-      OptionalLong latestMs =
-          latestToEvict(
-              leader.partitions().stream()
-                  .flatMapToLong(replica -> replica.kafkaProducersLastUsedMs(owner)));
+      OptionalLong latestMs = latestToEvict(leader.unregisteredProducersLastUsedMs(kind, owner));
       if (latestMs.isPresent()) {
-        var command = new ExpireKafkaProducers(latestMs.getAsLong() + 1, owner);
+        var command = new ExpireIdleProducers(kind, latestMs.getAsLong() + 1, owner);
         if (group.accumulator().submitAndAwait(List.of(command)).equals(CommandResult.DONE)) {
           LOG.info(
-              "evicted idle Kafka producers at the limit: cluster={} group={} owner={}"
+              "evicted idle producers at the limit: cluster={} group={} kind={} owner={}"
                   + " minIdleMs={}",
               cluster.name(),
               group.number(),
+              kind.publicName(),
               ownerId,
               clock.ageMs(latestMs.getAsLong()));
         }
@@ -161,7 +169,8 @@ public final class ProducerStateEviction {
   }
 
   /**
-   * Frees the state of HTTP producers in the groups with a local leader, and their registrations.
+   * Frees the state of registered producers in the groups with a local leader, and their
+   * registrations.
    */
   private void expireHttpProducers() {
     for (DataGroup group : cluster.dataGroups()) {
@@ -170,7 +179,9 @@ public final class ProducerStateEviction {
         // The controller may have expired producers that this group still has state for.
         var _ = expiry.propagate(group, leader.get().producersLastUsedMs().keySet());
         for (String ownerId : httpOwnersAtLimit(leader.get())) {
-          expireLongestIdle(ownerId, leader.get().producersLastUsedMs()::containsKey);
+          if (!canEvictUnregistered(leader.get(), ownerId)) {
+            expireLongestIdle(ownerId, leader.get().producersLastUsedMs()::containsKey);
+          }
         }
       }
     }
@@ -184,13 +195,20 @@ public final class ProducerStateEviction {
     }
   }
 
+  private boolean canEvictUnregistered(LeaderReplica leader, String ownerId) {
+    Optional<Owner> owner = Optional.of(new Owner(ownerId));
+    return latestToEvict(
+            leader.unregisteredProducersLastUsedMs(StateKind.HTTP_PRODUCER_STATE, owner))
+        .isPresent();
+  }
+
   private static List<String> httpOwnersAtLimit(LeaderReplica leader) {
     return leader
         .producerUsage(StateKind.HTTP_PRODUCER_STATE)
         .holdersAtLimit(SequenceWindow.MIN_BYTES);
   }
 
-  /** An HTTP producer expires in the whole cluster, so its appends in all groups count. */
+  /** A registered producer expires in the whole cluster, so its appends in all groups count. */
   private void expireLongestIdle(String ownerId, LongPredicate isCandidate) {
     Map<Long, Long> lastUsedMs = expiry.fetchLastUsedMs().toOptional().orElse(null);
     if (lastUsedMs == null) {

@@ -198,7 +198,7 @@ final class EventParser {
           partition = (int) readInteger(parser, name, 0, Fields.MAX_PARTITION);
         }
       }
-      case "producer_id", "sequence" ->
+      case "producer_id", "producer_uuid", "sequence" ->
           throw InvalidJsonException.field(
               name,
               "\""

@@ -169,7 +169,10 @@ public final class ProduceBody {
       }
     }
     ProducerParams bodyParams =
-        new ProducerParams(toOptional(fields.producerId), toOptional(fields.sequence));
+        new ProducerParams(
+            toOptional(fields.producerId),
+            Optional.ofNullable(fields.producerUuid),
+            toOptional(fields.sequence));
     ProduceRequest request =
         new ProduceRequest(
             Optional.ofNullable(cluster),
@@ -235,6 +238,7 @@ public final class ProduceBody {
     @Nullable String topic;
     @Nullable String cluster;
     @Nullable String results;
+    @Nullable String producerUuid;
     long producerId = UNSET;
     long sequence = UNSET;
     long timeoutMs = UNSET;

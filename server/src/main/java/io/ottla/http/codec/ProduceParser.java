@@ -31,7 +31,14 @@ final class ProduceParser {
       EventParser.FIELDS
           .and(
               Set.of(
-                  "topic", "cluster", "results", "producer_id", "sequence", "timeout_ms", EVENTS))
+                  "topic",
+                  "cluster",
+                  "results",
+                  "producer_id",
+                  "producer_uuid",
+                  "sequence",
+                  "timeout_ms",
+                  EVENTS))
           .withSynonyms(EVENTS, Set.of("batch", "messages", "records"));
 
   private final byte[] body;
@@ -98,6 +105,7 @@ final class ProduceParser {
         case "cluster" -> fields.cluster = readString(parser, name);
         case "results" -> fields.results = readString(parser, name);
         case "producer_id" -> fields.producerId = readLong(parser, name, 1, Long.MAX_VALUE);
+        case "producer_uuid" -> fields.producerUuid = readString(parser, name);
         case "sequence" -> fields.sequence = readLong(parser, name, 0, Long.MAX_VALUE);
         case "timeout_ms" ->
             fields.timeoutMs = readLong(parser, name, 1, ProduceBody.MAX_TIMEOUT_MS);

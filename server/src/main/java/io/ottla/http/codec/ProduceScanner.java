@@ -25,6 +25,7 @@ final class ProduceScanner {
   private static final byte[] CLUSTER = Ascii.bytes("cluster");
   private static final byte[] RESULTS = Ascii.bytes("results");
   private static final byte[] PRODUCER_ID = Ascii.bytes("producer_id");
+  private static final byte[] PRODUCER_UUID = Ascii.bytes("producer_uuid");
   private static final byte[] SEQUENCE = Ascii.bytes("sequence");
   private static final byte[] TIMEOUT_MS = Ascii.bytes("timeout_ms");
   private static final byte[] EVENTS = Ascii.bytes("events");
@@ -119,6 +120,8 @@ final class ProduceScanner {
       fields.results = readText(fields.results);
     } else if (matches(PRODUCER_ID, from, end)) {
       fields.producerId = readLong(fields.producerId, 1, Long.MAX_VALUE);
+    } else if (matches(PRODUCER_UUID, from, end)) {
+      fields.producerUuid = readText(fields.producerUuid);
     } else if (matches(SEQUENCE, from, end)) {
       fields.sequence = readLong(fields.sequence, 0, Long.MAX_VALUE);
     } else if (matches(TIMEOUT_MS, from, end)) {

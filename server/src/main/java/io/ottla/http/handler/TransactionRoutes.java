@@ -66,6 +66,7 @@ public final class TransactionRoutes {
               "queue",
               "accept",
               "producer_id",
+              "producer_uuid",
               "sequence",
               "cluster",
               "timeout_ms",
@@ -126,7 +127,7 @@ public final class TransactionRoutes {
         ProduceQuery.parseProducer(fields, request.headers()).toSequence();
     Optional<String> key = Optional.ofNullable(IdempotencyKey.of(request.headers()).key());
     if (key.isPresent() && producer.isPresent()) {
-      throw fields.invalid("Idempotency-Key", "cannot be combined with producer_id and sequence");
+      throw fields.invalid("Idempotency-Key", "cannot be combined with a sequence");
     }
     var transaction =
         new TransactionRequest(

@@ -17,7 +17,8 @@ public enum Deduplication {
   ID(List.of(), List.of("id")),
 
   PRODUCER_SEQUENCE(
-      List.of("Producer-Id", "Producer-Sequence"), List.of("producer_id", "sequence")),
+      List.of("Producer-Id", "Producer-Sequence"),
+      List.of("producer_id", "producer_uuid", "sequence")),
 
   /** Plausible spellings of the other mechanisms, which no route supports. */
   MISSPELLED(List.of("X-Idempotency-Key", "Ottla-Id"), List.of("idempotency_key"));

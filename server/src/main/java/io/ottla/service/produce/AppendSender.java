@@ -139,7 +139,8 @@ final class AppendSender {
           dataGroup(index)
               .queryLeader(new LeaderQuery.FindSequence(id, token.producer(), token.sequence()))
               .toOptional()
-              .flatMap(found -> found.filter(progress -> !progress.mark().equals(token.before())))
+              .flatMap(LeaderQuery.SequenceLookup::progress)
+              .filter(progress -> !progress.mark().equals(token.before()))
               .map(SequenceExists::new);
       case null, default -> Optional.empty();
     };

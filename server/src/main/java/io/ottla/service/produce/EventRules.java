@@ -39,9 +39,7 @@ final class EventRules {
     if (event.id() != null && producer.isPresent()) {
       return Optional.of(
           ServiceError.invalid(
-                  "id",
-                  "event ids cannot be combined with producer_id and sequence: send one or the"
-                      + " other")
+                  "id", "event ids cannot be combined with a sequence: send one or the other")
               .notAppended());
     }
     TopicConfig config = topic.config();

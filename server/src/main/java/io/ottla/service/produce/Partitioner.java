@@ -54,8 +54,20 @@ public final class Partitioner {
       return partitionForKey(StandardCharsets.UTF_8.encode(event.id()), partitionCount);
     }
     return event.key() == null && producer.isPresent()
-        ? (int) Math.floorMod(producer.get().sequence() + line, (long) partitionCount)
+        ? Math.floorMod(firstPosition(producer.get()) + line, partitionCount)
         : partition(topicId, event.key(), partitionCount);
+  }
+
+  /**
+   * Returns the round-robin position of a request's first event. That of an unregistered producer
+   * is a hash, because many of them send only one request, and would all use the same partition.
+   */
+  private static long firstPosition(ProducerSequence producer) {
+    if (producer.isRegistered()) {
+      return producer.sequence();
+    }
+    ByteBuffer request = ByteBuffer.allocate(2 * Long.BYTES);
+    return murmur2(request.putLong(producer.producerId()).putLong(producer.sequence()).flip());
   }
 
   /**

@@ -22,7 +22,6 @@ import io.ottla.state.metadata.Topic;
 import io.ottla.state.producer.IdWindow;
 import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceDedupToken.Mark;
-import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.producer.SequenceProgress;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatch;
@@ -136,7 +135,12 @@ public final class ProduceEvents {
             .stream()
             .map(count -> partitionEvents(topic, count, request))
             .toList();
-    return new RetryPartitioning(topicRef, request.producer().get(), deadlineNanos)
+    ProducerSequence producer = request.producer().get();
+    return new RetryPartitioning(
+            topicRef,
+            producer.keyFor(resolver.authorization().owner()),
+            producer.sequence(),
+            deadlineNanos)
         .select(candidates)
         .then(partitioned -> append(topicRef, request, partitioned, deadlineNanos));
   }
@@ -229,12 +233,13 @@ public final class ProduceEvents {
               ? NO_CONDITION
               : new Condition.Deduplicated(
                   new SequenceDedupToken(
-                      ProducerKey.ofHttp(producer.get().producerId()),
+                      producer.get().keyFor(resolver.authorization().owner()),
                       producer.get().sequence(),
                       Mark.START,
                       endMarks[partition],
                       nowMs,
-                      resolver.authorization().owner()));
+                      resolver.authorization().owner(),
+                      topic.partitions()));
       appends.add(
           new PartitionAppend(
               topic.id(),
@@ -298,7 +303,13 @@ public final class ProduceEvents {
             ? ServiceResult.rejected(error.get())
             : ServiceResult.ok(
                 new TopicProduceStream(
-                    topicRef, request, partitioner, clock, metrics, () -> newValidator(topicRef)));
+                    topicRef,
+                    request,
+                    resolver.authorization().owner(),
+                    partitioner,
+                    clock,
+                    metrics,
+                    () -> newValidator(topicRef)));
       }
     };
   }

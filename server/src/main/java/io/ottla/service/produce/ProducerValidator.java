@@ -8,18 +8,18 @@ import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.Producer;
 import java.util.Optional;
 
-/** Checks that a producer is registered. Stateless. */
+/** Checks the registration of a producer that claims one. Stateless. */
 final class ProducerValidator {
 
   private ProducerValidator() {}
 
   /**
-   * Returns an error if a producer is given but is unknown, has expired or has another owner. The
-   * error indicates whether an earlier attempt may have appended the events.
+   * Returns an error if a producer id is given but is unknown, has expired or has another owner.
+   * The error indicates whether an earlier attempt may have appended the events.
    */
   static Optional<ServiceError> validate(
       TopicResolver resolver, ServingCluster cluster, Optional<ProducerSequence> producer) {
-    return producer.isEmpty()
+    return producer.isEmpty() || !producer.get().isRegistered()
         ? Optional.empty()
         : validate(resolver, cluster, producer.get().producerId());
   }

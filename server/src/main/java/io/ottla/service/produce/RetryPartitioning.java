@@ -1,12 +1,16 @@
 package io.ottla.service.produce;
 
+import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderQuery;
+import io.ottla.cluster.api.LeaderQuery.SequenceLookup;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.TopicResolver.TopicRef;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.produce.ProduceEvents.PartitionedEvents;
+import io.ottla.state.datagroup.DataCommand;
+import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.producer.SequenceDedupToken.Mark;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
@@ -20,11 +24,13 @@ import java.util.Optional;
 /**
  * Finds out how an earlier attempt with the same producer sequence was partitioned. Sequences are
  * deduplicated per partition, so a retry must use the same partitions even if the topic has more by
- * now. Immutable.
+ * now. Each partition is fenced before the lookup, so that a delayed attempt cannot append the
+ * sequence there afterwards. Immutable.
  *
  * @param deadlineNanos the request's deadline, on the {@link System#nanoTime} scale
  */
-record RetryPartitioning(TopicRef topicRef, ProducerSequence producer, long deadlineNanos) {
+record RetryPartitioning(
+    TopicRef topicRef, ProducerKey producer, long sequence, long deadlineNanos) {
   /**
    * Returns the newest candidate that matches everything stored under the sequence, or the newest
    * of all if none does. Fails with {@code NO_LEADER} if a partition cannot be checked.
@@ -72,16 +78,23 @@ record RetryPartitioning(TopicRef topicRef, ProducerSequence producer, long dead
   }
 
   private ServiceResult<Optional<SequenceProgress>> find(int partition) {
+    Topic topic = topicRef.topic();
     var query =
-        new LeaderQuery.FindSequence(
-            new PartitionId(topicRef.topic().id(), partition),
-            ProducerKey.ofHttp(producer.producerId()),
-            producer.sequence());
-    return topicRef
-        .cluster()
-        .dataGroup(topicRef.topic(), partition)
-        .queryLeader(query)
-        .mapError(ServiceError::notAppended);
+        new LeaderQuery.FindSequence(new PartitionId(topic.id(), partition), producer, sequence);
+    DataGroup group = topicRef.cluster().dataGroup(topic, partition);
+    ServiceResult<SequenceLookup> response = group.queryLeader(query);
+    if (response.toOptional().filter(found -> !isFenced(found)).isPresent()) {
+      var fence = new DataCommand.FencePartitionCount(topic.id(), partition, topic.partitions());
+      response = group.execute(List.of(fence)).then(_ -> group.queryLeader(query));
+    }
+    return response
+        .mapError(ServiceError::notAppended)
+        .then(
+            found -> isFenced(found) ? ServiceResult.ok(found.progress()) : unavailable(partition));
+  }
+
+  private boolean isFenced(SequenceLookup found) {
+    return found.fence() >= topicRef.topic().partitions();
   }
 
   private static <T> ServiceResult<T> unavailable(int partition) {

@@ -18,7 +18,6 @@ import io.ottla.state.datagroup.CommandResult.Unknown;
 import io.ottla.state.metadata.Producer;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.producer.SequenceDedupToken;
-import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -41,6 +40,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class TopicProduceStream implements ProduceStream {
   private final StreamRequest request;
+  private final Owner caller;
   private final Partitioner partitioner;
   private final InstantSource clock;
   private final ProduceMetrics metrics;
@@ -60,12 +60,14 @@ final class TopicProduceStream implements ProduceStream {
   TopicProduceStream(
       TopicRef topicRef,
       StreamRequest request,
+      Owner caller,
       Partitioner partitioner,
       InstantSource clock,
       ProduceMetrics metrics,
       Supplier<ValueValidator> newValidator) {
     this.topicRef = topicRef;
     this.request = request;
+    this.caller = caller;
     this.partitioner = partitioner;
     this.clock = clock;
     this.metrics = metrics;
@@ -212,7 +214,7 @@ final class TopicProduceStream implements ProduceStream {
   private SequenceDedupToken dedupToken(
       ProducerSequence producer, StreamedPartition partition, long nowMs) {
     return new SequenceDedupToken(
-        ProducerKey.ofHttp(producer.producerId()),
+        producer.keyFor(caller),
         producer.sequence(),
         partition.mark(),
         partition.computeEndMark(),
@@ -222,7 +224,7 @@ final class TopicProduceStream implements ProduceStream {
             .view()
             .producer(producer.producerId())
             .map(Producer::owner)
-            .orElse(Owner.ANONYMOUS));
+            .orElse(caller));
   }
 
   /**

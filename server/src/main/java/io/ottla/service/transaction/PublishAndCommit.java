@@ -28,7 +28,6 @@ import io.ottla.state.limit.LimitExceeded;
 import io.ottla.state.producer.IdDedupToken;
 import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceDedupToken.Mark;
-import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.transaction.CommitReceipt;
 import io.ottla.state.transaction.TransactionCommand.CommitTransaction;
 import io.ottla.state.transaction.TransactionOutbox;
@@ -217,12 +216,7 @@ public final class PublishAndCommit {
       Mark end = new Mark(0, checksum());
       return Optional.of(
           new SequenceDedupToken(
-              ProducerKey.ofHttp(producer.producerId()),
-              producer.sequence(),
-              Mark.START,
-              end,
-              0,
-              owner));
+              producer.keyFor(owner), producer.sequence(), Mark.START, end, 0, owner));
     }
   }
 

@@ -1,6 +1,7 @@
 package io.ottla.state.datagroup;
 
 import io.ottla.security.authorization.Owner;
+import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.partition.PartitionConfig;
 import io.ottla.state.partition.PartitionId;
@@ -109,8 +110,8 @@ public sealed interface DataCommand {
   record RestoreIds(UUID topicId, int partition, IdWindow.Snapshot ids) implements OfPartition {}
 
   /**
-   * Makes the partition reject new event ids from requests that know fewer partitions of its topic.
-   * Idempotent.
+   * Makes the partition reject new event ids and sequences from requests that know fewer partitions
+   * of its topic. Idempotent.
    */
   record FencePartitionCount(UUID topicId, int partition, int partitionCount)
       implements OfPartition {}
@@ -225,17 +226,29 @@ public sealed interface DataCommand {
   }
 
   /**
-   * Removes the state of idle Kafka producers from all partitions of the group. A producer that
-   * resumes receives an error and starts a new epoch.
+   * Removes the state of idle producers that are not registered in the metadata. A Kafka producer
+   * that resumes receives an error and starts a new epoch. An HTTP producer simply continues.
    *
+   * @param kind {@code KAFKA_PRODUCER_STATE} or {@code HTTP_PRODUCER_STATE}
    * @param idleBeforeMs the cutoff, compared with entry append times. A producer keeps its state in
    *     partitions that it has appended to at or after this time
    * @param owner if present, only this owner's producers are removed
    */
-  record ExpireKafkaProducers(long idleBeforeMs, Optional<Owner> owner) implements DataCommand {
+  record ExpireIdleProducers(StateKind kind, long idleBeforeMs, Optional<Owner> owner)
+      implements DataCommand {
+    /** The kinds of state that this command removes. */
+    public static final List<StateKind> KINDS =
+        List.of(StateKind.KAFKA_PRODUCER_STATE, StateKind.HTTP_PRODUCER_STATE);
+
+    public ExpireIdleProducers {
+      if (!KINDS.contains(kind)) {
+        throw new IllegalArgumentException("not a kind of producer state: " + kind);
+      }
+    }
+
     /** Creates a command for the producers of all owners. */
-    public ExpireKafkaProducers(long idleBeforeMs) {
-      this(idleBeforeMs, Optional.empty());
+    public ExpireIdleProducers(StateKind kind, long idleBeforeMs) {
+      this(kind, idleBeforeMs, Optional.empty());
     }
   }
 

@@ -12,7 +12,7 @@ import io.ottla.state.datagroup.DataCommand.DigestState;
 import io.ottla.state.datagroup.DataCommand.DropPartition;
 import io.ottla.state.datagroup.DataCommand.DropSplitCheckpoints;
 import io.ottla.state.datagroup.DataCommand.EvictSequences;
-import io.ottla.state.datagroup.DataCommand.ExpireKafkaProducers;
+import io.ottla.state.datagroup.DataCommand.ExpireIdleProducers;
 import io.ottla.state.datagroup.DataCommand.ExpireProducers;
 import io.ottla.state.datagroup.DataCommand.FenceAppends;
 import io.ottla.state.datagroup.DataCommand.FencePartitionCount;
@@ -26,6 +26,7 @@ import io.ottla.state.datagroup.DataCommand.RestoreIds;
 import io.ottla.state.datagroup.DataCommand.RestorePartition;
 import io.ottla.state.datagroup.DataCommand.SetLimits;
 import io.ottla.state.datagroup.DataCommand.SplitGroup;
+import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.partition.PartitionConfig;
 import io.ottla.state.partition.PartitionId;
@@ -86,7 +87,7 @@ import java.util.UUID;
  * Group commands: the body is
  *  7 expire producers         int count | count × long producerId
  *  8 evict sequences          long idleBeforeMs | int keepCount
- * 11 expire Kafka producers   long idleBeforeMs | optional owner
+ * 11 expire idle producers    byte isHttp | long idleBeforeMs | optional owner
  * 15 split                    int groupCount | int count
  *                             | count × (int child | int n | n × partitionId)
  * 16 drop split checkpoints   int groupCount
@@ -99,6 +100,7 @@ import java.util.UUID;
  *  0 no token         nothing
  *  2 HTTP sequence    long producerId | short epoch | long sequence
  *                     | mark before | mark after | long timestampMs | owner
+ *                     | int partitionCount
  *  3 Kafka batch      byte isOldest | long transactionNumber | owner
  *                     The producer and sequence are in the batch header.
  *  5 event ids        IdDedupToken
@@ -122,7 +124,8 @@ public final class DataEntryCodec {
   private static final int HEADER_BYTES = 1 + Integer.BYTES;
   private static final int COMMAND_HEADER_BYTES = 1 + Integer.BYTES;
   private static final int PARTITION_ID_BYTES = 2 * Long.BYTES + Integer.BYTES;
-  private static final int SEQUENCE_TOKEN_BYTES = Long.BYTES + Short.BYTES + 6 * Long.BYTES;
+  private static final int SEQUENCE_TOKEN_BYTES =
+      Long.BYTES + Short.BYTES + 6 * Long.BYTES + Integer.BYTES;
   private static final byte NO_TOKEN = 0;
   private static final byte SEQUENCE_TOKEN = 2;
   private static final byte BATCH_TOKEN = 3;
@@ -145,7 +148,7 @@ public final class DataEntryCodec {
   private static final byte EVICT_SEQUENCES = 8;
   private static final byte RESTORE = 9;
   private static final byte APPEND_AT = 10;
-  private static final byte EXPIRE_KAFKA_PRODUCERS = 11;
+  private static final byte EXPIRE_IDLE_PRODUCERS = 11;
   private static final byte RESTORE_IDS = 12;
   private static final byte APPEND_DELAYED = 13;
   private static final byte QUEUE = 14;
@@ -181,8 +184,8 @@ public final class DataEntryCodec {
       case OfPartition ofPartition -> PARTITION_ID_BYTES + argumentBytes(ofPartition);
       case ExpireProducers expire -> Integer.BYTES + expire.producerIds().size() * Long.BYTES;
       case EvictSequences evict -> Long.BYTES + Integer.BYTES;
-      case ExpireKafkaProducers expire ->
-          Long.BYTES + expire.owner().map(DataEntryCodec::ownerBytes).orElse(0);
+      case ExpireIdleProducers expire ->
+          1 + Long.BYTES + expire.owner().map(DataEntryCodec::ownerBytes).orElse(0);
       case SplitGroup split ->
           2 * Integer.BYTES
               + split.children().values().stream()
@@ -264,7 +267,7 @@ public final class DataEntryCodec {
           case Padding _ -> PADDING;
           case ExpireProducers expire -> EXPIRE_PRODUCERS;
           case EvictSequences evict -> EVICT_SEQUENCES;
-          case ExpireKafkaProducers expire -> EXPIRE_KAFKA_PRODUCERS;
+          case ExpireIdleProducers expire -> EXPIRE_IDLE_PRODUCERS;
           case SplitGroup _ -> SPLIT;
           case DigestState _ -> DIGEST_STATE;
           case SetLimits _ -> SET_LIMITS;
@@ -279,7 +282,8 @@ public final class DataEntryCodec {
         expire.producerIds().forEach(out::putLong);
       }
       case EvictSequences evict -> out.putLong(evict.idleBeforeMs()).putInt(evict.keepCount());
-      case ExpireKafkaProducers expire -> {
+      case ExpireIdleProducers expire -> {
+        out.put((byte) (expire.kind() == StateKind.HTTP_PRODUCER_STATE ? 1 : 0));
         out.putLong(expire.idleBeforeMs());
         expire.owner().ifPresent(owner -> writeOwner(owner, out));
       }
@@ -378,6 +382,7 @@ public final class DataEntryCodec {
     writeMark(sequenceToken.after(), out);
     out.putLong(sequenceToken.timestampMs());
     writeOwner(sequenceToken.owner(), out);
+    out.putInt(sequenceToken.partitionCount());
   }
 
   private static int ownerBytes(Owner owner) {
@@ -467,8 +472,9 @@ public final class DataEntryCodec {
           case SET_LIMITS -> new SetLimits(readLimits(body));
           case TRANSACTION -> new OfTransaction(readRemaining(body));
           case DROP_SPLIT_CHECKPOINTS -> new DropSplitCheckpoints(body.getInt());
-          case EXPIRE_KAFKA_PRODUCERS ->
-              new ExpireKafkaProducers(
+          case EXPIRE_IDLE_PRODUCERS ->
+              new ExpireIdleProducers(
+                  body.get() == 1 ? StateKind.HTTP_PRODUCER_STATE : StateKind.KAFKA_PRODUCER_STATE,
                   body.getLong(),
                   body.hasRemaining() ? Optional.of(readOwner(body)) : Optional.empty());
           default -> readPartitionCommand(kind, body);
@@ -597,7 +603,8 @@ public final class DataEntryCodec {
         Mark before = readMark(in);
         Mark after = readMark(in);
         yield Optional.of(
-            new SequenceDedupToken(producer, sequence, before, after, in.getLong(), readOwner(in)));
+            new SequenceDedupToken(
+                producer, sequence, before, after, in.getLong(), readOwner(in), in.getInt()));
       }
       default -> throw new CorruptEntryException("unknown dedup token type: type=" + tokenType);
     };

@@ -1,7 +1,8 @@
 package io.ottla.state.datagroup;
 
+import io.ottla.security.authorization.Owner;
 import io.ottla.state.datagroup.DataCommand.EvictSequences;
-import io.ottla.state.datagroup.DataCommand.ExpireKafkaProducers;
+import io.ottla.state.datagroup.DataCommand.ExpireIdleProducers;
 import io.ottla.state.datagroup.DataCommand.ExpireProducers;
 import io.ottla.state.limit.LimitExceeded;
 import io.ottla.state.limit.StateKind;
@@ -37,7 +38,7 @@ import java.util.stream.Stream;
  *
  * <p>Confined to the group's apply thread, except that any thread may call {@link
  * #checkTransaction}, {@link #checkTransactionLimit}, {@link #reportUsage}, {@link #ids}, {@link
- * #lastUsedMs}, {@code wouldEvict} and {@code wouldExpire}.
+ * #lastUsedMs}, {@link #unregisteredLastUsedMs} and {@link #wouldEvict}.
  */
 final class DataGroupProducers {
   private static final CommandResult SEQUENCE_UNKNOWN =
@@ -101,11 +102,16 @@ final class DataGroupProducers {
   /**
    * Validates a batch against its dedup token.
    *
+   * @param fence the partition's {@linkplain PartitionCountFences fence}
    * @param nowMs the append time of the entry
    * @return empty if the batch may be appended, otherwise the result to return instead
    */
   Optional<CommandResult> checkAppend(
-      PartitionReplica replica, Optional<DedupToken> token, RecordBatch batch, long nowMs) {
+      PartitionReplica replica,
+      Optional<DedupToken> token,
+      RecordBatch batch,
+      int fence,
+      long nowMs) {
     return switch (token.orElse(null)) {
       case null -> Optional.empty();
       case IdDedupToken idToken ->
@@ -115,12 +121,21 @@ final class DataGroupProducers {
       case SequenceDedupToken sequenceToken ->
           expired.http().contains(sequenceToken.producer().producerId())
               ? Optional.of(CommandResult.PRODUCER_EXPIRED)
-              : replica.producers().checkAppend(sequenceToken, nowMs);
+              : replica
+                  .producers()
+                  .checkAppend(sequenceToken, nowMs)
+                  .or(() -> checkFence(sequenceToken, fence));
       case DedupToken.OfBatch batchToken ->
           BatchSequence.isPresentIn(batch)
               ? checkAppend(replica, BatchSequence.of(batch), batchToken)
               : Optional.of(CommandResult.INVALID_BATCH);
     };
+  }
+
+  private static Optional<CommandResult> checkFence(SequenceDedupToken token, int fence) {
+    return token.partitionCount() < fence
+        ? Optional.of(CommandResult.STALE_PARTITION_COUNT)
+        : Optional.empty();
   }
 
   private Optional<CommandResult> checkAppend(
@@ -236,23 +251,25 @@ final class DataGroupProducers {
 
   synchronized CommandResult expire(ExpireProducers command) {
     Set<Long> ids = Set.copyOf(command.producerIds());
-    transactionSequences.remove(ids);
-    for (PartitionReplica replica : partitions) {
-      replica.producers().remove(ids);
-    }
+    httpProducers().forEach(producers -> producers.remove(ids));
     expired.addHttp(command.producerIds());
     return CommandResult.DONE;
   }
 
   synchronized CommandResult evictSequences(EvictSequences command) {
-    transactionSequences.evictSequences(command.idleBeforeMs(), command.keepCount());
-    for (PartitionReplica replica : partitions) {
-      replica.producers().evictSequences(command.idleBeforeMs(), command.keepCount());
-    }
+    httpProducers()
+        .forEach(
+            producers -> producers.evictSequences(command.idleBeforeMs(), command.keepCount()));
     return CommandResult.DONE;
   }
 
-  CommandResult expireKafkaProducers(ExpireKafkaProducers command) {
+  synchronized CommandResult expireIdle(ExpireIdleProducers command) {
+    if (command.kind() == StateKind.HTTP_PRODUCER_STATE) {
+      httpProducers()
+          .forEach(
+              producers -> producers.expireUnregistered(command.idleBeforeMs(), command.owner()));
+      return CommandResult.DONE;
+    }
     for (PartitionReplica replica : partitions) {
       expired.addKafka(
           replica
@@ -264,20 +281,21 @@ final class DataGroupProducers {
   }
 
   boolean wouldEvict(EvictSequences command) {
-    return transactionSequences.wouldEvict(command.idleBeforeMs(), command.keepCount())
-        || partitions.stream()
-            .anyMatch(
-                replica ->
-                    replica.producers().wouldEvict(command.idleBeforeMs(), command.keepCount()));
+    return httpProducers()
+        .anyMatch(producers -> producers.wouldEvict(command.idleBeforeMs(), command.keepCount()));
   }
 
-  boolean wouldExpire(ExpireKafkaProducers command) {
-    return partitions.stream()
-        .flatMapToLong(replica -> replica.kafkaProducersLastUsedMs(command.owner()))
-        .anyMatch(usedMs -> usedMs < command.idleBeforeMs());
+  /** See {@link LeaderReplica#unregisteredProducersLastUsedMs}. */
+  LongStream unregisteredLastUsedMs(StateKind kind, Optional<Owner> owner) {
+    return kind == StateKind.HTTP_PRODUCER_STATE
+        ? httpProducers().flatMapToLong(producers -> producers.unregisteredLastUsedMs(owner))
+        : partitions.stream().flatMapToLong(replica -> replica.kafkaProducersLastUsedMs(owner));
   }
 
-  /** Returns the ids of all tracked producers, possibly with duplicates. */
+  /**
+   * Returns the ids that the cluster has allocated to the tracked producers, possibly with
+   * duplicates.
+   */
   LongStream ids() {
     return Stream.concat(
             lastUsedMs().keySet().stream(),
@@ -285,13 +303,16 @@ final class DataGroupProducers {
         .mapToLong(Long::longValue);
   }
 
-  /** Returns the time at which each tracked HTTP producer was last active, by producer id. */
+  /** Returns the time at which each registered HTTP producer was last active, by producer id. */
   Map<Long, Long> lastUsedMs() {
     Map<Long, Long> latest = new HashMap<>();
-    transactionSequences.collectLastUsedMs(latest);
-    for (PartitionReplica replica : partitions) {
-      replica.producers().collectLastUsedMs(latest);
-    }
+    httpProducers().forEach(producers -> producers.collectLastUsedMs(latest));
     return latest;
+  }
+
+  /** Returns the HTTP producer state of the transaction coordinator and of each partition. */
+  private Stream<PartitionProducers> httpProducers() {
+    return Stream.concat(
+        Stream.of(transactionSequences), partitions.stream().map(PartitionReplica::producers));
   }
 }

@@ -5,6 +5,7 @@ import io.ottla.platform.memory.HeapLimit;
 import io.ottla.replication.api.Entry;
 import io.ottla.replication.api.FileCheck;
 import io.ottla.replication.api.ReplicatedState;
+import io.ottla.security.authorization.Owner;
 import io.ottla.state.datagroup.DataCommand.AdvanceLogStartOffset;
 import io.ottla.state.datagroup.DataCommand.AlterPartition;
 import io.ottla.state.datagroup.DataCommand.Append;
@@ -13,7 +14,7 @@ import io.ottla.state.datagroup.DataCommand.CreatePartition;
 import io.ottla.state.datagroup.DataCommand.DropPartition;
 import io.ottla.state.datagroup.DataCommand.DropSplitCheckpoints;
 import io.ottla.state.datagroup.DataCommand.EvictSequences;
-import io.ottla.state.datagroup.DataCommand.ExpireKafkaProducers;
+import io.ottla.state.datagroup.DataCommand.ExpireIdleProducers;
 import io.ottla.state.datagroup.DataCommand.ExpireProducers;
 import io.ottla.state.datagroup.DataCommand.OfQueue;
 import io.ottla.state.datagroup.DataCommand.OfTransaction;
@@ -233,8 +234,8 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
   }
 
   @Override
-  public boolean wouldExpire(ExpireKafkaProducers expire) {
-    return producers.wouldExpire(expire);
+  public LongStream unregisteredProducersLastUsedMs(StateKind kind, Optional<Owner> owner) {
+    return producers.unregisteredLastUsedMs(kind, owner);
   }
 
   @Override
@@ -474,7 +475,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
       case DataCommand.Padding _ -> CommandResult.DONE;
       case ExpireProducers expire -> producers.expire(expire);
       case EvictSequences evict -> producers.evictSequences(evict);
-      case ExpireKafkaProducers expire -> producers.expireKafkaProducers(expire);
+      case ExpireIdleProducers expire -> producers.expireIdle(expire);
       case DataCommand.SetLimits set -> setLimits(set.limits());
       case DataCommand.DigestState digest -> digestState(digest.checkId());
       case SplitGroup split -> split(split, entry);

@@ -1,7 +1,7 @@
 package io.ottla.state.datagroup;
 
+import io.ottla.security.authorization.Owner;
 import io.ottla.state.datagroup.DataCommand.EvictSequences;
-import io.ottla.state.datagroup.DataCommand.ExpireKafkaProducers;
 import io.ottla.state.group.model.GroupTable;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
@@ -41,8 +41,8 @@ public interface LeaderReplica {
   Collection<PartitionReplica> partitions();
 
   /**
-   * Returns the ids of all HTTP and Kafka producers that have state in this group. May contain
-   * duplicates.
+   * Returns the ids of all registered HTTP producers and Kafka producers that have state in this
+   * group. May contain duplicates.
    */
   LongStream producerIds();
 
@@ -99,7 +99,7 @@ public interface LeaderReplica {
   }
 
   /**
-   * Returns the time at which each tracked HTTP producer was last active, by producer id. The
+   * Returns the time at which each registered HTTP producer was last active, by producer id. The
    * values are entry append times.
    */
   Map<Long, Long> producersLastUsedMs();
@@ -110,8 +110,13 @@ public interface LeaderReplica {
   /** Returns whether applying the command now would evict any sequence. */
   boolean wouldEvict(EvictSequences command);
 
-  /** Returns whether applying the command now would expire any producer. */
-  boolean wouldExpire(ExpireKafkaProducers command);
+  /**
+   * Returns when each producer state that {@link DataCommand.ExpireIdleProducers} could remove was
+   * last used. A producer occurs once for each of its partitions.
+   *
+   * @param owner if present, the producers of other owners are left out
+   */
+  LongStream unregisteredProducersLastUsedMs(StateKind kind, Optional<Owner> owner);
 
   /**
    * Returns the index of the last entry, other than padding, that the replica has applied since it

@@ -91,8 +91,9 @@ final class PartitionAppender {
         isLimited
             ? checkLimits(replica, append.batch(), append.delays(), entry.appendTimeMs(), entry)
             : Optional.empty();
+    int fence = state.partitionCountFence(replica.metadata().id());
     Optional<CommandResult> error =
-        producers.checkAppend(replica, append.dedupToken(), batch, entry.appendTimeMs());
+        producers.checkAppend(replica, append.dedupToken(), batch, fence, entry.appendTimeMs());
     if (error.isEmpty() && !(append.dedupToken().orElse(null) instanceof IdDedupToken)) {
       error = overLimit;
     }
@@ -119,7 +120,7 @@ final class PartitionAppender {
         state.jobIds().findDuplicates(partition, token.events());
     CommandResult.Appended appended = null;
     if (duplicates.isEmpty()) {
-      if (token.partitionCount() < state.partitionCountFence(partition)) {
+      if (token.partitionCount() < fence) {
         return CommandResult.STALE_PARTITION_COUNT;
       }
       if (overLimit.isPresent()) {

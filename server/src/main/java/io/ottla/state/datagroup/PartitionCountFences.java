@@ -15,11 +15,11 @@ import java.util.function.Supplier;
 
 /**
  * For each partition, the lowest partition count of its topic with which it still accepts new event
- * ids. Any thread may read the fences.
+ * ids and sequences. Any thread may read the fences.
  *
- * <p>Invariant: once a lookup has found an id missing from a partition that is fenced at count n,
- * no request that selected that partition with a lower count can append the id. It is then safe to
- * append it to the partition that n selects.
+ * <p>Invariant: once a lookup has found an id or sequence missing from a partition that is fenced
+ * at count n, no request that selected that partition with a lower count can append it. It is then
+ * safe to append it to the partition that n selects.
  *
  * <pre>{@code
  * (long topicId msb, lsb | int partition | int partitionCount) for each fenced partition

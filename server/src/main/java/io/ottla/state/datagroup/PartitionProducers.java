@@ -2,6 +2,7 @@ package io.ottla.state.datagroup;
 
 import com.github.benmanes.caffeine.cache.Interner;
 import io.ottla.platform.memory.HeapLimit;
+import io.ottla.security.authorization.Owner;
 import io.ottla.state.limit.LimitExceeded;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.limit.UsageCounter;
@@ -23,6 +24,8 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 
 /**
  * Tracks the sequence numbers of one partition's HTTP producers, to deduplicate retries.
@@ -36,8 +39,8 @@ import java.util.concurrent.ConcurrentHashMap;
  * <h2>Threads</h2>
  *
  * Modified only by the group's apply thread. Any thread may call {@link #collectLastUsedMs}, {@link
- * #checkLimit}, {@link #wouldEvict} and {@link #find}. Changes to a window are synchronized for
- * that.
+ * #unregisteredLastUsedMs}, {@link #checkLimit}, {@link #wouldEvict} and {@link #find}. Changes to
+ * a window are synchronized for that.
  */
 public final class PartitionProducers {
   /** The footprint of an empty window and of the snapshot that it is restored from. */
@@ -190,6 +193,31 @@ public final class PartitionProducers {
   }
 
   /**
+   * Removes the state of the unregistered producers that were last active before the given time.
+   *
+   * @param owner if present, only this owner's producers are removed
+   */
+  void expireUnregistered(long idleBeforeMs, Optional<Owner> owner) {
+    for (Map.Entry<ProducerKey, SequenceWindow> entry : unregistered(owner).toList()) {
+      if (entry.getValue().lastUsedMs() < idleBeforeMs) {
+        windows.remove(entry.getKey());
+        release(entry.getValue());
+      }
+    }
+  }
+
+  /** Returns the last-used time of each producer that {@link #expireUnregistered} could remove. */
+  LongStream unregisteredLastUsedMs(Optional<Owner> owner) {
+    return unregistered(owner).mapToLong(entry -> entry.getValue().lastUsedMs());
+  }
+
+  private Stream<Map.Entry<ProducerKey, SequenceWindow>> unregistered(Optional<Owner> owner) {
+    return windows.entrySet().stream()
+        .filter(entry -> !entry.getKey().isRegistered())
+        .filter(entry -> owner.isEmpty() || owner.get().id().equals(entry.getValue().ownerId()));
+  }
+
+  /**
    * Evicts all but the latest {@code keepCount} sequences of each idle producer. Batches with older
    * sequence numbers are rejected afterwards.
    *
@@ -221,11 +249,16 @@ public final class PartitionProducers {
   }
 
   /**
-   * Merges each producer's last-used time into {@code latest}, keeping the maximum per producer id.
+   * Merges each registered producer's last-used time into {@code latest}, keeping the maximum per
+   * producer id.
    */
   void collectLastUsedMs(Map<Long, Long> latest) {
     windows.forEach(
-        (producer, window) -> latest.merge(producer.producerId(), window.lastUsedMs(), Math::max));
+        (producer, window) -> {
+          if (producer.isRegistered()) {
+            latest.merge(producer.producerId(), window.lastUsedMs(), Math::max);
+          }
+        });
   }
 
   Snapshot snapshot() {

@@ -267,7 +267,7 @@ public final class PartitionReplica {
    *
    * @param owner if present, the producers of other owners are left out
    */
-  public LongStream kafkaProducersLastUsedMs(Optional<Owner> owner) {
+  LongStream kafkaProducersLastUsedMs(Optional<Owner> owner) {
     return kafkaProducers.lastUsedMs(owner, log.transactions()::isOpen);
   }
 

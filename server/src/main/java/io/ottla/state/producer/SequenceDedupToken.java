@@ -1,5 +1,6 @@
 package io.ottla.state.producer;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.ottla.security.authorization.Owner;
 
@@ -14,6 +15,8 @@ import io.ottla.security.authorization.Owner;
  * @param after the request's progress after this batch
  * @param timestampMs the default timestamp for the batch's events that do not specify one
  * @param owner the owner to which new producer state is attributed
+ * @param partitionCount the topic's partition count as the request knows it, which the partition's
+ *     fence must not exceed; or {@link #UNFENCED}
  */
 public record SequenceDedupToken(
     @JsonProperty("producer") ProducerKey producer,
@@ -21,8 +24,18 @@ public record SequenceDedupToken(
     @JsonProperty("before") Mark before,
     @JsonProperty("after") Mark after,
     @JsonProperty("timestamp_ms") long timestampMs,
-    @JsonProperty("owner") Owner owner)
+    @JsonProperty("owner") Owner owner,
+    @JsonProperty("partition_count") int partitionCount)
     implements DedupToken {
+  /** The partition count of a token that passes every fence. */
+  public static final int UNFENCED = Integer.MAX_VALUE;
+
+  /** Creates a token that passes every fence. */
+  public SequenceDedupToken(
+      ProducerKey producer, long sequence, Mark before, Mark after, long timestampMs, Owner owner) {
+    this(producer, sequence, before, after, timestampMs, owner, UNFENCED);
+  }
+
   /** Creates a token of the anonymous owner. */
   public SequenceDedupToken(
       ProducerKey producer, long sequence, Mark before, Mark after, long timestampMs) {
@@ -31,13 +44,15 @@ public record SequenceDedupToken(
 
   /** Returns a copy with the given default timestamp. */
   public SequenceDedupToken withTimestamp(long newTimestampMs) {
-    return new SequenceDedupToken(producer, sequence, before, after, newTimestampMs, owner);
+    return new SequenceDedupToken(
+        producer, sequence, before, after, newTimestampMs, owner, partitionCount);
   }
 
   /**
    * A producer id and epoch. Immutable.
    *
-   * @param producerId the id allocated by the cluster
+   * @param producerId the id allocated by the cluster, or a negative hash for an HTTP producer that
+   *     is not registered
    * @param epoch the producer epoch; always 0 for HTTP producers
    */
   public record ProducerKey(
@@ -46,6 +61,12 @@ public record SequenceDedupToken(
     /** Returns the key of an HTTP producer. */
     public static ProducerKey ofHttp(long producerId) {
       return new ProducerKey(producerId, (short) 0);
+    }
+
+    /** Returns whether the cluster has allocated the id. */
+    @JsonIgnore
+    public boolean isRegistered() {
+      return producerId >= 0;
     }
 
     @Override

@@ -29,6 +29,7 @@ import io.ottla.state.datagroup.CommandResult.Duplicate;
 import io.ottla.state.datagroup.CommandResult.OverLimit;
 import io.ottla.state.datagroup.DataCommand;
 import io.ottla.state.datagroup.KafkaBatches;
+import io.ottla.state.datagroup.LeaderReplica;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.metadata.Producer;
 import io.ottla.state.producer.DedupToken;
@@ -40,6 +41,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -122,6 +124,62 @@ class ProducerStateEvictionTest {
   }
 
   @Test
+  void ownerAtTheLimitLosesItsUnregisteredProducersFirstAndAfterTheRetryWindow()
+      throws IOException {
+    open(MEMORY);
+    long registered = value(register()).id();
+    ProduceResult ofRegistered = value(publish(registered));
+    List<ProduceResult> results = new ArrayList<>();
+    while (publishUnregistered(results.size())
+        instanceof ServiceResult.Ok<ProduceResult>(var result)) {
+      results.add(result);
+      nowMs.incrementAndGet();
+    }
+    int rejected = results.size();
+
+    sweepAfter(ProducerStateEviction.RETRY_WINDOW.minusSeconds(10));
+    assertThat(error(publishUnregistered(rejected)).code()).isEqualTo(ErrorCode.TOO_MANY_PRODUCERS);
+    assertThat(value(publishUnregistered(0))).isEqualTo(results.getFirst());
+    sweepAfter(Duration.ofSeconds(20));
+
+    value(publishUnregistered(rejected));
+    assertThat(value(publishUnregistered(0))).isEqualTo(results.getFirst());
+    assertThat(error(publishUnregistered(1)).code()).isEqualTo(ErrorCode.TOO_MANY_PRODUCERS);
+    assertThat(value(publish(registered))).isEqualTo(ofRegistered);
+  }
+
+  @Test
+  void unregisteredProducerLeavesNoStateAfterItsIdleTimeout() throws IOException {
+    open(MEMORY);
+    var expiry = new ProducerExpiry(cluster, cluster.clock());
+    LeaderReplica leader = TestDeployment.awaitLeaderReplica(cluster.dataGroup(1));
+    value(publishUnregistered(0));
+
+    nowMs.addAndGet(ProducerExpiry.UNREGISTERED_IDLE_TIMEOUT.toMillis() - 1_000);
+    expiry.sweep();
+    assertThat(leader.producerUsage(StateKind.HTTP_PRODUCER_STATE).used()).isPositive();
+    nowMs.addAndGet(2_000);
+    expiry.sweep();
+
+    assertThat(leader.producerUsage(StateKind.HTTP_PRODUCER_STATE).used()).isZero();
+    assertThat(cluster.view().producers()).isEmpty();
+  }
+
+  @Test
+  void deletingAnOwnersProducersIncludesTheUnregisteredOnes() throws IOException {
+    open(MEMORY);
+    var expiry = new ProducerExpiry(cluster, cluster.clock());
+    LeaderReplica leader = TestDeployment.awaitLeaderReplica(cluster.dataGroup(1));
+    value(publishUnregistered(0));
+
+    value(expiry.expireOwnedBy(OTHER, Duration.ZERO));
+    assertThat(leader.producerUsage(StateKind.HTTP_PRODUCER_STATE).used()).isPositive();
+    value(expiry.expireOwnedBy(Owner.ANONYMOUS, Duration.ZERO));
+
+    assertThat(leader.producerUsage(StateKind.HTTP_PRODUCER_STATE).used()).isZero();
+  }
+
+  @Test
   void registrationLimitExpiresTheLongestIdleProducer() throws IOException {
     open(withProducers(MEMORY, 9));
     List<Long> producers = new ArrayList<>();
@@ -176,9 +234,17 @@ class ProducerStateEvictionTest {
     return new RegisterProducer(deployment.deployment()).register(Optional.empty(), "web");
   }
 
+  private ServiceResult<ProduceResult> publishUnregistered(int producer) {
+    return publish(ProducerSequence.unregistered(new UUID(0, producer), 1));
+  }
+
   private ServiceResult<ProduceResult> publish(long producer) {
+    return publish(new ProducerSequence(producer, 1));
+  }
+
+  private ServiceResult<ProduceResult> publish(ProducerSequence producer) {
     var event = new Event(0, null, ByteBuffer.allocate(1), List.of(), Event.NO_TIMESTAMP);
-    var sequence = Optional.of(new ProducerSequence(producer, 1));
+    var sequence = Optional.of(producer);
     return new ProduceEvents(deployment.deployment(), time)
         .produce(
             new ProduceRequest(

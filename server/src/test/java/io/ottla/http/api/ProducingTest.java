@@ -11,6 +11,7 @@ import java.net.Socket;
 import java.util.Base64;
 import java.util.List;
 import java.util.Random;
+import java.util.UUID;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -124,6 +125,28 @@ class ProducingTest {
                 "/events", "{\"value\":1,\"topic\":\"single\",\"producer_id\":4711,\"sequence\":7}")
             .problem(409, "unknown_producer");
     assertThat(unknown.get("may_be_appended").asBoolean(true)).isFalse();
+  }
+
+  @Test
+  void producerWithAUuidNeedsNoRegistration() {
+    String uuid = UUID.randomUUID().toString();
+    String events = "\"topic\":\"batch\",\"events\":[{\"value\":1},{\"value\":2}]}";
+    String inBody = "{\"producer_uuid\":\"" + uuid + "\",\"sequence\":0," + events;
+    long before = eventCount("batch");
+
+    JsonNode first = api.post("/events", inBody).ok(201);
+    JsonNode retry = api.post("/events?sequence=0&producer_uuid=" + uuid, "{" + events).ok(201);
+    api.post("/events?sequence=0&producer_uuid=" + UUID.randomUUID(), "{" + events).ok(201);
+
+    assertThat(retry).isEqualTo(first);
+    assertThat(eventCount("batch")).isEqualTo(before + 4);
+    api.post("/events?producer_uuid=" + uuid, inBody).invalid("producer_uuid");
+    api.post("/events?producer_id=1", inBody).invalid("producer_uuid");
+    api.post("/events?producer_uuid=" + uuid, "{" + events).invalid("sequence");
+    for (String notRandom : List.of("web-1", new UUID(0, 0).toString())) {
+      api.post("/events?sequence=0&producer_uuid=" + notRandom, "{" + events)
+          .invalid("producer_uuid");
+    }
   }
 
   @Test

@@ -173,6 +173,18 @@ class TransactionsTest {
   }
 
   @Test
+  void producerWithAUuidMakesRetriesIdempotentWithoutAKey() {
+    String request = "'producer_uuid':'" + UUID.randomUUID() + "','sequence':0," + EVENTS;
+
+    JsonNode first = post("/transaction", request).ok(201);
+    JsonNode retry = post("/transaction", request).ok(201);
+
+    assertThat(first.has("repeated")).isFalse();
+    assertThat(retry.get("repeated").asBoolean()).isTrue();
+    assertThat(publishedValues()).hasSize(4);
+  }
+
+  @Test
   void leaseOfDeletedEventIsLostAndNotAlreadyCommitted() {
     String lease = take();
     deployment.api().delete("/topic/" + name + "/events?force=true&all=true").ok(200);

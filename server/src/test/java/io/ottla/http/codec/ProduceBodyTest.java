@@ -357,7 +357,7 @@ class ProduceBodyTest {
             Optional.of("t"),
             Optional.of("c"),
             OptionalInt.of(7),
-            new ProducerParams(OptionalLong.of(3), OptionalLong.of(0)),
+            new ProducerParams(OptionalLong.of(3), Optional.empty(), OptionalLong.of(0)),
             Optional.empty());
     byte[] body = "{\"value\":1}".getBytes(UTF_8);
 

@@ -11,9 +11,10 @@ import io.ottla.state.datagroup.DataCommand.Compact;
 import io.ottla.state.datagroup.DataCommand.CreatePartition;
 import io.ottla.state.datagroup.DataCommand.DropPartition;
 import io.ottla.state.datagroup.DataCommand.EvictSequences;
-import io.ottla.state.datagroup.DataCommand.ExpireKafkaProducers;
+import io.ottla.state.datagroup.DataCommand.ExpireIdleProducers;
 import io.ottla.state.datagroup.DataCommand.ExpireProducers;
 import io.ottla.state.datagroup.DataCommand.RestorePartition;
+import io.ottla.state.limit.StateKind;
 import io.ottla.state.partition.PartitionConfig;
 import io.ottla.state.producer.CorruptEntryException;
 import io.ottla.state.producer.DedupToken;
@@ -80,16 +81,17 @@ class DataEntryCodecTest {
             new RestorePartition(topic, "liked", 1, config, 99),
             new AppendAt(topic, 2, 99, batch, List.of(new Delay(1, 2, 1000))),
             new Append(topic, 2, batch, Optional.of(new DedupToken.OfBatch())),
-            new ExpireKafkaProducers(1000));
+            new ExpireIdleProducers(StateKind.KAFKA_PRODUCER_STATE, 1000));
     String id = "00112233445566778899aabbccddeeff";
     String configHex =
         "0000000000001000" + "00000000000003e8" + "ffffffffffffffff" + "0000000000002000" + "01";
     String ownerHex = "09" + "616e6f6e796d6f7573";
     String hex =
         "010000000d"
-            + ("01" + "0000005c" + id + "00000002" + "02" + "000000000000000c" + "0003")
+            + ("01" + "00000060" + id + "00000002" + "02" + "000000000000000c" + "0003")
             + ("00000000000003e8" + "0000000000000007" + "00000000000055aa")
-            + ("0000000000000009" + "00000000000066bb" + "00000000000004d2" + ownerHex + "010203")
+            + ("0000000000000009" + "00000000000066bb" + "00000000000004d2" + ownerHex)
+            + ("7fffffff" + "010203")
             + ("01" + "00000018" + id + "00000002" + "00" + "010203")
             + ("02" + "0000003a" + id + "00000001" + configHex + "6c696b6564")
             + ("03" + "00000035" + id + "00000001" + configHex)
@@ -105,7 +107,7 @@ class DataEntryCodecTest {
             + ("00000001" + "00000001" + "00000002" + "00000000000003e8" + "010203")
             + ("01" + "0000002b" + id + "00000002" + "03" + "00" + "0000000000000000")
             + (ownerHex + "010203")
-            + ("0b" + "00000008" + "00000000000003e8");
+            + ("0b" + "00000009" + "00" + "00000000000003e8");
 
     ByteBuffer bytes = ByteBuffer.wrap(HexFormat.of().parseHex(hex));
 
@@ -164,7 +166,9 @@ class DataEntryCodecTest {
     UUID topic = new UUID(random.nextLong(), random.nextLong());
     int partition = random.nextInt(1000);
     return switch (random.nextInt(11)) {
-      case 9 -> new ExpireKafkaProducers(random.nextLong());
+      case 9 ->
+          new ExpireIdleProducers(
+              ExpireIdleProducers.KINDS.get(random.nextInt(2)), random.nextLong());
       case 7 ->
           new RestorePartition(
               topic, "t" + random.nextInt(), partition, randomConfig(), random.nextLong(1L << 60));

@@ -79,7 +79,8 @@ class DataGroupCheckpointTest {
 
     DataGroupStateMachine restored = open("sections", Optional.of(saved));
     assertThat(checkpoint(restored)).isEqualTo(saved);
-    restored.apply(entry(new DataCommand.ExpireKafkaProducers(index + 1)));
+    restored.apply(
+        entry(new DataCommand.ExpireIdleProducers(StateKind.KAFKA_PRODUCER_STATE, index + 1)));
     assertThat(DataGroupCheckpoint.read(1, checkpoint(restored)).expired().kafka().contains(9))
         .isTrue();
     assertThat(restored.hasKafkaProducer(TOPIC, 0, 9)).isFalse();
@@ -167,7 +168,9 @@ class DataGroupCheckpointTest {
         .isInstanceOf(CommandResult.Appended.class);
 
     restored.apply(
-        entry(new DataCommand.ExpireKafkaProducers(Long.MAX_VALUE, Optional.of(greedy))));
+        entry(
+            new DataCommand.ExpireIdleProducers(
+                StateKind.KAFKA_PRODUCER_STATE, Long.MAX_VALUE, Optional.of(greedy))));
     assertThat(restored.producerIds()).containsExactly(51L);
     assertThat(appendKafka(restored, greedy, 50, 0)).isInstanceOf(CommandResult.Appended.class);
     restored.close();

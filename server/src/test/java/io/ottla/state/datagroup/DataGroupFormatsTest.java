@@ -14,7 +14,7 @@ import io.ottla.state.datagroup.DataCommand.Compact;
 import io.ottla.state.datagroup.DataCommand.CreatePartition;
 import io.ottla.state.datagroup.DataCommand.DropPartition;
 import io.ottla.state.datagroup.DataCommand.EvictSequences;
-import io.ottla.state.datagroup.DataCommand.ExpireKafkaProducers;
+import io.ottla.state.datagroup.DataCommand.ExpireIdleProducers;
 import io.ottla.state.datagroup.DataCommand.ExpireProducers;
 import io.ottla.state.datagroup.DataCommand.OfTransaction;
 import io.ottla.state.datagroup.DataCommand.RestorePartition;
@@ -118,7 +118,7 @@ class DataGroupFormatsTest {
         new Append(ORDERS, 0, batch("plain", utf8("1")), Optional.empty()),
         new Append(
             ORDERS, 0, KafkaBatches.batch(8, 0, 0, "a"), Optional.of(new DedupToken.OfBatch())),
-        new ExpireKafkaProducers(Long.MAX_VALUE),
+        new ExpireIdleProducers(StateKind.KAFKA_PRODUCER_STATE, Long.MAX_VALUE),
         new Append(
             ORDERS,
             0,

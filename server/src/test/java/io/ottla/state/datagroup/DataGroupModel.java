@@ -155,7 +155,7 @@ final class DataGroupModel {
             case DataCommand.Compact compact -> compact(compact, actual.get(results.size()));
             case DataCommand.ExpireProducers expire -> expire(expire);
             case DataCommand.EvictSequences eviction -> evictSequences(eviction);
-            case DataCommand.ExpireKafkaProducers _, DataCommand.Padding _ -> CommandResult.DONE;
+            case DataCommand.ExpireIdleProducers _, DataCommand.Padding _ -> CommandResult.DONE;
             case DataCommand.OfPartition ofPartition -> apply(ofPartition);
           });
     }

@@ -253,7 +253,9 @@ class TransactionLimitsTest {
     Producer open = new Producer(GREEDY, "open");
     open.begin(1);
     open.write(0, 0, true);
-    var expireAll = new DataCommand.ExpireKafkaProducers(Long.MAX_VALUE, Optional.of(GREEDY));
+    var expireAll =
+        new DataCommand.ExpireIdleProducers(
+            StateKind.KAFKA_PRODUCER_STATE, Long.MAX_VALUE, Optional.of(GREEDY));
 
     apply(expireAll);
 

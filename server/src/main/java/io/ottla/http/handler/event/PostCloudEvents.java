@@ -28,7 +28,15 @@ public final class PostCloudEvents implements RequestHandler {
   private static final String STRUCTURED = "application/cloudevents+json";
   private static final String BATCHED = "application/cloudevents-batch+json";
   private static final KnownFields QUERY_FIELDS =
-      KnownFields.of(Set.of("topic", "cluster", "timeout_ms", "producer_id", "sequence", "trace"))
+      KnownFields.of(
+              Set.of(
+                  "topic",
+                  "cluster",
+                  "timeout_ms",
+                  "producer_id",
+                  "producer_uuid",
+                  "sequence",
+                  "trace"))
           .withGeneralHint("A CloudEvent's data is the value, and its partitionkey is the key.");
 
   private static final int MAX_JSON_BYTES = 4 << 20;

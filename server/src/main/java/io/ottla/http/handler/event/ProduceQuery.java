@@ -38,7 +38,15 @@ public record ProduceQuery(
 
   /** The parameters allowed with every body type, and error hints for those that are not. */
   private static final KnownFields COMMON_FIELDS =
-      KnownFields.of(Set.of("topic", "cluster", "timeout_ms", "producer_id", "sequence", "trace"))
+      KnownFields.of(
+              Set.of(
+                  "topic",
+                  "cluster",
+                  "timeout_ms",
+                  "producer_id",
+                  "producer_uuid",
+                  "sequence",
+                  "trace"))
           .withFieldHint("lines", "requires Content-Type: application/x-ndjson")
           .withFieldHint(
               "results",
@@ -94,8 +102,7 @@ public record ProduceQuery(
   /** Parses the producer id and sequence number, each from either the fields or the headers. */
   public static ProducerParams parseProducer(Fields fields, RequestHeaders headers)
       throws InvalidJsonException {
-    return ProducerParams.of(fields, "producer_id", "sequence")
-        .merge(parseProducerHeaders(headers));
+    return ProducerParams.ofFields(fields).merge(parseProducerHeaders(headers));
   }
 
   private static ProducerParams parseProducerHeaders(RequestHeaders headers)
@@ -114,7 +121,7 @@ public record ProduceQuery(
     id.ifPresent(value -> values.put(PRODUCER_ID, value));
     sequence.ifPresent(value -> values.put(SEQUENCE, value));
     Fields fields = Fields.ofUntyped(values, KnownFields.of(values.keySet()));
-    return ProducerParams.of(fields, PRODUCER_ID, SEQUENCE);
+    return ProducerParams.ofHeaders(fields, PRODUCER_ID, SEQUENCE);
   }
 
   /** Returns the maximum time to wait for the commit. Default: 10 seconds. */

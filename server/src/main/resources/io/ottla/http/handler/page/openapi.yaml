@@ -1223,7 +1223,7 @@ paths:
       summary: Register an idempotent producer
       description: |
         Each request registers a new producer. To retry safely across restarts of your application, persist the producer id and the next
-        `sequence`.
+        `sequence`. A producer that only retries while it runs need not register, and can send a `producer_uuid` instead.
 
         Sequences must increase. Each partition retains the last 1024 sequences of each producer, or at least 16 under memory pressure. An
         NDJSON upload that is retried with the same sequence resumes where it stopped.
@@ -1369,7 +1369,7 @@ paths:
         Every error response includes `may_be_appended`: `false` if this request appends nothing, and `true` if events may have been
         appended. To retry safely, give each event an `id`, or the request an `Idempotency-Key`. Each partition deduplicates ids for 24
         hours, unless the id cache is full, and returns the original result for a duplicate. Alternatively, an idempotent producer can send
-        `producer_id` and `sequence`.
+        a `sequence`, with its `producer_uuid` or `producer_id`.
       parameters:
         - name: topic
           in: query
@@ -1384,6 +1384,10 @@ paths:
           in: query
           description: The id of a registered producer. Requires `sequence`.
           schema: {type: integer, format: int64, minimum: 1}
+        - name: producer_uuid
+          in: query
+          description: Identifies a producer that is not registered. Requires `sequence`.
+          schema: {$ref: '#/components/schemas/ProducerUuid'}
         - name: sequence
           in: query
           description: The sequence number of this request. It must increase with each request of the producer; a retry reuses it.
@@ -5828,6 +5832,12 @@ components:
       type: boolean
 
     ClusterName: {type: string, pattern: '^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$'}
+    ProducerUuid:
+      description: |
+        A random UUID (version 4) that identifies a producer without a registration. Requires `sequence`. Choose a new one whenever the
+        sequence starts again. A partition retains at least the producer's last 16 sequences, for 24 hours after its last write there, or
+        at least six minutes under memory pressure. A later retry is appended again.
+      type: string
     TopicName:
       description: Must not be `.` or `..`. `__consumer_offsets` is read-only, and the names of Kafka's other internal topics are reserved.
       type: string
@@ -6502,6 +6512,7 @@ components:
           minimum: 1
           maximum: 60000
         producer_id: {description: The id of a registered producer. Requires `sequence`., type: integer, format: int64, minimum: 1}
+        producer_uuid: {$ref: '#/components/schemas/ProducerUuid'}
         sequence:
           description: The sequence number of this request. A retry reuses it.
           type: integer
@@ -7168,6 +7179,7 @@ components:
         queue: {description: 'Alternative to `consumer_id`: the queue that issued the leases in `accept`', type: string}
         accept: {$ref: '#/components/schemas/Leases'}
         producer_id: {description: The id of a registered producer. Requires `sequence`., type: integer, format: int64, minimum: 1}
+        producer_uuid: {$ref: '#/components/schemas/ProducerUuid'}
         sequence: {description: The sequence number of this request. A retry reuses it., type: integer, format: int64, minimum: 0}
         cluster: {description: 'Default: the cluster of the consumer, the queue or the first topic', type: string}
         timeout_ms:

@@ -9,7 +9,7 @@ import io.ottla.cluster.api.DataGroup;
 import io.ottla.kafka.handler.fetch.SingleBrokerFixture;
 import io.ottla.kafka.server.KafkaClients;
 import io.ottla.platform.memory.MemoryBudget;
-import io.ottla.state.datagroup.DataCommand.ExpireKafkaProducers;
+import io.ottla.state.datagroup.DataCommand.ExpireIdleProducers;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.PartitionRead;
@@ -45,7 +45,8 @@ class UnknownProducerTest {
         broker
             .dataGroup(topic, 0)
             .accumulator()
-            .submitAndAwait(List.of(new ExpireKafkaProducers(Long.MAX_VALUE)));
+            .submitAndAwait(
+                List.of(new ExpireIdleProducers(StateKind.KAFKA_PRODUCER_STATE, Long.MAX_VALUE)));
 
         for (int i = 3; i < 6; i++) {
           assertThat(producer.send(new ProducerRecord<>("t", "v")).get().offset()).isEqualTo(i);
@@ -76,7 +77,10 @@ class UnknownProducerTest {
       try (var next = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
         var sent = next.send(new ProducerRecord<>("t", "next"));
         await().until(() -> sent.isDone() || hasRetried(next));
-        group.accumulator().submitAndAwait(List.of(new ExpireKafkaProducers(Long.MAX_VALUE)));
+        group
+            .accumulator()
+            .submitAndAwait(
+                List.of(new ExpireIdleProducers(StateKind.KAFKA_PRODUCER_STATE, Long.MAX_VALUE)));
 
         assertThat(sent.get().offset()).isEqualTo(1);
         assertThat(hasRetried(next)).isTrue();
