@@ -1,6 +1,6 @@
 /** An event to publish. The field names match the HTTP API. @stable */
 export interface NewEvent {
-  /** The deduplication id, 1 to 256 bytes. A partition drops duplicates within its deduplication window. Default: a random UUID. */
+  /** 1 to 256 bytes. Prevents duplicates across calls, within the deduplication window. The client's own retries need no id. */
   id?: string;
   /** Events with the same key go to the same partition, which preserves their order. Only a key with a schema may be other JSON. */
   key?: string | number | boolean | object | null;
@@ -40,7 +40,7 @@ export interface StoredEvent<T = unknown> extends NewEvent {
   readonly rawValue: string | undefined;
 }
 
-/** The position of a published event. `repeated` is true if it was a duplicate of an event that an earlier request appended. @stable */
+/** The position of a published event. `repeated` is true if an earlier request had appended an event with its id. @stable */
 export type Receipt = { cluster: string; partition: number; offset: number; repeated: boolean };
 
 /** Returns the last value of a header, if it is text. */

@@ -1,11 +1,17 @@
+/** The route of an event with neither partition, key nor id. */
+export const ANY_PARTITION = Symbol('any partition');
+
 /** What determines an event's partition: its number, or the key or id that the server hashes. Null if the server encodes the key. */
-export type Route = number | string | Uint8Array | null;
+export type Route = number | string | Uint8Array | typeof ANY_PARTITION | null;
 
 export interface Routed {
   /** The position among the producer's events, in the order of their sends. */
   number: number;
   sizeBytes: number;
   route: Route;
+  hasId: boolean;
+  /** The partition of an event with `ANY_PARTITION`, once it has been in a split lane. Later events may have overtaken it in the others. */
+  chosenPartition?: number;
 }
 
 /** The events of some partitions. */
@@ -47,17 +53,18 @@ export class Lanes<E extends Routed> {
   add(event: E): boolean {
     this.#waitingBytes += event.sizeBytes;
     this.#hasHadUnknownRoute ||= event.route === null;
-    return this.#laneOf(event).waiting.push(event) === 1;
+    return this.#assignLane(event).waiting.push(event) === 1;
   }
 
-  #laneOf(event: E): Lane<E> {
+  #assignLane(event: E): Lane<E> {
+    if (event.route === ANY_PARTITION && this.#splitCount > 1) event.chosenPartition ??= event.number % this.#splitCount;
     // The server rejects an invalid partition number.
-    return (this.#splitCount > 1 && this.#lanes[partitionOf(event.route, this.#splitCount) % MAX_LANES]) || this.#lanes[0];
+    return (this.#splitCount > 1 && this.#lanes[partitionOf(event, this.#splitCount) % MAX_LANES]) || this.#lanes[0];
   }
 
   /** Returns whether the server has stored an event in another partition than its lane assumes. */
   isMisrouted(event: E, partition: number): boolean {
-    return this.#splitCount > 1 && partitionOf(event.route, this.#splitCount) !== partition;
+    return this.#splitCount > 1 && partitionOf(event, this.#splitCount) !== partition;
   }
 
   /**
@@ -78,20 +85,26 @@ export class Lanes<E extends Routed> {
     if (splitCount === this.#splitCount) return;
     const events = this.#lanes.flatMap((lane) => lane.waiting.splice(0)).sort((a, b) => a.number - b.number);
     this.#splitCount = splitCount;
-    for (const event of events) this.#laneOf(event).waiting.push(event);
+    for (const event of events) this.#assignLane(event).waiting.push(event);
   }
 
-  /** Puts a lane's next batch in flight. It has at least one event. */
+  /** Puts a lane's next batch in flight. It has at least one event. Either all have ids or none, because a sequence excludes ids. */
   beginBatch(lane: Lane<E>, maxBytes: number): void {
-    let count = 1;
-    let bytes = lane.waiting[0].sizeBytes;
-    while (count < lane.waiting.length && bytes + lane.waiting[count].sizeBytes <= maxBytes) bytes += lane.waiting[count++].sizeBytes;
+    const [first] = lane.waiting;
+    let count = 0;
+    let bytes = 0;
+    for (const event of lane.waiting) {
+      if (event !== first && (bytes + event.sizeBytes > maxBytes || event.hasId !== first.hasId)) break;
+      count++;
+      bytes += event.sizeBytes;
+    }
     lane.inFlight = lane.waiting.splice(0, count);
     this.#waitingBytes -= bytes;
   }
 }
 
-function partitionOf(route: Route, partitionCount: number): number {
+function partitionOf({ route, chosenPartition }: Routed, partitionCount: number): number {
+  if (route === ANY_PARTITION) return chosenPartition ?? -1;
   if (route === null || typeof route === 'number') return route ?? 0;
   return (murmur2(typeof route === 'string' ? Buffer.from(route) : route) & 0x7fffffff) % partitionCount;
 }

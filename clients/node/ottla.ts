@@ -8,6 +8,7 @@ import { Producer, type ProducerOptions } from './producer.js';
 import { type Page, type PageOptions, read, stream, type StreamOptions } from './reader.js';
 import type * as types from './resource-types.js';
 import { Resources, Topics, Webhooks } from './resources.js';
+import { TRANSACTIONS, withSequence } from './sequence.js';
 import { commitTransaction, type TransactionEvent, type TransactionReceipt } from './transaction.js';
 import { type Options, Transport } from './transport.js';
 import { work, type WorkOptions } from './worker.js';
@@ -65,11 +66,12 @@ export class Ottla {
   /**
    * Publishes up to 4 MiB of events to topics of one cluster atomically.
    *
-   * @param options.id an idempotency key of 1 to 256 printable ASCII characters; by default, a random UUID
+   * @param options.id an idempotency key of 1 to 256 printable ASCII characters, which also prevents duplicates across calls
    * @throws OttlaError on a non-retriable error, or when `retryMs` has elapsed
    */
   transaction(events: TransactionEvent[], options: { id?: string } = {}): Promise<TransactionReceipt> {
-    return commitTransaction(this.#transport, { events }, options.id ?? crypto.randomUUID());
+    if (options.id != null) return commitTransaction(this.#transport, { events }, options.id);
+    return withSequence(TRANSACTIONS, (sequence) => commitTransaction(this.#transport, { ...sequence, events }));
   }
 
   /** Creates a batching producer for a topic. */

@@ -1,5 +1,6 @@
 import type { NewEvent, Receipt } from './events.js';
-import { type Lane, Lanes, type Route, type Routed } from './lanes.js';
+import { ANY_PARTITION, type Lane, Lanes, type Route, type Routed } from './lanes.js';
+import { type Sequence, withSequence } from './sequence.js';
 import { addTraceContext, currentTraceContext } from './trace.js';
 import { copyError, OttlaError, PartlyCommitted, type Problem, type Transport } from './transport.js';
 
@@ -21,9 +22,13 @@ interface PendingEvent extends Routed {
   json: string;
   queuedAtMs: number;
   mayBeAppended: boolean;
+  isCommitted: boolean;
   resolve(receipt: Receipt): void;
   reject(error: unknown): void;
 }
+
+/** The last error of each event that is not committed, in the order of the batch. */
+type Failures = Map<PendingEvent, OttlaError>;
 
 const PARTITION_COUNT_MAX_AGE_MS = 60_000;
 
@@ -57,17 +62,16 @@ export class Producer {
    */
   send(event: NewEvent): Promise<Receipt> {
     const traced = addTraceContext(event, currentTraceContext(this.#transport.options.traceContext));
-    const id = event.id ?? crypto.randomUUID();
-    const json = JSON.stringify({ ...traced, id });
+    const json = JSON.stringify({ ...traced, id: event.id ?? undefined, partition: event.partition ?? undefined });
     const sizeBytes = new TextEncoder().encode(json).length;
     if (this.#bufferedBytes > 0 && this.#bufferedBytes + sizeBytes > this.#limits.bufferBytes) {
       throw new OttlaError({ code: 'buffer_full', detail: 'The buffer is full: await flush().', retriable: true, may_be_appended: false });
     }
-    const route = routeOf(event, id);
+    const route = routeOf(event);
     this.#bufferedBytes += sizeBytes;
     return new Promise((resolve, reject) => {
-      const number = this.#sentCount++;
-      const isFirst = this.#lanes.add({ json, number, sizeBytes, route, queuedAtMs: performance.now(), mayBeAppended: false, resolve, reject });
+      const progress = { number: this.#sentCount++, queuedAtMs: performance.now(), mayBeAppended: false, isCommitted: false };
+      const isFirst = this.#lanes.add({ ...progress, json, sizeBytes, route, hasId: event.id != null, resolve, reject });
       if (isFirst || this.#lanes.waitingBytes >= this.#limits.batchBytes) this.#sendDueBatches();
     });
   }
@@ -123,44 +127,60 @@ export class Producer {
     this.#partitionCountExpiresAtMs = performance.now() + PARTITION_COUNT_MAX_AGE_MS;
   }
 
+  /** Sends a batch, and completes the promise of each event. */
   async #deliver(batch: PendingEvent[]): Promise<void> {
-    const deadlineMs = batch.at(-1)!.queuedAtMs + this.#transport.retryMs;
-    for (let failures = 0; ; failures++) {
-      const failed = await this.#post(batch);
-      if (failed.size === 0) return;
-      batch = [...failed.keys()];
-      const errors = [...failed.values()];
-      const error = errors.find((each) => !each.retriable) ?? errors[0];
-      const differ = errors.some((each) => each.code !== error.code);
-      if (error.retriable && performance.now() < deadlineMs) {
-        await this.#transport.backOff(error, failures);
-      } else if (!error.retriable && batch.length > 1 && (differ || [400, 413, 422].includes(error.status ?? 0))) {
-        // One invalid event also fails the valid events of its batch. Bisecting isolates it while preserving order.
-        await this.#deliver(batch.slice(0, batch.length >> 1));
-        return this.#deliver(batch.slice(batch.length >> 1));
-      } else {
-        return failed.forEach((last, event) => event.reject(copyError(last, { may_be_appended: event.mayBeAppended })));
-      }
+    const failed = batch[0].hasId
+      ? await this.#postWithRetries(batch)
+      : await withSequence(this.#topic, (sequence) => this.#postWithRetries(batch, sequence));
+    const events = [...failed.keys()];
+    // Under a new sequence, the server would not recognize what an earlier attempt has appended.
+    const mayChangeRequest = events.every((event) => event.hasId || !event.mayBeAppended);
+    const rejection = mayChangeRequest ? [...failed.values()].find((error) => !error.retriable) : undefined;
+    if (rejection?.code === 'partition_out_of_range' && events.some((event) => event.chosenPartition !== undefined)) {
+      // The topic may have been re-created with fewer partitions.
+      for (const event of events) event.chosenPartition = undefined;
+      await this.#deliver(events);
+    } else if (events.length > 1 && [400, 413, 422].includes(rejection?.status ?? 0)) {
+      // One invalid event also fails the valid events of its batch. Bisecting isolates it while preserving order.
+      await this.#deliver(events.slice(0, events.length >> 1));
+      await this.#deliver(events.slice(events.length >> 1));
+    } else {
+      failed.forEach((error, event) => event.reject(copyError(error, { may_be_appended: event.mayBeAppended })));
     }
   }
 
-  /** Makes one attempt to send a batch. Resolves the committed events, and returns the failed ones in order. */
-  async #post(batch: PendingEvent[]): Promise<Map<PendingEvent, OttlaError>> {
-    const failed = new Map<PendingEvent, OttlaError>();
+  /** Repeats a request while an event has a retriable error. With a sequence, it is unchanged; with ids, it has only the failed events. */
+  async #postWithRetries(batch: PendingEvent[], sequence?: Sequence): Promise<Failures> {
+    const deadlineMs = batch.at(-1)!.queuedAtMs + this.#transport.retryMs;
+    for (let failures = 0; ; failures++) {
+      const failed = await this.#post(batch, sequence);
+      const error = [...failed.values()].find((each) => each.retriable);
+      if (!error || performance.now() >= deadlineMs) return failed;
+      if (!sequence) batch = [...failed.keys()];
+      await this.#transport.backOff(error, failures);
+    }
+  }
+
+  /** Makes one attempt to send a batch, and resolves the committed events. */
+  async #post(batch: PendingEvent[], sequence?: Sequence): Promise<Failures> {
+    const failed: Failures = new Map();
     try {
-      const body = `{"events":[${batch.map((event) => event.json)}]}`;
+      const body = withFields(`{"events":[${batch.map(jsonOf)}]}`, sequence);
       const response = await this.#transport.request<PublishResponse>('POST', this.#path, body).catch(resultsOf);
       batch.forEach((event, index) => {
+        if (event.isCommitted) return;
         const { error, partition, offset, repeated = false } = response.events[index];
+        event.isCommitted = !error;
         if (error) failed.set(event, new OttlaError(error));
         else event.resolve({ cluster: response.cluster, partition, offset, repeated });
         if (!error && !repeated && this.#lanes.isMisrouted(event, partition)) this.#partitionCountExpiresAtMs = -Infinity;
       });
     } catch (error) {
       if (!(error instanceof OttlaError)) throw error;
-      for (const event of batch) failed.set(event, error);
+      for (const event of batch) if (!event.isCommitted) failed.set(event, error);
     }
-    failed.forEach((error, event) => (event.mayBeAppended ||= error.mayBeAppended));
+    // A gateway's 413 does not say so, but the server has not received the request.
+    failed.forEach((error, event) => (event.mayBeAppended ||= error.mayBeAppended && error.status !== 413));
     return failed;
   }
 }
@@ -170,8 +190,19 @@ function resultsOf(error: unknown): PublishResponse {
   throw error;
 }
 
-function routeOf({ partition, key, key_base64, key_schema_id }: NewEvent, id: string): Route {
+function jsonOf({ json, chosenPartition }: PendingEvent): string {
+  return chosenPartition === undefined ? json : withFields(json, { partition: chosenPartition });
+}
+
+/** Adds fields to the text of a JSON object. */
+function withFields(json: string, fields?: object): string {
+  if (!fields) return json;
+  return json === '{}' ? JSON.stringify(fields) : `${JSON.stringify(fields).slice(0, -1)},${json.slice(1)}`;
+}
+
+function routeOf({ id, partition, key, key_base64, key_schema_id }: NewEvent): Route {
   if (partition != null) return Number(partition);
   if (key_schema_id != null) return null;
-  return key_base64 == null ? String(key ?? id) : Buffer.from(String(key_base64), 'base64');
+  if (key_base64 != null) return Buffer.from(String(key_base64), 'base64');
+  return key == null && id == null ? ANY_PARTITION : String(key ?? id);
 }

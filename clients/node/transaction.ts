@@ -11,7 +11,7 @@ export type TransactionReceipt = { repeated: boolean };
 /**
  * Commits a transaction, with retries.
  *
- * @param fields the events and, unless there is an `id`, the lease or cursor that identifies a retry
+ * @param fields the events and, unless there is an `id`, the sequence, lease or cursor that identifies a retry
  * @param id the idempotency key
  */
 export async function commitTransaction(transport: Transport, fields: object, id?: string): Promise<TransactionReceipt> {

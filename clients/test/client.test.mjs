@@ -1,6 +1,7 @@
 // Tests the packaged Node client against a real server. qa/checks/libraries copies the shop's harness next to this file and runs it.
 import assert from 'node:assert/strict';
 import { execSync } from 'node:child_process';
+import { buffer } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Ottla, Rejected } from 'ottla';
@@ -77,10 +78,89 @@ test('the Node client', async (suite) => {
     assert.match(warnings.join(), /Lease lost.*offset=0/);
   });
 
-  await it('appends once if a response is lost', async ({ ottla, topic, proxy }) => {
+  await it('appends an event with an id once if a response is lost', async ({ ottla, topic, proxy }) => {
     proxy.dropResponse(/^POST/);
-    assert.equal((await ottla.publish(topic, { value: 1 })).repeated, true);
+    assert.equal((await ottla.publish(topic, { id: 'once', value: 1 })).repeated, true);
     assert.deepEqual(await stored(topic), [1]);
+  });
+
+  await it('retries by sequence, without an id or a registration', async ({ ottla, topic, proxy }) => {
+    const calls = [
+      () => ottla.publish(topic, { value: 1 }),
+      () => ottla.producer(topic).send({ value: 1 }),
+      () => ottla.transaction([{ topic, value: 1 }]),
+    ];
+    for (const call of [...calls, ...calls]) await Promise.all([proxy.dropResponse(/^POST/), call()]);
+
+    assert.deepEqual((await server.events(topic)).map(({ value, headers }) => [value, headers]), Array(6).fill([1, {}]));
+    // The server rejects a sequence that is combined with an id or an idempotency key.
+    for (const request of proxy.requests) assert.match(request, /^POST \/(events|transaction).*"sequence"/);
+  });
+
+  await it('recognizes a retry by sequence after more concurrent publishes than the server remembers', async ({ ottla, topic, proxy }) => {
+    const direct = new Ottla(server.url);
+    const event = { key: 'k', value: 1 };
+    const publishMany = () => Promise.all(range(22).map(async () => { for (const _ of range(50)) await direct.publish(topic, event); }));
+    const dropped = proxy.dropResponse(/^POST/, publishMany);
+
+    assert.equal((await ottla.publish(topic, event)).offset, 0);
+    await dropped;
+    assert.equal((await stored(topic)).length, 1101);
+  });
+
+  await it('does not reuse the sequence of an abandoned request', async ({ ottla, topic, proxy }) => {
+    proxy.dropResponse(/^POST/);
+    await assert.rejects(new Ottla(proxy.url, { retryMs: 0 }).publish(topic, { key: 'k', value: 1 }), { mayBeAppended: true });
+    await ottla.publish(topic, { key: 'k', value: 1 });
+    assert.deepEqual(await stored(topic), [1, 1]);
+  });
+
+  await it('recognizes a retry by sequence after partitions were added', async ({ ottla, topic, proxy }) => {
+    proxy.dropResponse(/^POST/, () => ottla.request('PATCH', `/topic/${topic}`, { partitions: 7 }));
+    const producer = ottla.producer(topic);
+    await Promise.all(range(20).map((value) => producer.send({ value, ...(value % 2 && { key: `key-${value}` }) })));
+    assert.deepEqual((await stored(topic)).sort((a, b) => a - b), range(20));
+  });
+
+  await it('keeps the order of events with an id and events with a sequence', async ({ ottla, topic, proxy }) => {
+    proxy.dropResponse(/"value":3/);
+    const producer = ottla.producer(topic);
+    await Promise.all(range(6).map((value) => producer.send({ key: 'k', value, ...(value % 3 === 2 && { id: `id-${value}` }) })));
+    assert.deepEqual(await stored(topic), range(6));
+  });
+
+  await it('gives new sequences to the parts of a batch that a gateway finds too large', async ({ t, topic, proxy }) => {
+    const gateway = await serve(t, async (request, response) => {
+      const body = await buffer(request);
+      if (body.length > 150) return response.writeHead(413).end('<html>');
+      const upstream = await fetch(proxy.url + request.url, { method: 'POST', body }).catch(() => undefined);
+      if (!upstream) return response.destroy();
+      response.writeHead(upstream.status, { 'Content-Type': 'application/json' }).end(await upstream.text());
+    });
+    proxy.dropResponse(/^POST/);
+    const producer = new Ottla(gateway, { warn }).producer(topic);
+    await Promise.all(range(8).map(() => producer.send({ key: 'k', value: 1 })));
+    assert.deepEqual(await stored(topic), Array(8).fill(1));
+  });
+
+  await it('does not split a batch whose sequence may be stored', async ({ ottla, topic, proxy }) => {
+    proxy.dropResponse(/^POST/, () => ottla.request('PATCH', `/topic/${topic}`, { max_record_bytes: 200 }));
+    const producer = ottla.producer(topic, { lingerMs: 3_600_000 });
+    const values = [1, 'x'.repeat(500)];
+    const failures = values.map((value) => assert.rejects(producer.send({ key: 'k', value }), { mayBeAppended: true }));
+    await Promise.all([producer.flush(), ...failures]);
+    assert.deepEqual(await stored(topic), values);
+  });
+
+  await it('continues its sequences in a topic that was re-created with fewer partitions', async ({ ottla, topic }) => {
+    const producer = ottla.producer(topic, { batchBytes: 40_000 });
+    const sendBacklog = () => Promise.all(range(300).map(() => producer.send({ value: 'x'.repeat(900) })));
+    await sendBacklog();
+    await ottla.topics.delete(topic);
+    await ottla.topics.create(topic, { partitions: 1 });
+
+    await sendBacklog();
+    assert.equal((await stored(topic)).length, 300);
   });
 
   await it('preserves order despite lost responses and a killed server', async ({ ottla, topic, proxy }) => {
@@ -103,10 +183,10 @@ test('the Node client', async (suite) => {
       await register('value', 'int');
       await ottla.request('PATCH', `/topic/${topic}`, { partitions: 7, ...(isFramed && { schema_validation: 'framed' }) });
       const producer = ottla.producer(topic, { batchBytes: 4000 });
-      const sends = range(2000).map((value) => producer.send({ value, key: `key-${value % 97}`, ...(!isFramed && { key_schema_id: id }) }));
+      const sends = range(4000).map((value) => producer.send({ value, key: `key-${value % 97}`, ...(!isFramed && { key_schema_id: id }) }));
 
       const receipts = await Promise.all(sends);
-      const expected = range(7).flatMap((partition) => range(2000).filter((value) => receipts[value].partition === partition));
+      const expected = range(7).flatMap((partition) => range(4000).filter((value) => receipts[value].partition === partition));
       assert.deepEqual(await stored(topic), expected);
     });
   }
@@ -144,14 +224,14 @@ test('the Node client', async (suite) => {
   await it('sends a batch after the linger time, when it is full, or at a flush', async ({ ottla, topic, proxy }) => {
     const lingering = ottla.producer(topic, { lingerMs: 200 });
     await Promise.all([lingering.send({ value: 1 }), sleep(10).then(() => lingering.send({ value: 2 }))]);
-    const producer = ottla.producer(topic, { lingerMs: 3_600_000, batchBytes: 170 });
+    const producer = ottla.producer(topic, { lingerMs: 3_600_000, batchBytes: 34 });
     await range(4).map((value) => producer.send({ value }))[0];
     await producer.flush();
     assert.deepEqual(proxy.requests.map((request) => request.match(/"value"/g).length), [2, 3, 1]);
   });
 
   await it('rejects an event while the buffer is full', async ({ ottla, topic }) => {
-    const producer = ottla.producer(topic, { bufferBytes: 100 });
+    const producer = ottla.producer(topic, { bufferBytes: 40 });
     producer.send({ key: 'k', value: 1 });
     assert.throws(() => producer.send({ key: 'k', value: 2 }), { code: 'buffer_full', mayBeAppended: false });
     await producer.flush();

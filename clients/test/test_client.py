@@ -1,8 +1,10 @@
 """Tests the packaged Python client against a real server with TLS and tokens. qa/checks/libraries runs this file."""
 
+import asyncio
 import itertools
 import json
 import logging
+import math
 import os
 import queue
 import random
@@ -24,7 +26,7 @@ from unittest.mock import patch
 from urllib.error import HTTPError
 from urllib.request import Request, urlopen
 
-from ottla import Ottla, OttlaError, Receipt, Rejected
+from ottla import AsyncOttla, NewEvent, Ottla, OttlaError, Receipt, Rejected
 
 
 def free_port():
@@ -70,7 +72,7 @@ class Server:
 class Proxy(BaseHTTPRequestHandler):
     """Drops one successful response for each pattern in `drop_rules`, after calling that pattern's callback.
 
-    It also drops each request for whose body `intercept` returns true.
+    It also drops each request for whose body `intercept` returns true, and rejects bodies above `max_body_bytes`.
     """
 
     def forward(self):
@@ -79,6 +81,8 @@ class Proxy(BaseHTTPRequestHandler):
         self.server.requests.append(request)
         if self.server.intercept(body):
             return
+        if len(body) > self.server.max_body_bytes:
+            return self.send_error(413)
         try:
             response = server.open(self.command, self.path, body)
         except HTTPError as error:
@@ -113,6 +117,7 @@ class ClientTest(unittest.TestCase):
         self.topic = server.request("/topic", name=self._testMethodName, partitions=2, max_record_bytes=1000)["name"]
         self.proxy = self.enterContext(ThreadingHTTPServer(("127.0.0.1", 0), Proxy))
         self.proxy.drop_rules, self.proxy.requests, self.proxy.intercept = {}, [], lambda body: False
+        self.proxy.max_body_bytes = math.inf
         threading.Thread(target=self.proxy.serve_forever, args=[0.05]).start()
         self.addCleanup(self.proxy.shutdown)
         self.url = f"http://127.0.0.1:{self.proxy.server_port}"
@@ -190,10 +195,107 @@ class ClientTest(unittest.TestCase):
             self.assertEqual(receipt, Receipt("main", 1, offset, False))
         self.assertEqual([(e.id, e.key, e.value, e.headers) for e in islice(self.direct.stream(self.topic), 3)], events)
 
-    def test_appends_once_if_a_response_is_lost(self):
+    def test_appends_an_event_with_an_id_once_if_a_response_is_lost(self):
         self.drop_response("^POST")
-        self.assertTrue(self.ottla.publish(self.topic, 1).repeated)
+        self.assertTrue(self.ottla.publish(self.topic, 1, id="once").repeated)
         self.assertEqual(self.stored(), [1])
+
+    def test_retries_by_sequence_without_an_id_or_a_registration(self):
+        async def publish_with_asyncio():
+            async with AsyncOttla(self.url) as ottla:
+                await ottla.publish(self.topic, 1)
+
+        calls = [
+            lambda: self.ottla.publish(self.topic, 1),
+            lambda: self.ottla.producer(self.topic).send(1).result(),
+            lambda: self.ottla.transaction([NewEvent(self.topic, 1)]),
+            lambda: asyncio.run(publish_with_asyncio()),
+        ]
+        for call in calls * 2:
+            self.drop_response("^POST")
+            call()
+
+        self.assertEqual(self.stored(), [1] * 8)
+        self.assertEqual({event.id for event in self.direct.read(self.topic).events}, {None})
+        for request in self.proxy.requests:  # The server rejects a sequence that is combined with an id or an idempotency key.
+            self.assertRegex(request, '^POST /(events|transaction).*"sequence"')
+
+    def test_keeps_a_retried_sequence_among_the_16_that_the_server_remembers(self):
+        self.drop_response("^POST", lambda: list(self.threads.map(lambda n: self.ottla.publish(self.topic, 1, key="k"), range(40))))
+
+        self.assertEqual(self.ottla.publish(self.topic, 1, key="k").offset, 0)
+
+        bodies = [json.loads(request.split(" ", 2)[2]) for request in self.proxy.requests]
+        self.assertLess(max(body["sequence"] for body in bodies if body["producer_uuid"] == bodies[0]["producer_uuid"]), 16)
+        self.assertEqual(self.stored(), [1] * 41)
+
+    def test_forked_children_do_not_reuse_the_sequences_of_their_parent(self):
+        # Calling the C library directly skips Python's fork hooks, as uWSGI does.
+        program = f"""if True:
+            import ctypes, os
+            from ottla import Ottla
+            ottla = Ottla("{self.url}")
+            ottla.publish("{self.topic}", 1, key="k")
+            for fork in os.fork, ctypes.PyDLL(None).fork:
+                child = fork()
+                ottla.publish("{self.topic}", 1, key="k")
+                os.waitpid(child, 0) if child else os._exit(0)"""
+        subprocess.run([sys.executable, "-c", program], check=True)
+        self.assertEqual(self.stored(), [1] * 5)
+
+    def test_does_not_reuse_the_sequence_of_an_abandoned_request(self):
+        self.drop_response("^POST")
+        with self.assert_fails(may_be_appended=True):
+            Ottla(self.url, retry_for=0).publish(self.topic, 1, key="k")
+        self.ottla.publish(self.topic, 1, key="k")
+        self.assertEqual(self.stored(), [1, 1])
+
+    def test_recognizes_a_retry_by_sequence_after_partitions_were_added(self):
+        self.drop_response("^POST", lambda: self.direct.request("PATCH", f"/topic/{self.topic}", {"partitions": 7}))
+        with self.ottla.producer(self.topic, linger=3600) as producer:
+            for n in range(20):
+                producer.send(n, key=f"key-{n}" if n % 2 else None)
+        self.assertEqual(sorted(self.stored(partitions=7)), list(range(20)))
+
+    def test_keeps_the_order_of_events_with_an_id_and_events_with_a_sequence(self):
+        self.drop_response('"value":3')
+        with self.ottla.producer(self.topic, linger=3600) as producer:
+            for n in range(6):
+                producer.send(n, key="k", id=f"id-{n}" if n % 3 == 2 else None)
+        self.assertEqual(self.stored(), list(range(6)))
+
+    def test_gives_new_sequences_to_the_parts_of_a_batch_that_a_gateway_finds_too_large(self):
+        self.proxy.max_body_bytes = 150
+        self.drop_response("^POST")
+        with self.ottla.producer(self.topic, linger=3600) as producer:
+            for _ in range(8):
+                producer.send(1, key="k")
+        self.assertEqual(self.stored(), [1] * 8)
+
+    def test_does_not_split_a_batch_whose_sequence_may_be_stored(self):
+        self.drop_response("^POST", lambda: self.direct.request("PATCH", f"/topic/{self.topic}", {"max_record_bytes": 200}))
+        values = [1, "x" * 500]
+        with self.assert_fails(may_be_appended=True), self.ottla.producer(self.topic, linger=3600) as producer:
+            for value in values:
+                producer.send(value, key="k")
+        self.assertEqual(self.stored(), values)
+
+    def test_continues_its_sequences_in_a_topic_that_was_recreated_with_fewer_partitions(self):
+        producer, buffered = self.ottla.producer(self.topic, batch_bytes=40_000), threading.Event()
+        self.proxy.intercept = lambda body: not buffered.wait()
+
+        def send_backlog():
+            buffered.clear()
+            for _ in range(300):
+                producer.send("x" * 900)
+            buffered.set()
+            producer.flush()
+
+        send_backlog()
+        self.direct.topics.delete(self.topic)
+        self.direct.topics.create(self.topic, partitions=1)
+        send_backlog()
+        self.assertEqual(len(self.stored(partitions=1)), 300)
 
     def test_preserves_order_despite_lost_responses_and_a_killed_server(self):
         self.drop_response('"value":100,')
@@ -220,8 +322,8 @@ class ClientTest(unittest.TestCase):
     def assert_encoded_keys_keep_order(self, **options):
         self.direct.request("PATCH", f"/topic/{self.topic}", {"partitions": 7})
         with self.direct.producer(self.topic, batch_bytes=4000) as producer:
-            futures = [producer.send(n, key=f"key-{n % 97}", **options) for n in range(2000)]
-        self.assertEqual(self.stored(partitions=7), sorted(range(2000), key=lambda n: futures[n].result().partition))
+            futures = [producer.send(n, key=f"key-{n % 97}", **options) for n in range(4000)]
+        self.assertEqual(self.stored(partitions=7), sorted(range(4000), key=lambda n: futures[n].result().partition))
 
     def test_keeps_the_order_of_each_partition_although_concurrent_requests_are_lost_and_delayed(self):
         self.direct.request("PATCH", f"/topic/{self.topic}", {"partitions": 7})
@@ -257,13 +359,13 @@ class ClientTest(unittest.TestCase):
 
     def test_sends_a_batch_after_its_linger_when_it_is_full_or_at_a_flush(self):
         self.ottla.producer(self.topic, linger=0.1).send(0).result(60)
-        with self.ottla.producer(self.topic, linger=3600, batch_bytes=170) as producer:
+        with self.ottla.producer(self.topic, linger=3600, batch_bytes=34) as producer:
             [producer.send(n) for n in range(4)][0].result(60)
             producer.send(4)
         self.assertEqual([request.count('"value"') for request in self.proxy.requests], [1, 3, 2])
 
     def test_blocks_while_the_buffer_is_full(self):
-        with self.ottla.producer(self.topic, linger=3600, buffer_bytes=100) as producer:
+        with self.ottla.producer(self.topic, linger=3600, buffer_bytes=20) as producer:
             first = producer.send(1)
             self.assertFalse(first.done())
             producer.send(2)

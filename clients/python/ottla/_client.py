@@ -2,7 +2,6 @@
 
 import ssl
 import threading
-import uuid
 from collections.abc import Callable, Generator, Iterable, Mapping
 from datetime import datetime
 from typing import Any, Self, Unpack, cast
@@ -15,6 +14,7 @@ from ._lease import QueueClient
 from ._producer import PendingEvent, Producer, Sender
 from ._reader import Page, TopicReader
 from ._resources import IncomingWebhooks, Queues, Topics, Webhooks
+from ._sequence import TRANSACTIONS, open_sequence
 from ._trace import Tracer
 from ._transaction import TransactionReceipt, commit_transaction, transaction_events
 from ._transport import Transport
@@ -88,7 +88,7 @@ class Ottla:
 
         Args:
             value: Bytes, None for a tombstone, or any value that `json.dumps` accepts.
-            id: The deduplication id, 1 to 256 bytes. Default: a random UUID.
+            id: 1 to 256 bytes. Prevents duplicates across calls, within the deduplication window. The client's own retries need no id.
             key: Events with the same key go to the same partition, unless `partition` is set. Text, bytes, or JSON if it has a schema.
             delay: Seconds before queues deliver the event, up to 30 days. Consumers and streams receive it immediately.
             due_at: The time before which queues do not deliver the event. An alternative to `delay`.
@@ -117,12 +117,16 @@ class Ottla:
         """Publishes up to 4 MiB of events to topics of one cluster atomically.
 
         Args:
-            id: An idempotency key of 1 to 256 printable ASCII characters. Default: a random UUID.
+            id: An idempotency key of 1 to 256 printable ASCII characters, which also prevents duplicates across calls.
 
         Raises:
             OttlaError: On a non-retriable error, or when `retry_for` has elapsed.
         """
-        return commit_transaction(self._transport, {"events": transaction_events(events)}, str(uuid.uuid4()) if id is None else id)
+        fields = {"events": transaction_events(events)}
+        if id is not None:
+            return commit_transaction(self._transport, fields, id)
+        with open_sequence(TRANSACTIONS) as sequence:
+            return commit_transaction(self._transport, {**sequence, **fields})
 
     def producer(self, topic: str, *, linger: float = 0.005, batch_bytes: int = 256 << 10, buffer_bytes: int = 8 << 20) -> Producer:
         """Creates a batching producer for a topic.

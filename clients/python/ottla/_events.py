@@ -64,7 +64,7 @@ class NewEvent:
 
 @dataclass(frozen=True)
 class Receipt:
-    """The position of a published event. `repeated` is true if it was a duplicate of an event that an earlier request appended.
+    """The position of a published event. `repeated` is true if an earlier request had appended an event with its id.
 
     Stability: stable.
     """

@@ -3,7 +3,7 @@
 import math
 import struct
 from collections import deque
-from typing import Generic, Protocol, TypeVar
+from typing import Generic, Literal, Protocol, TypeVar
 
 _MAX_LANES = 5
 
@@ -11,12 +11,19 @@ _MAX_LANES = 5
 _SPLIT_BYTES = 64 << 10
 
 
+#: What determines an event's partition: its number, or the key or id that the server hashes. It is "any" for an event that has none of
+#: them, and None if the server encodes the key.
+Route = int | bytes | Literal["any"] | None
+
+
 class Routed(Protocol):
     json: bytes
     #: The position among the producer's events, in the order of their sends.
     number: int
-    #: What determines the partition: its number, or the key or id that the server hashes. None if the server encodes the key.
-    route: int | bytes | None
+    route: Route
+    has_id: bool
+    #: The partition of an event with the route "any", once it has been in a split lane. Later events may have overtaken it in the others.
+    chosen_partition: int | None
 
 
 _E = TypeVar("_E", bound=Routed)
@@ -59,16 +66,18 @@ class Lanes(Generic[_E]):
         """Adds an event, and returns whether it is the only one that waits in its lane."""
         self.waiting_bytes += len(event.json)
         self._has_had_unknown_route |= event.route is None
-        waiting = self._lane_of(event).waiting
+        waiting = self._assign_lane(event).waiting
         waiting.append(event)
         return len(waiting) == 1
 
-    def _lane_of(self, event: _E) -> Lane[_E]:
-        return self._lanes[_partition_of(event.route, self._split_count) % _MAX_LANES if self._split_count > 1 else 0]
+    def _assign_lane(self, event: _E) -> Lane[_E]:
+        if isinstance(event.route, str) and self._split_count > 1 and event.chosen_partition is None:
+            event.chosen_partition = event.number % self._split_count
+        return self._lanes[_partition_of(event, self._split_count) % _MAX_LANES if self._split_count > 1 else 0]
 
     def is_misrouted(self, event: _E, partition: int) -> bool:
         """Returns whether the server has stored an event in another partition than its lane assumes."""
-        return self._split_count > 1 and _partition_of(event.route, self._split_count) != partition
+        return self._split_count > 1 and _partition_of(event, self._split_count) != partition
 
     def next(self, partition_count: int) -> Lane[_E] | None:
         """Returns the lane with the oldest event that may be sent now.
@@ -91,18 +100,24 @@ class Lanes(Generic[_E]):
             for lane in self._lanes:
                 lane.waiting.clear()
             for event in events:
-                self._lane_of(event).waiting.append(event)
+                self._assign_lane(event).waiting.append(event)
 
     def begin_batch(self, lane: Lane[_E], max_bytes: int) -> None:
-        """Puts a lane's next batch in flight. It has at least one event."""
+        """Puts a lane's next batch in flight. It has at least one event. Either all have ids or none, because a sequence excludes ids."""
         size_bytes = 0
-        while lane.waiting and (size_bytes == 0 or size_bytes + len(lane.waiting[0].json) <= max_bytes):
+        while lane.waiting:
+            event = lane.waiting[0]
+            if lane.in_flight and (size_bytes + len(event.json) > max_bytes or event.has_id != lane.in_flight[0].has_id):
+                break
             lane.in_flight.append(lane.waiting.popleft())
-            size_bytes += len(lane.in_flight[-1].json)
+            size_bytes += len(event.json)
         self.waiting_bytes -= size_bytes
 
 
-def _partition_of(route: int | bytes | None, partition_count: int) -> int:
+def _partition_of(event: Routed, partition_count: int) -> int:
+    route = event.route
+    if isinstance(route, str):
+        return -1 if event.chosen_partition is None else event.chosen_partition
     return (_murmur2(route) & 0x7FFFFFFF) % partition_count if isinstance(route, bytes) else route or 0
 
 

@@ -3,7 +3,6 @@
 import math
 import threading
 import time
-import uuid
 from collections.abc import Mapping
 from concurrent.futures import Future
 from contextlib import suppress
@@ -11,7 +10,8 @@ from datetime import datetime
 from typing import Self
 
 from ._events import Headers, NewEvent, Receipt, event_fields, to_json
-from ._lanes import Lane, Lanes
+from ._lanes import Lane, Lanes, Route
+from ._sequence import open_sequence
 from ._transport import OttlaError, PartlyCommitted, Transport, retry_delay
 
 _PARTITION_COUNT_MAX_AGE_SECONDS = 60
@@ -21,19 +21,34 @@ class PendingEvent:
     """A serialized event that is buffered or in flight."""
 
     def __init__(self, event: NewEvent, id: str | None, trace: Mapping[str, str]) -> None:
-        id = str(uuid.uuid4()) if id is None else id
-        self.json = to_json(event_fields(event, trace) | {"id": id})
+        self.json = to_json(event_fields(event, trace) | ({} if id is None else {"id": id}))
         self.number = 0
-        key = id if event.key is None else event.key
-        self.route: int | bytes | None = key if isinstance(key, bytes) else str(key).encode()
-        if isinstance(event.partition, int):
-            self.route = event.partition
-        elif event.key_schema_id is not None:
-            self.route = None
+        self.route = _route_of(event, id)
+        self.has_id = id is not None
+        self.chosen_partition: int | None = None
         self.queued_at = time.monotonic()
         self.may_be_appended = False
         self.future: Future[Receipt] = Future()
         self.future.set_running_or_notify_cancel()  # A queued event cannot be cancelled.
+
+    def request_json(self) -> bytes:
+        return self.json if self.chosen_partition is None else _with_fields(self.json, {"partition": self.chosen_partition})
+
+
+def _route_of(event: NewEvent, id: str | None) -> Route:
+    if isinstance(event.partition, int):
+        return event.partition
+    if event.key_schema_id is not None:
+        return None
+    key = id if event.key is None else event.key
+    if key is None:
+        return "any"
+    return key if isinstance(key, bytes) else str(key).encode()
+
+
+def _with_fields(json: bytes, fields: Mapping[str, object]) -> bytes:
+    """Adds fields to the text of a JSON object that is not empty."""
+    return b"%b,%b" % (to_json(fields)[:-1], json[1:]) if fields else json
 
 
 class Sender:
@@ -41,49 +56,71 @@ class Sender:
 
     def __init__(self, transport: Transport, topic: str) -> None:
         self._transport = transport
+        self._topic = topic
         self._path = transport.path("events", topic=topic)
 
     def deliver(self, batch: list[PendingEvent]) -> None:
-        """Sends a batch with retries, and completes the future of each event."""
+        """Sends a batch with retries, and completes the future of each event. Either all events have ids, or none."""
+        if batch[0].has_id:
+            failed = self._post_with_retries(batch, {})
+        else:
+            with open_sequence(self._topic) as sequence:
+                failed = self._post_with_retries(batch, sequence)
+        events = list(failed)
+        # Under a new sequence, the server would not recognize what an earlier attempt has appended.
+        may_change_request = all(event.has_id or not event.may_be_appended for event in events)
+        rejection = next((error for error in failed.values() if not error.retriable), None) if may_change_request else None
+        if rejection and rejection.code == "partition_out_of_range" and any(event.chosen_partition is not None for event in events):
+            # The topic may have been re-created with fewer partitions.
+            for event in events:
+                event.chosen_partition = None
+            self.deliver(events)
+        elif rejection and rejection.status in (400, 413, 422) and len(events) > 1:
+            # One invalid event also fails the valid events of its batch. Bisecting isolates it while preserving order.
+            self.deliver(events[: len(events) // 2])
+            self.deliver(events[len(events) // 2 :])
+        else:
+            for event, last in failed.items():
+                failure = OttlaError(detail=str(last), **vars(last))
+                failure.may_be_appended = event.may_be_appended
+                event.future.set_exception(failure)
+
+    def _post_with_retries(self, batch: list[PendingEvent], sequence: Mapping[str, object]) -> dict[PendingEvent, OttlaError]:
+        """Repeats a request while an event has a retriable error. With a sequence, it is unchanged; with ids, it has the failed events."""
         deadline = batch[-1].queued_at + self._transport.retry_for
         failures = 0
-        while failed := self._post(batch):
-            batch = list(failed)
-            error = min(failed.values(), key=lambda each: each.retriable)
-            differ = any(each.code != error.code for each in failed.values())
-            if error.retriable and time.monotonic() < deadline:
-                failures += 1
-                time.sleep(retry_delay(error, failures))
-            elif not error.retriable and len(batch) > 1 and (differ or error.status in (400, 413, 422)):
-                # One invalid event also fails the valid events of its batch. Bisecting isolates it while preserving order.
-                self.deliver(batch[: len(batch) // 2])
-                batch = batch[len(batch) // 2 :]
-            else:
-                for event, last in failed.items():
-                    failure = OttlaError(detail=str(last), **vars(last))
-                    failure.may_be_appended = event.may_be_appended
-                    event.future.set_exception(failure)
-                return
+        while True:
+            failed = self._post(batch, sequence)
+            error = next((each for each in failed.values() if each.retriable), None)
+            if not error or time.monotonic() >= deadline:
+                return failed
+            if not sequence:
+                batch = list(failed)
+            failures += 1
+            time.sleep(retry_delay(error, failures))
 
-    def _post(self, batch: list[PendingEvent]) -> dict[PendingEvent, OttlaError]:
-        """Makes one attempt to send a batch. Completes the committed events, and returns the failed ones in order."""
+    def _post(self, batch: list[PendingEvent], sequence: Mapping[str, object]) -> dict[PendingEvent, OttlaError]:
+        """Makes one attempt to send a batch. Completes the committed events, and returns the other ones in order."""
         failed = {}
         try:
-            body = b'{"events":[%b]}' % b",".join(event.json for event in batch)
+            body = _with_fields(b'{"events":[%b]}' % b",".join(event.request_json() for event in batch), sequence)
             try:
                 response = self._transport.request("POST", self._path, body)
             except PartlyCommitted as error:
                 response = error.response
             for event, result in zip(batch, response["events"], strict=True):
+                if event.future.done():
+                    continue
                 if "error" in result:
                     failed[event] = OttlaError(**result["error"])
                 else:
                     receipt = Receipt(response["cluster"], result["partition"], result["offset"], result.get("repeated", False))
                     event.future.set_result(receipt)
         except OttlaError as error:
-            failed = dict.fromkeys(batch, error)
+            failed = {event: error for event in batch if not event.future.done()}
         for event, failure in failed.items():
-            event.may_be_appended = event.may_be_appended or failure.may_be_appended
+            # A gateway's 413 does not say so, but the server has not received the request.
+            event.may_be_appended = event.may_be_appended or (failure.may_be_appended and failure.status != 413)
         return failed
 
 

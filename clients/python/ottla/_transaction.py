@@ -24,7 +24,7 @@ def commit_transaction(transport: Transport, fields: Mapping[str, object], id: s
     """Commits a transaction, with retries.
 
     Args:
-        fields: The events and, unless there is an `id`, the lease or cursor that identifies a retry.
+        fields: The events and, unless there is an `id`, the sequence, lease or cursor that identifies a retry.
         id: The idempotency key.
     """
     # In request headers, the trace context may differ between attempts with the same id.

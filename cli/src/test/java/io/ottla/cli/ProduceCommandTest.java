@@ -31,7 +31,6 @@ class ProduceCommandTest {
             .replaceFirst(",\\{\"partition\":1.*", "]}");
     shell.server.stub("GET /topic/liked", 200, onePartition);
     shell.server.stub("GET /topic/liked?cluster=c1", 200, onePartition);
-    shell.server.stub("POST /producer", 201, "{\"producer_id\":5,\"name\":\"ottla produce\"}");
     shell.server.stub("POST /events", 201, this::handleProduce);
   }
 

@@ -202,7 +202,6 @@ public final class ProduceCommand extends ServerCommand {
             .cluster(cluster.name())
             .compression(compression)
             .enableIdempotence(!noIdempotence)
-            .clientId("ottla produce")
             .build();
     boolean fromFile = !readsStandardInput();
     long startedNanos = System.nanoTime();

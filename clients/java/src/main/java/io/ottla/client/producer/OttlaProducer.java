@@ -11,7 +11,6 @@ import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
@@ -109,7 +108,7 @@ public final class OttlaProducer implements AutoCloseable {
    *
    * @param records up to 4 MiB of records, which must have no ids
    * @param id an idempotency key of 1 to 256 printable ASCII characters, which also prevents
-   *     duplicates across restarts; null for a random one
+   *     duplicates across calls and restarts; may be null
    * @return whether an earlier request had already committed the transaction
    * @throws OttlaException whose {@link OttlaException#mayBeAppended()} indicates whether it may
    *     have been committed
@@ -130,13 +129,20 @@ public final class OttlaProducer implements AutoCloseable {
    */
   public boolean sendTransaction(
       List<ProducerRecord> records, @Nullable String id, Map<String, String> traceContext) {
-    String key = id == null ? UUID.randomUUID().toString() : id;
-    if (!key.matches("[ -~]{1,256}")) {
+    if (id != null && !id.matches("[ -~]{1,256}")) {
       throw new IllegalArgumentException("id must have 1 to 256 printable ASCII characters");
     }
     List<byte[]> events = records.stream().map(ProducerRecord::toJson).toList();
-    Request request =
-        Transactions.request(config.cluster, Map.of(), events).header("Idempotency-Key", key);
+    if (id != null) {
+      Request request = Transactions.request(config.cluster, Map.of(), events);
+      return commit(request.header("Idempotency-Key", id), traceContext);
+    }
+    try (Sequence sequence = Sequence.openForTransaction()) {
+      return commit(Transactions.request(config.cluster, sequence.fields(), events), traceContext);
+    }
+  }
+
+  private boolean commit(Request request, Map<String, String> traceContext) {
     for (String name : List.of("traceparent", "tracestate")) {
       String value = traceContext.getOrDefault(name, "");
       if (value.matches("[ -~]{1,512}")) {

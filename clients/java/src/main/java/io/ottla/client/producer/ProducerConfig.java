@@ -25,7 +25,6 @@ public final class ProducerConfig {
 
   final ServerAddress server;
   final @Nullable String cluster;
-  final String clientId;
   final Duration linger;
   final int maxRequestSize;
   final long bufferMemory;
@@ -39,7 +38,6 @@ public final class ProducerConfig {
   private ProducerConfig(Builder builder) {
     server = builder.server;
     cluster = builder.cluster;
-    clientId = builder.clientId;
     linger = builder.linger;
     maxRequestSize = builder.maxRequestSize;
     bufferMemory = builder.bufferMemory;
@@ -88,7 +86,6 @@ public final class ProducerConfig {
   public static final class Builder {
     private final ServerAddress server;
     private @Nullable String cluster;
-    private String clientId = "java-client";
     private Duration linger = Duration.ofMillis(5);
     private int maxRequestSize = MAX_REQUEST_BYTES;
     private long bufferMemory = 32L * 1024 * 1024;
@@ -117,17 +114,6 @@ public final class ProducerConfig {
      */
     public Builder cluster(@Nullable String cluster) {
       this.cluster = cluster;
-      return this;
-    }
-
-    /**
-     * Sets the client id shown in the server's producer list.
-     *
-     * @param clientId a human-readable name; {@code java-client} by default
-     * @return this builder
-     */
-    public Builder clientId(String clientId) {
-      this.clientId = clientId;
       return this;
     }
 

@@ -18,7 +18,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
@@ -29,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * Sends the batches of one topic, with retries. Thread-safe; {@link TopicQueue} determines which
  * batches may be sent concurrently.
  *
- * <p>Records with ids are always safe to retry. Other records are sent with a sequence number, and
+ * <p>Records with ids are always safe to retry. Other records are sent with a {@link Sequence}, and
  * their request must be resent byte for byte while any unacknowledged record in it may have been
  * appended. Each of them carries an explicit partition, so that a retry is deduplicated even if
  * partitions have been added to the topic. The server partitions records with ids, because
@@ -53,11 +52,6 @@ final class TopicSender {
   private volatile int partitionCount;
   private volatile boolean isFramed;
   private volatile long lastRefreshNanos;
-
-  /** Concurrent batches may each register an id. Any of them serves for later batches. */
-  private volatile @Nullable Long producerId;
-
-  private final AtomicLong sequence = new AtomicLong();
 
   /**
    * Used in place of the hash for records with neither key nor id. Incremented for each new
@@ -89,13 +83,16 @@ final class TopicSender {
 
   /** Blocks until every record has been appended or has failed. */
   void deliver(List<PendingRecord> batch) {
+    var delivery = new Delivery(batch);
     try {
-      new Delivery(batch).run();
+      delivery.run();
     } catch (RuntimeException | Error e) {
       for (PendingRecord record : batch) {
         record.mayBeAppended = true;
         record.fail(OttlaException.of("producer_failed", "The producer failed: " + e + ".", e));
       }
+    } finally {
+      delivery.closeSequence();
     }
   }
 
@@ -114,6 +111,7 @@ final class TopicSender {
     private List<PendingRecord> records;
 
     private @Nullable Request request;
+    private @Nullable Sequence sequence;
     private boolean hasResultPerRecord;
     private @Nullable Response response;
     private String lastFailure = "";
@@ -137,6 +135,12 @@ final class TopicSender {
         if (incomplete().size() == incompleteBefore && !aborted.getAsBoolean()) {
           pause(Math.min(backoff.delayNanos(++failures, response), remainingNanos(newest)));
         }
+      }
+    }
+
+    void closeSequence() {
+      if (sequence != null) {
+        sequence.close();
       }
     }
 
@@ -209,10 +213,7 @@ final class TopicSender {
           || incomplete().stream()
               .anyMatch(record -> record.partition != null && record.partition >= cachedCount)) {
         Fields metadata = send(Request.get("topic", topic).query("cluster", config.cluster));
-        if (!metadata.text("cluster").equals(cluster)) {
-          producerId = null;
-          cluster = metadata.text("cluster");
-        }
+        cluster = metadata.text("cluster");
         count = metadata.integer("partitions");
         isFramed = "framed".equals(metadata.optionalText("schema_validation"));
         partitionCount = count;
@@ -249,14 +250,9 @@ final class TopicSender {
         envelope.put("results", "partitions");
       }
       if (sequenced) {
-        Long id = producerId;
-        if (id == null) {
-          Request register = Request.post("producer").field("name", config.clientId);
-          id = send(register.field("cluster", cluster)).number("producer_id");
-          producerId = id;
-        }
-        envelope.put("producer_id", id);
-        envelope.put("sequence", sequence.incrementAndGet());
+        closeSequence();
+        sequence = Sequence.open(topic);
+        envelope.putAll(sequence.fields());
       }
       return EventJson.buildRequest(envelope, records, config.compression);
     }
@@ -319,13 +315,7 @@ final class TopicSender {
       if (Set.of("topic_not_found", "partition_out_of_range").contains(failure.code())) {
         partitionCount = 0;
       }
-      if (sequenced && Set.of("unknown_producer", "producer_expired").contains(failure.code())) {
-        // With a new producer id, the server cannot deduplicate what an earlier attempt appended.
-        producerId = null;
-        incomplete().stream()
-            .filter(record -> record.mayBeAppended)
-            .forEach(record -> record.fail(failure));
-      } else if (failure.attributes().get("index") instanceof Long index
+      if (failure.attributes().get("index") instanceof Long index
           && !isTransient(failure)
           && appendedNothing(failure)
           && !mustResendUnchanged()) {

@@ -18,7 +18,7 @@ public final class Transactions {
   /**
    * Builds a request.
    *
-   * @param input the fields that identify the consumed input; empty if there is none
+   * @param input the fields of the consumed input or the sequence; empty if there is neither
    * @param events the JSON object of each event
    */
   public static Request request(
@@ -46,7 +46,7 @@ public final class Transactions {
   }
 
   /**
-   * Sends a request that has an idempotency key or a lease, with retries.
+   * Sends a request that has an idempotency key, a sequence or a lease, with retries.
    *
    * @return whether an earlier request had committed the transaction
    * @throws OttlaException whose {@code mayBeAppended} covers all attempts

@@ -114,22 +114,17 @@ class OttlaProducerTest {
   }
 
   @Test
-  void registersOnceAndIncrementsSequence() throws Exception {
-    openProducer(config().clientId("web-1"));
+  void equalRecordsGetDifferentSequencesAndNoIds() throws Exception {
+    openProducer(config());
+    ProducerRecord record = ProducerRecord.ofJson("t", "k", "1").withPartition(0);
 
-    await(send(0, "1"));
-    await(send(0, "2"));
+    await(producer.send(record));
+    await(producer.send(record));
 
-    assertThat(server.received("POST /producer"))
-        .singleElement()
-        .extracting(RecordedRequest::json)
-        .isEqualTo(Map.of("name", "web-1", "cluster", "c1"));
+    assertThat(server.readField(0, "id")).containsExactly(null, null);
     assertThat(server.received(POST_EVENTS))
-        .extracting(request -> request.json().get("producer_id"))
-        .containsExactly(1L, 1L);
-    assertThat(server.received(POST_EVENTS))
-        .extracting(request -> request.json().get("sequence"))
-        .containsExactly(1L, 2L);
+        .allSatisfy(
+            request -> assertThat(request.json()).containsKeys("producer_uuid", "sequence"));
     assertThat(server.received(POST_EVENTS))
         .extracting(request -> request.json().get("results"))
         .containsOnly("partitions");
@@ -474,12 +469,12 @@ class OttlaProducerTest {
           release.await();
           return Reply.disconnect();
         });
-    // The producer registers immediately before it sends the record.
+    // The producer fetches the topic immediately before it sends the record.
     server.stub(
-        "POST /producer",
+        "GET /topic/t",
         (request, number) -> {
           clockOffset = LONG_WAIT;
-          return server.registerProducer();
+          return server.describeTopic(request);
         });
     openProducer(config());
 
@@ -513,72 +508,21 @@ class OttlaProducerTest {
   }
 
   @Test
-  void expiredProducerRegistersAgainAndResendsRecords() throws Exception {
+  void transactionWithoutAnIdIsRetriedWithItsSequence() {
     server.stub(
-        POST_EVENTS,
+        "POST /transaction",
         (request, number) ->
-            number == 2
-                ? Reply.problem(409, "producer_expired", false, true)
-                : server.append(request));
+            number == 1 ? Reply.disconnect() : Reply.of(201, Map.of("committed", true)));
     openProducer(config());
-    await(send(0, "1"));
+    List<ProducerRecord> records = List.of(ProducerRecord.ofJson("t", "k", "1"));
 
-    RecordMetadata second = await(send(0, "2"));
+    producer.sendTransaction(records, null);
+    producer.sendTransaction(records, null);
 
-    assertThat(second.offset()).isEqualTo(1);
-    assertThat(server.received(POST_EVENTS))
-        .extracting(request -> request.json().get("producer_id"))
-        .containsExactly(1L, 1L, 2L);
-    assertThat(server.readField(0, "value")).containsExactly(1L, 2L);
-  }
-
-  @Test
-  void unknownProducerFailsRecordsWithUnknownOutcome() throws Exception {
-    server.stub(
-        POST_EVENTS,
-        (request, number) ->
-            switch (number) {
-              case 1 -> Reply.disconnect();
-              case 2 -> Reply.problem(409, "unknown_producer", false, false);
-              default -> server.append(request);
-            });
-    openProducer(config());
-
-    CompletableFuture<RecordMetadata> first = send(0, "1");
-    assertFailed(first, "unknown_producer", true);
-    RecordMetadata second = await(send(0, "2"));
-
-    assertThat(second.offset()).isZero();
-    assertThat(server.received(POST_EVENTS).get(2).json()).containsEntry("producer_id", 2L);
-  }
-
-  @Test
-  void retriesRegistrationUntilItSucceeds() throws Exception {
-    server.stub(
-        "POST /producer",
-        (request, number) ->
-            number < 4 ? Reply.problem(503, "no_leader", true, null) : server.registerProducer());
-    openProducer(config());
-
-    RecordMetadata metadata = await(send(0, "1"));
-
-    assertThat(metadata.offset()).isZero();
-    assertThat(server.received("POST /producer")).hasSize(4);
-  }
-
-  @Test
-  void rejectedRegistrationFailsPendingRecords() throws Exception {
-    server.stub(
-        "POST /producer",
-        (request, number) ->
-            number == 1
-                ? Reply.problem(400, "invalid_request", false, null)
-                : server.registerProducer());
-    openProducer(config());
-
-    assertFailed(send(0, "1"), "invalid_request", false);
-
-    assertThat(await(send(0, "2")).offset()).isZero();
+    List<RecordedRequest> requests = server.received("POST /transaction");
+    assertThat(requests.get(0).json()).containsKeys("producer_uuid", "sequence");
+    assertThat(requests.get(1).json()).isEqualTo(requests.get(0).json());
+    assertThat(requests.get(2).json()).isNotEqualTo(requests.get(0).json());
   }
 
   @Test
@@ -600,8 +544,7 @@ class OttlaProducerTest {
     assertFailed(second, "not_committed", true);
     assertThat(server.received(POST_EVENTS)).hasSize(3);
     assertThat(server.received(POST_EVENTS).get(0).json())
-        .doesNotContainKeys("producer_id", "sequence");
-    assertThat(server.received("POST /producer")).isEmpty();
+        .doesNotContainKeys("producer_uuid", "sequence");
   }
 
   @Test
@@ -812,7 +755,7 @@ class OttlaProducerTest {
         .extracting(RecordedRequest::rawBody)
         .hasSize(2)
         .containsOnly(server.received(POST_EVENTS).get(0).rawBody());
-    assertThat(server.received("POST /producer")).isEmpty();
+    assertThat(server.received(POST_EVENTS).get(0).json()).doesNotContainKey("sequence");
   }
 
   @Test

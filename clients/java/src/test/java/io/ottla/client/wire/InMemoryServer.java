@@ -18,7 +18,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.zip.GZIPInputStream;
 
 /**
@@ -35,7 +34,6 @@ public final class InMemoryServer implements AutoCloseable {
   private final HttpServer http;
   private final ExecutorService executor = Executors.newCachedThreadPool();
   private final Map<String, Handler> handlers = new ConcurrentHashMap<>();
-  private final AtomicLong lastProducerId = new AtomicLong();
   private final Map<Integer, List<Map<String, Object>>> log = new TreeMap<>();
   private final Map<String, AppendedBatch> dedupCache = new HashMap<>();
 
@@ -166,17 +164,10 @@ public final class InMemoryServer implements AutoCloseable {
       if (request.endpoint().equals("POST /events")) {
         return append(request);
       }
-      if (request.endpoint().equals("POST /producer")) {
-        return registerProducer();
-      }
       return describeTopic(request);
     } catch (Exception e) {
       throw new IOException(e);
     }
-  }
-
-  public Reply registerProducer() {
-    return Reply.of(201, Map.of("producer_id", lastProducerId.incrementAndGet(), "name", "test"));
   }
 
   public Reply describeTopic(RecordedRequest request) {
@@ -202,9 +193,9 @@ public final class InMemoryServer implements AutoCloseable {
   public synchronized void append(
       RecordedRequest request, int partition, Map<String, Object> results) {
     List<Map<String, Object>> events = eventsByPartition(request).get(partition);
-    Object producerId = request.json().get("producer_id");
-    String dedupKey = producerId + "/" + request.json().get("sequence") + "/" + partition;
-    AppendedBatch batch = producerId == null ? null : dedupCache.get(dedupKey);
+    Object producer = request.json().get("producer_uuid");
+    String dedupKey = producer + "/" + request.json().get("sequence") + "/" + partition;
+    AppendedBatch batch = producer == null ? null : dedupCache.get(dedupKey);
     if (batch == null) {
       List<Map<String, Object>> partitionLog =
           log.computeIfAbsent(partition, p -> new ArrayList<>());
