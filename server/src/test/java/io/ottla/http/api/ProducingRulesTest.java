@@ -296,7 +296,7 @@ class ProducingRulesTest {
     JsonNode problem =
         format.post(target, body.replace(';', '\n')).problem(422, "partition_out_of_range");
 
-    assertNothingAppended(problem);
+    assertThat(problem.get("may_be_appended").asBoolean()).isEqualTo(count > 0);
     assertThat(problem.get("field").asString()).isEqualTo("partition");
     assertThat(problem.get("line").asInt()).isEqualTo(line);
     assertThat(problem.get("count").asInt()).isEqualTo(count);
