@@ -205,7 +205,7 @@ class RetrySafetyTest {
                       .register(Optional.of("c2"), "another cluster's"))
               .id();
 
-      for (long id : new long[] {producer + 1, foreignProducer, 0, -1, 1L << 40}) {
+      for (long id : new long[] {producer + 1, foreignProducer, 0, 1L << 40}) {
         ServiceError error = error(publish(deployment, id, 1, "x"));
         assertThat(error.code()).as("%d", id).isEqualTo(ErrorCode.UNKNOWN_PRODUCER);
         assertThat(error.mayBeAppended()).contains(false);

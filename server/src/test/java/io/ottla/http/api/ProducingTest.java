@@ -141,6 +141,7 @@ class ProducingTest {
     assertThat(retry).isEqualTo(first);
     assertThat(eventCount("batch")).isEqualTo(before + 4);
     api.post("/events?producer_uuid=" + uuid, inBody).invalid("producer_uuid");
+    api.post("/events?sequence=0&producer_id=-1", "{" + events).invalid("producer_id");
     api.post("/events?producer_id=1", inBody).invalid("producer_uuid");
     api.post("/events?producer_uuid=" + uuid, "{" + events).invalid("sequence");
     for (String notRandom : List.of("web-1", new UUID(0, 0).toString())) {
