@@ -14,7 +14,6 @@ import io.ottla.state.datagroup.DataCommand.CreatePartition;
 import io.ottla.state.datagroup.DataCommand.DropPartition;
 import io.ottla.state.datagroup.DataCommand.DropSplitCheckpoints;
 import io.ottla.state.datagroup.DataCommand.EvictSequences;
-import io.ottla.state.datagroup.DataCommand.ExpireIdleProducers;
 import io.ottla.state.datagroup.DataCommand.ExpireProducers;
 import io.ottla.state.datagroup.DataCommand.OfQueue;
 import io.ottla.state.datagroup.DataCommand.OfTransaction;
@@ -475,7 +474,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
       case DataCommand.Padding _ -> CommandResult.DONE;
       case ExpireProducers expire -> producers.expire(expire);
       case EvictSequences evict -> producers.evictSequences(evict);
-      case ExpireIdleProducers expire -> producers.expireIdle(expire);
+      case DataCommand.ExpireIdleProducers expire -> producers.expireIdle(expire);
       case DataCommand.SetLimits set -> setLimits(set.limits());
       case DataCommand.DigestState digest -> digestState(digest.checkId());
       case SplitGroup split -> split(split, entry);
