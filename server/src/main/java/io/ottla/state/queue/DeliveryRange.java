@@ -63,10 +63,6 @@ public record DeliveryRange(
     return parts;
   }
 
-  DeliveryRange withDeliveries(int count) {
-    return new DeliveryRange(first, end, count, dueMs, lease, reason, expiredLease);
-  }
-
   DeliveryRange withExpiredLease(ExpiredLease expired) {
     return new DeliveryRange(first, end, deliveries, dueMs, lease, reason, expired);
   }

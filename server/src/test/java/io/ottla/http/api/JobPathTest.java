@@ -131,7 +131,7 @@ class JobPathTest {
 
       assertThat(retried.partition().key()).isEqualTo(lost.partition().key());
       assertThat(retried.offset()).isEqualTo(lost.offset());
-      assertThat(retried.range().deliveries()).isEqualTo(2);
+      assertThat(retried.range().deliveries()).isOne();
     }
   }
 

@@ -56,7 +56,7 @@ class QueuesTest {
         lostResponse = take(request)) {
       JsonNode retry = take(request);
       assertThat(values(retry)).isEqualTo(values(lostResponse));
-      assertThat(retry.at("/events/0/delivery").asInt()).isEqualTo(2);
+      assertThat(retry.at("/events/0/delivery").asInt()).isOne();
       assertThat(retry.get("lost")).isEmpty();
       processed.addAll(values(retry));
       request = "'accept':" + retry.get("lease");

@@ -67,6 +67,10 @@ public final class QueueModel implements Runnable {
 
   private static final class EventState {
     int deliveries;
+
+    /** The number of takes that have returned the latest delivery. */
+    int takes;
+
     long lease;
     long dueMs;
     boolean isFinished;
@@ -196,7 +200,13 @@ public final class QueueModel implements Runnable {
             isRepeated || event.dueMs <= nowMs,
             "exclusion: an event was delivered before it was due");
         check(isRepeated || !mustRepeat, "repetition: a retried take returned different events");
-        check(++event.deliveries == range.deliveries(), "deliveries: wrong delivery count");
+        if (isRepeated && event.dueMs > nowMs) {
+          check(++event.takes <= TakeIds.MAX_COUNT, "progress: retries kept a lease indefinitely");
+        } else {
+          event.deliveries++;
+          event.takes = 1;
+        }
+        check(event.deliveries == range.deliveries(), "deliveries: wrong delivery count");
         check(event.deliveries <= rules.retry().maxDeliveries(), "deliveries: too many");
         check(--remaining >= 0, "bounds: a take returned more events than requested");
         event.lease = lease;
@@ -333,12 +343,15 @@ public final class QueueModel implements Runnable {
   }
 
   /**
-   * Returns whether a retried take can deliver an event of its lease again. An event on its last
-   * delivery stays with the earlier take, and in an ordered queue so do the events after it.
+   * Returns whether a retried take can deliver an event of its lease again. An event that has been
+   * repeated too often stays with the earlier takes, and in an ordered queue so do the events after
+   * it.
    */
   private boolean hasRepeatableEvent(long lease) {
     for (EventState event : liveEvents().filter(live -> live.lease == lease).toList()) {
-      if (event.deliveries < rules.retry().maxDeliveries()) {
+      if (event.dueMs > nowMs
+          ? event.takes < TakeIds.MAX_COUNT
+          : event.deliveries < rules.retry().maxDeliveries()) {
         if (isStillLeased(events.indexOf(event))) {
           return true;
         }

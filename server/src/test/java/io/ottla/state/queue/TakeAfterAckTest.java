@@ -31,7 +31,7 @@ class TakeAfterAckTest {
     List<DeliveryRange> retried = apply(takeAfter(ACCEPT));
 
     assertThat(first).extracting(DeliveryRange::first).containsExactly(1L);
-    assertThat(retried).containsExactly(first.getFirst().withDeliveries(2));
+    assertThat(retried).isEqualTo(first);
   }
 
   @Test

@@ -7,9 +7,9 @@ import io.ottla.state.queue.QueueCommand.AckAndTake;
 import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.QueueRules;
 import io.ottla.state.queue.QueueCommand.TakeMode;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -80,38 +80,35 @@ class TakeWithdrawalTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void overlappingAttemptKeepsTheLeaseOfTheLastDelivery(boolean isOrdered) {
+  void retryGetsTheLastDeliveryAgainUntilItsLeaseExpires(boolean isOrdered) {
     queue.rules = new QueueRules(1000, new RetryPolicy(1, 0, 0), isOrdered, 0);
-    apply(take(1));
-    assertThat(apply(take(2))).isEmpty();
-    assertThat(leasedDeliveries(0)).isOne();
+    List<DeliveryRange> delivered = apply(take(1));
 
-    withdraw(1, AckType.RETURN);
-    assertThat(apply(take(3))).hasSize(1);
+    assertThat(apply(take(2))).hasSize(1).isEqualTo(delivered);
 
     queue.advance(queue.rules.leaseMs());
-    assertThat(apply(take(4))).isEmpty();
+    assertThat(apply(take(3))).isEmpty();
     assertThat(queue.query(QueueView::counts).dead()).isOne();
   }
 
   @Test
-  void forgottenTakeKeepsItsLease() {
-    for (int id = 1; id <= 2 * TakeIds.MAX_COUNT; id++) {
-      apply(take(id));
+  void endlessRetriesDoNotKeepALease() {
+    for (int id = 1; id <= TakeIds.MAX_COUNT; id++) {
+      assertThat(apply(take(id))).extracting(DeliveryRange::deliveries).containsExactly(1);
     }
     queue.restartReplica();
 
-    for (int id = 2; id <= 2 * TakeIds.MAX_COUNT; id++) {
-      withdraw(id, AckType.RETURN);
-    }
+    queue.advance(queue.rules.leaseMs() - 1);
+    assertThat(apply(take(100))).isEmpty();
+    queue.advance(1);
 
-    assertThat(queue.take(1).delivered()).isEmpty();
+    assertThat(apply(take(101))).extracting(DeliveryRange::deliveries).containsExactly(2);
   }
 
   @Test
-  void takesHaveDistinctNumbersAndTheHighestIsTheDeliveryCount() {
-    List<Map<Integer, Integer>> numbersByOffset =
-        Stream.<Map<Integer, Integer>>generate(HashMap::new).limit(3).toList();
+  void takesCountAsOneDeliveryUntilAllHaveWithdrawn() {
+    List<Set<Integer>> takesByOffset =
+        Stream.<Set<Integer>>generate(HashSet::new).limit(3).toList();
     queue.publish(0);
     queue.publish(0);
     var random = new SplittableRandom(1);
@@ -123,24 +120,23 @@ class TakeWithdrawalTest {
         case 0, 1, 2 -> {
           TakeMode mode = random.nextBoolean() ? TakeMode.NEW : TakeMode.WORKER_RETRY;
           for (DeliveryRange range : apply(take(id, mode, end))) {
-            numbersByOffset
+            assertThat(range.deliveries()).isOne();
+            takesByOffset
                 .subList((int) range.first(), (int) range.end())
-                .forEach(byTake -> byTake.put(id, range.deliveries()));
+                .forEach(takes -> takes.add(id));
           }
         }
         case 3 -> queue.ack(new Ack(AckType.RENEW, LEASE, first, end));
         case 4 -> queue.restartReplica();
         default -> {
           apply(take(id).withdrawal(List.of(new Ack(AckType.RETURN, LEASE, first, end))));
-          numbersByOffset.subList(first, end).forEach(byTake -> byTake.remove(id));
+          takesByOffset.subList(first, end).forEach(takes -> takes.remove(id));
         }
       }
       for (int offset = 0; offset < 3; offset++) {
-        var numbers = numbersByOffset.get(offset).values();
-        assertThat(numbers).doesNotHaveDuplicates().allMatch(number -> number >= 1 && number <= 3);
         assertThat(leasedDeliveries(offset))
             .as("step %s", step)
-            .isEqualTo(numbers.stream().reduce(0, Math::max));
+            .isEqualTo(takesByOffset.get(offset).isEmpty() ? 0 : 1);
       }
     }
   }
