@@ -99,17 +99,14 @@ class TruncatedResponseIT {
   }
 
   @Test
-  void consumerWithoutCursorRecoversBySeekingToEarliest() throws IOException, InterruptedException {
-    JsonNode empty = api.get("/events?topic=" + topic + "&auto_commit=false").expect(200);
+  void pollWithoutCursorRedeliversAllEvents() throws IOException, InterruptedException {
+    JsonNode empty = api.get("/events?topic=" + topic).expect(200);
     long consumerId = empty.required("consumer_id").asLong();
     produce();
     String path = "/events?consumer_id=" + consumerId + "&max_events=1000";
 
     for (int i = 0; i < DISCONNECTS; i++) {
-      // Read at least one byte to ensure that the poll has completed. A late poll could consume the
-      // events after the seek.
-      disconnectAfter(Math.max(1, randomLimitBytes()), path, Map.of());
-      api.post("/consumer/" + consumerId + "/seek", Api.object().put("to", "earliest")).expect(200);
+      pollAndDisconnect(path, Map.of());
     }
 
     assertThat(poll(path).required("events").size()).as("seed %d", seed).isEqualTo(EVENTS);
@@ -168,18 +165,13 @@ class TruncatedResponseIT {
     return random.nextInt(4) == 0 ? random.nextInt(120) : random.nextInt(20_000);
   }
 
-  private void pollAndDisconnect(String path, Map<String, String> headers) throws IOException {
-    disconnectAfter(randomLimitBytes(), path, headers);
-  }
-
   /**
-   * Sends a poll and disconnects after at most {@code limitBytes} of the response. Each late poll
-   * may supersede one other poll, including this one.
+   * Sends a poll and disconnects. Each late poll may supersede one other poll, including this one.
    */
-  private void disconnectAfter(int limitBytes, String path, Map<String, String> headers)
-      throws IOException {
+  private void pollAndDisconnect(String path, Map<String, String> headers) throws IOException {
     byte[] received =
-        DisconnectingClient.get(SERVER.url(), path, headers, limitBytes, random.nextBoolean());
+        DisconnectingClient.get(
+            SERVER.url(), path, headers, randomLimitBytes(), random.nextBoolean());
     possiblyLatePolls += received.length == 0 ? 1 : 0;
     if (received.length > 12) {
       String status = new String(received, 0, 12, StandardCharsets.US_ASCII);

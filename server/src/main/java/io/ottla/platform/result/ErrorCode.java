@@ -91,15 +91,14 @@ public enum ErrorCode {
   TOO_MANY_TRANSACTIONS(Category.LIMIT_REACHED, true),
   NOT_ASSIGNED(Category.CONFLICT, false),
   POSITION_LOST(Category.CONFLICT, false),
-  /** An earlier request committed the same transaction, so nothing is published. */
-  ALREADY_COMMITTED(Category.CONFLICT, false),
   /** The transaction's cursor covers no events, or some that are already committed. */
   STALE_CURSOR(Category.CONFLICT, false),
   /** The lease that the transaction acknowledges no longer covers all of its events. */
   LEASE_LOST(Category.CONFLICT, false),
   /** The transactional id has no open transaction. */
   TRANSACTION_NOT_FOUND(Category.NOT_FOUND, false),
-  POLL_SUPERSEDED(Category.CONFLICT, false),
+  /** Retriable, because the newer poll may be an attempt that the client has abandoned. */
+  POLL_SUPERSEDED(Category.CONFLICT, true),
   COORDINATOR_CHANGED(Category.UNAVAILABLE, true),
   BACKUP_RUNNING(Category.LIMIT_REACHED, true),
   TRANSACTION_OPEN(Category.CONFLICT, true),

@@ -52,12 +52,6 @@ import java.util.stream.Collectors;
  * TransactionInput}.
  */
 public final class PublishAndCommit {
-
-  private static final ServiceError ALREADY_COMMITTED =
-      ServiceError.of(
-          ErrorCode.ALREADY_COMMITTED,
-          "an earlier request committed this transaction: continue with the next events");
-
   private final TopicResolver resolver;
   private final ProduceEvents produce;
   private final CommitOffsets commit;
@@ -107,8 +101,8 @@ public final class PublishAndCommit {
    * A committed transaction, which is durable on a majority of replicas.
    *
    * @param isReadable whether all events are known to have been appended to their partitions
-   * @param isDuplicate whether an earlier request with the same sequence or key committed the
-   *     transaction
+   * @param isDuplicate whether an earlier request with the same sequence, key or input committed
+   *     the transaction
    * @param commit the result of the offset commit; empty if none was requested or this is a
    *     duplicate
    * @param keyWindowMs the age up to which the coordinator retains the caller's idempotency keys;
@@ -147,8 +141,7 @@ public final class PublishAndCommit {
 
   /**
    * Atomically publishes events and commits a consumer's offsets. Fails with {@code STALE_CURSOR}
-   * if the cursor's input includes committed events, or with {@code ALREADY_COMMITTED} if this same
-   * transaction committed them.
+   * if the cursor's input includes committed events, unless this same transaction committed them.
    *
    * @throws IllegalArgumentException if the commit specifies neither a cursor nor explicit offsets
    */
@@ -260,7 +253,10 @@ public final class PublishAndCommit {
     }
     return leader.then(
         state -> {
-          if (state.checkCommit(prepared.toCommand(List.of()), 0) == DUPLICATE) {
+          boolean hasReceipt =
+              prepared.receipt().map(state.receipts()::check).equals(Optional.of(DUPLICATE));
+          if ((hasReceipt && !mayBeReplay)
+              || state.checkCommit(prepared.toCommand(List.of()), 0) == DUPLICATE) {
             return ServiceResult.ok(
                 awaitDelivery(
                     prepared,
@@ -268,12 +264,7 @@ public final class PublishAndCommit {
                     List.of(),
                     new CoordinatorOutcome(DUPLICATE, Optional.empty())));
           }
-          boolean hasReceipt =
-              prepared.receipt().map(state.receipts()::check).equals(Optional.of(DUPLICATE));
-          if (!hasReceipt) {
-            return ServiceResult.rejected(error);
-          }
-          return ServiceResult.rejected(mayBeReplay ? error.possiblyAppended() : ALREADY_COMMITTED);
+          return ServiceResult.rejected(hasReceipt ? error.possiblyAppended() : error);
         });
   }
 
@@ -328,6 +319,10 @@ public final class PublishAndCommit {
           .collect(Collectors.toSet());
     }
     TransactionOutbox outbox = state.outbox();
+    if (prepared.request().coordinatorName().isEmpty()) {
+      // Without a key or sequence, each attempt may choose other partitions.
+      return Set.copyOf(outbox.destinationsOf(_ -> true));
+    }
     long oldestMs = outbox.oldestEnqueuedAtMs().orElse(prepared.cluster().clock().millis());
     Set<Integer> groups =
         new HashSet<>(
@@ -363,7 +358,7 @@ public final class PublishAndCommit {
 
   private static ServiceResult<CoordinatorOutcome> toServiceResult(CoordinatorOutcome outcome) {
     return switch (outcome.result()) {
-      case DONE, DUPLICATE -> ServiceResult.ok(outcome);
+      case DONE, DUPLICATE, ALREADY_COMMITTED -> ServiceResult.ok(outcome);
       case BUSY ->
           ServiceResult.rejected(
               ServiceError.of(
@@ -381,7 +376,6 @@ public final class PublishAndCommit {
               "the input is empty, deleted, or at least partly committed: continue from the"
                   + " committed offsets with a new consumer, or lower them and then seek to replay"
                   + " events");
-      case ALREADY_COMMITTED -> ServiceResult.rejected(ALREADY_COMMITTED);
       case LEASE_LOST ->
           ServiceResult.rejected(
               ErrorCode.LEASE_LOST, "the lease no longer holds all its events: take the next ones");

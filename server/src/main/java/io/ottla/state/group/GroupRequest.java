@@ -25,7 +25,8 @@ public sealed interface GroupRequest {
    *     have the same one
    * @param autoCommit if present, overrides the subscription's setting
    * @param autoCommitIntervalMs the minimum interval between automatic commits
-   * @param cursor the cursor of an earlier response from which to resume, if any
+   * @param cursor the cursor of an earlier response from which to resume; if absent, the poll
+   *     starts at the member's last commit or seek
    * @param maxWaitMs the maximum time the poll may wait for events; the session does not expire
    *     during the wait
    * @param client the client details to record for a new member
@@ -40,7 +41,21 @@ public sealed interface GroupRequest {
       Optional<Cursor> cursor,
       long maxWaitMs,
       MemberClient client)
-      implements GroupRequest {}
+      implements GroupRequest {
+    /** Returns a copy with another cursor. */
+    public Poll withCursor(Optional<Cursor> newCursor) {
+      return new Poll(
+          group,
+          memberId,
+          topics,
+          initialSubscription,
+          autoCommit,
+          autoCommitIntervalMs,
+          newCursor,
+          maxWaitMs,
+          client);
+    }
+  }
 
   /** Keeps the member's session alive. */
   record Heartbeat(String group, String memberId) implements GroupRequest {}

@@ -8,6 +8,7 @@ import io.ottla.state.group.GroupReply.Membership;
 import io.ottla.state.group.GroupReply.PollPlan;
 import io.ottla.state.group.GroupReply.RemovedMembers;
 import io.ottla.state.group.Sessions.Savepoint;
+import io.ottla.state.group.cursor.Cursor;
 import io.ottla.state.group.decision.Decision;
 import io.ottla.state.group.decision.ExistingTopics;
 import io.ottla.state.group.decision.GroupDraft;
@@ -122,8 +123,9 @@ public final class HttpGroupCoordinator {
   }
 
   /**
-   * Starts a poll, superseding the member's previous one. As needed, adds the member, seeks to the
-   * cursor, auto-commits and releases revoked partitions.
+   * Starts a poll, superseding the member's previous one. It starts at the cursor, or else at the
+   * member's last commit or seek. As needed, adds the member, auto-commits that start, and releases
+   * revoked partitions.
    */
   public Decision<PollPlan> poll(
       GroupRequest.Poll request, ExistingTopics topics, LogBounds bounds, long nowMs) {
@@ -149,6 +151,8 @@ public final class HttpGroupCoordinator {
       if (error.isPresent()) {
         return Decision.denied(error.get());
       }
+    } else {
+      session.rewind();
     }
     Memberships.ensureGroup(draft, nowMs);
     Set<TopicPartition> released = Polls.releasablePartitions(member, session);
@@ -336,8 +340,10 @@ public final class HttpGroupCoordinator {
       return Decision.denied(error.get());
     }
     Member member = draft.group().member(request.memberId()).orElseThrow();
-    sessions.findOrCreate(draft.group(), member.id(), nowMs).touch(nowMs);
-    error = OffsetCommits.commitCursor(draft, member, request.cursor(), topics, bounds, nowMs);
+    Session session = sessions.findOrCreate(draft.group(), member.id(), nowMs);
+    session.touch(nowMs);
+    error =
+        OffsetCommits.commitCursor(draft, member, session, request.cursor(), topics, bounds, nowMs);
     return error.isPresent()
         ? Decision.denied(error.get())
         : grant(
@@ -361,17 +367,23 @@ public final class HttpGroupCoordinator {
     if (error.isPresent()) {
       return Decision.denied(error.get());
     }
-    sessions.findOrCreate(draft.group(), request.memberId(), nowMs).touch(nowMs);
+    Session session = sessions.findOrCreate(draft.group(), request.memberId(), nowMs);
+    session.touch(nowMs);
     error =
         OffsetCommits.commitExact(draft, request.offsets(), bounds, nowMs)
             .or(() -> GroupChecks.checkSize(draft));
-    return error.isPresent()
-        ? Decision.denied(error.get())
-        : grant(draft, OffsetCommits.committedOffsets(draft.group(), request.offsets().keySet()));
+    if (error.isPresent()) {
+      return Decision.denied(error.get());
+    }
+    session.seekPositions().keySet().removeAll(request.offsets().keySet());
+    return grant(draft, OffsetCommits.committedOffsets(draft.group(), request.offsets().keySet()));
   }
 
-  /** Sets a member's positions and invalidates its current poll. */
-  public Decision<Done> seek(GroupRequest.Seek request, LogBounds bounds, long nowMs) {
+  /**
+   * Sets a member's positions and invalidates its current poll. Returns a cursor for the place at
+   * which a poll without one would now start.
+   */
+  public Decision<Cursor> seek(GroupRequest.Seek request, LogBounds bounds, long nowMs) {
     GroupDraft draft = groups.draft(request.group());
     Optional<GroupError> error =
         GroupChecks.checkMember(draft.group(), request.memberId())
@@ -395,8 +407,22 @@ public final class HttpGroupCoordinator {
         .offsets()
         .forEach(
             (partition, offset) ->
-                session.moveTo(partition, member.owned().get(partition).epoch(), offset, bounds));
-    return grant(draft, new Done(), List.of(savepoint));
+                session.seek(partition, member.owned().get(partition).epoch(), offset, bounds));
+    Cursor cursor = Polls.createCursor(draft.group(), member, session.seekPositions());
+    return grant(draft, cursor, List.of(savepoint));
+  }
+
+  /**
+   * Returns a cursor for what the plan's member has been delivered, as changed by later seeks, or
+   * empty if the member has no session.
+   */
+  public Optional<Cursor> currentCursor(PollPlan plan) {
+    Group group = groups.group(plan.group()).orElse(Group.empty(plan.group()));
+    Optional<Session> session = sessions.find(plan.group(), plan.memberId());
+    return group
+        .member(plan.memberId())
+        .flatMap(
+            member -> session.map(found -> Polls.createCursor(group, member, found.positions())));
   }
 
   /**

@@ -1,13 +1,16 @@
 package io.ottla.state.group;
 
+import io.ottla.state.group.cursor.Cursor;
 import io.ottla.state.group.decision.LogBounds;
 import io.ottla.state.group.model.Member;
 import io.ottla.state.group.model.TopicPartition;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * The in-memory state of an HTTP group member: its last activity, current poll and positions. It is
@@ -15,6 +18,13 @@ import java.util.Set;
  */
 final class Session {
   private final Map<TopicPartition, Position> positions = new HashMap<>();
+
+  /**
+   * For each partition in which the member has seeked, the position of its last seek or commit. A
+   * poll without a cursor starts there, and not at the committed offset, which may be higher.
+   */
+  private final Map<TopicPartition, Position> seekPositions = new HashMap<>();
+
   private final Set<TopicPartition> announcedRevocations = new HashSet<>();
 
   /**
@@ -59,11 +69,22 @@ final class Session {
    * @param isReplayed whether the member reached this position by reading from below the committed
    *     offset
    */
-  record Position(int epoch, long nextOffset, int leaderEpoch, boolean isReplayed) {}
+  record Position(int epoch, long nextOffset, int leaderEpoch, boolean isReplayed) {
+    /** Returns the position of a cursor in one of its partitions. */
+    static Position of(Cursor cursor, TopicPartition partition) {
+      Cursor.CursorPosition position = Objects.requireNonNull(cursor.positions().get(partition));
+      return new Position(
+          position.epoch(),
+          position.nextOffset(),
+          position.leaderEpoch(),
+          cursor.input().replayed().contains(partition));
+    }
+  }
 
   /** A copy of the session state that a decision can change, used for rollback. Immutable. */
   record Snapshot(
       Map<TopicPartition, Position> positions,
+      Map<TopicPartition, Position> seekPositions,
       long lastAutoCommitMs,
       long pollId,
       boolean polledAgain,
@@ -163,6 +184,27 @@ final class Session {
     positions.put(partition, new Position(epoch, nextOffset, leaderEpoch, false));
   }
 
+  /** Like {@link #moveTo}, but a poll without a cursor also starts at the new position. */
+  void seek(TopicPartition partition, int epoch, long nextOffset, LogBounds bounds) {
+    moveTo(partition, epoch, nextOffset, bounds);
+    seekPositions.put(partition, positions.get(partition));
+  }
+
+  Map<TopicPartition, Position> seekPositions() {
+    return seekPositions;
+  }
+
+  /** Records that the member has committed a position, even if the group's offset is higher. */
+  void onCommit(TopicPartition partition, Position position) {
+    seekPositions.replace(partition, position);
+  }
+
+  /** Forgets what has been delivered, because the client may not have received it. */
+  void rewind() {
+    positions.clear();
+    positions.putAll(seekPositions);
+  }
+
   /** Marks a partition's position as replayed, until the position is next set. */
   void markReplayed(TopicPartition partition) {
     positions.computeIfPresent(
@@ -181,7 +223,7 @@ final class Session {
 
   /** Removes the positions whose ownership epoch has ended. */
   void removeStalePositions(Member member) {
-    positions.entrySet().removeIf(entry -> !member.owns(entry.getKey(), entry.getValue().epoch()));
+    removeStalePositions(member, member);
   }
 
   /**
@@ -189,13 +231,13 @@ final class Session {
    * the member.
    */
   void removeStalePositions(Member latest, Member applied) {
-    positions
-        .entrySet()
-        .removeIf(
-            entry -> {
-              int epoch = entry.getValue().epoch();
-              return !latest.owns(entry.getKey(), epoch) && !applied.owns(entry.getKey(), epoch);
-            });
+    Predicate<Map.Entry<TopicPartition, Position>> isStale =
+        entry -> {
+          int epoch = entry.getValue().epoch();
+          return !latest.owns(entry.getKey(), epoch) && !applied.owns(entry.getKey(), epoch);
+        };
+    positions.entrySet().removeIf(isStale);
+    seekPositions.entrySet().removeIf(isStale);
   }
 
   long requiredSequence() {
@@ -209,7 +251,12 @@ final class Session {
 
   Snapshot snapshot() {
     return new Snapshot(
-        Map.copyOf(positions), lastAutoCommitMs, pollId, polledAgain, lastStartedPollId);
+        Map.copyOf(positions),
+        Map.copyOf(seekPositions),
+        lastAutoCommitMs,
+        pollId,
+        polledAgain,
+        lastStartedPollId);
   }
 
   /**
@@ -218,6 +265,8 @@ final class Session {
   void restore(Snapshot snapshot) {
     positions.clear();
     positions.putAll(snapshot.positions());
+    seekPositions.clear();
+    seekPositions.putAll(snapshot.seekPositions());
     lastAutoCommitMs = snapshot.lastAutoCommitMs();
     pollId = snapshot.pollId();
     polledAgain = snapshot.polledAgain();

@@ -18,7 +18,7 @@ import java.util.TreeMap;
  * owned by the coordinator.
  *
  * <p>Invariant: within one ownership epoch, a member's position in a partition changes only through
- * delivered events, its cursor or a seek. A decision that changes positions, starts a poll or ends
+ * delivered events, a new poll or a seek. A decision that changes positions, starts a poll or ends
  * a session passes a savepoint to {@link #recordChanges}. A rollback restores that savepoint
  * regardless of later decisions. Nothing else can change the session in between, because a poll
  * plan is not used until its decision is applied.

@@ -112,7 +112,8 @@ class ClientDisconnectTest {
   @EnabledOnOs(OS.LINUX)
   void streamAutoCommitsOnlyEventsThatClientHasRead() throws IOException {
     publish(0, 20);
-    String path = "/events?follow=true&auto_commit_interval_ms=20&group=slow&topic=" + topic;
+    String path =
+        "/events?follow=true&auto_commit=true&auto_commit_interval_ms=20&group=slow&topic=" + topic;
     String consumer;
     try (Client client = new Client(path, "application/x-ndjson")) {
       consumer = client.readLineContaining("Ottla-Consumer-Id").replaceAll("\\D", "");
@@ -157,7 +158,9 @@ class ClientDisconnectTest {
       JsonNode first = client.readResponse();
       assertThat(first.get("events")).hasSize(1);
 
-      client.send("/events?wait_ms=60000&consumer_id=" + first.get("consumer_id").asLong(), json);
+      client.send(
+          "/events?wait_ms=60000&topic=" + topic + "&cursor=" + first.get("cursor").asString(),
+          json);
       client.send("/health/live", json);
       publish(1, 2);
 

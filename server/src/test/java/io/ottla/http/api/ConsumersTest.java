@@ -266,6 +266,7 @@ class ConsumersTest {
     String seekPath = "/consumer/" + id + "/seek";
     String pollPath = "/events?consumer_id=" + id;
     assertThat(api.get(pollPath).ok(200).get("events")).hasSize(3);
+    api.post("/offset?consumer_id=" + id, "").ok(200);
 
     JsonNode seekResult =
         api.post(seekPath, "{\"offsets\":[{\"topic\":\"likes\",\"partition\":0,\"offset\":1}]}")
@@ -281,7 +282,8 @@ class ConsumersTest {
     api.post(seekPath, "{\"offsets\":[{\"partition\":1,\"offset\":0}]}").ok(200);
     assertThat(api.get(pollPath).ok(200).get("events")).hasSize(1);
 
-    assertThat(seekResult.propertyNames()).containsExactly("consumer_id", "group", "positions");
+    assertThat(seekResult.propertyNames())
+        .containsExactly("consumer_id", "group", "positions", "cursor");
     assertThat(seekResult.get("positions")).hasSize(1);
     assertThat(seekResult.get("positions").get(0).propertyNames())
         .containsExactly("topic", "partition", "offset");

@@ -258,7 +258,9 @@ class EventsTest {
 
     JsonNode first = api.get("/events?topic=commits&auto_commit=false&max_events=7").ok(200);
     long consumer = first.get("consumer_id").asLong();
-    JsonNode second = api.get("/events?consumer_id=" + consumer + "&auto_commit=false").ok(200);
+    JsonNode second =
+        api.get("/events?consumer_id=" + consumer + "&cursor=" + first.get("cursor").asString())
+            .ok(200);
     List<String> read = new ArrayList<>();
     first.get("events").forEach(event -> read.add(event.get("value").asString()));
     second.get("events").forEach(event -> read.add(event.get("value").asString()));

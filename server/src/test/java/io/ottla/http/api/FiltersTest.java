@@ -216,7 +216,9 @@ class FiltersTest {
 
     try (EventSource stream =
         EventSource.open(
-            deployment.url(), events + "&auto_commit_interval_ms=0&group=" + topic + KEY_A, "")) {
+            deployment.url(),
+            events + "&auto_commit=true&auto_commit_interval_ms=0&group=" + topic + KEY_A,
+            "")) {
       stream.readBlock(HangTimeout.DURATION);
 
       await()

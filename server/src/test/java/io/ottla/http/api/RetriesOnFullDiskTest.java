@@ -44,7 +44,7 @@ class RetriesOnFullDiskTest {
                   assertThat(response.text()).contains("disk_full", "\"may_be_appended\":false"));
       assertThat(post(withInput.getFirst(), TRANSACTION).text())
           .contains("disk_full", "\"may_be_appended\":true");
-      post(withInput.getLast(), TRANSACTION).problem(409, "already_committed");
+      assertThat(post(withInput.getLast(), TRANSACTION).ok(201).has("repeated")).isTrue();
       for (String path : withInput) {
         assertThat(post(path, TRANSACTION.replace('1', '2')).text())
             .contains("\"may_be_appended\":false");

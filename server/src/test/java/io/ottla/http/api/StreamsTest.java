@@ -410,7 +410,7 @@ class StreamsTest {
 
   @Test
   void twoStreamsInOneGroupSplitThePartitions() throws IOException {
-    String path = "/events?topic=" + topic + "&group=g-" + topic;
+    String path = "/events?topic=" + topic + "&auto_commit=true&group=g-" + topic;
     try (EventSource first = openSse(path, "");
         EventSource second = openSse(path, "")) {
       EventCollector collector = new EventCollector();

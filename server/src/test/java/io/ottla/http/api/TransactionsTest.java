@@ -59,10 +59,9 @@ class TransactionsTest {
                         () -> transact(request), Thread::startVirtualThread))
             .toList();
     assertThat(attempts.stream().map(CompletableFuture::join))
-        .filteredOn(response -> response.status() != 201)
-        .hasSize(7)
-        .allSatisfy(response -> response.problem(409, "already_committed"));
-    transact(request).problem(409, "already_committed");
+        .filteredOn(response -> response.ok(201).has("repeated"))
+        .hasSize(7);
+    assertThat(transact(request).ok(201).get("repeated").asBoolean()).isTrue();
     assertThat(publishedValues()).containsExactlyInAnyOrder("{\"n\":1}", "2", "3", "4");
     assertThat(get("/offset?group=#").findValuesAsString("committed")).containsExactly("2");
   }
@@ -91,7 +90,7 @@ class TransactionsTest {
     assertThat(publishedValues()).isEmpty();
     String request = "'queue':'#','accept':" + job.at("/events/0/lease") + "," + EVENTS;
     transact(request).ok(201);
-    transact(request).problem(409, "already_committed");
+    assertThat(transact(request).ok(201).get("repeated").asBoolean()).isTrue();
     assertThat(publishedValues()).hasSize(4);
     assertThat(get("/queue/#").get("accepted").asInt()).isEqualTo(1);
   }
@@ -211,7 +210,7 @@ class TransactionsTest {
     transact(request).ok(201);
     deployment.api().delete("/topic/" + name + "?force=true");
 
-    transact(request).problem(409, "already_committed");
+    assertThat(transact(request).ok(201).get("repeated").asBoolean()).isTrue();
     transact(request.replace("'k'", "'other'")).problem(409, "stale_cursor");
   }
 
@@ -247,7 +246,6 @@ class TransactionsTest {
     String replayCursor = get("/events?consumer_id=" + consumerId).get("cursor").asString();
     post("/events", "'topic':'#','value':3").ok(201);
 
-    transact(pollAgain(consumerId, "") + "," + EVENTS).problem(409, "stale_cursor");
     // The seek resets the session, so only the cursor still shows the replay, as after a failover.
     seek(consumerId, 0, 2);
     transact(pollAgain(consumerId, "&cursor=" + replayCursor) + "," + EVENTS)
@@ -279,7 +277,8 @@ class TransactionsTest {
     List<String> cursors = new ArrayList<>(List.of(poll(false)));
     for (int i = 0; i < 2; i++) {
       post("/events", "'topic':'#','value':3").ok(201);
-      cursors.add(pollAgain(consumerIdOf(cursors.getFirst()), ""));
+      String cursor = cursors.getLast().split("\"", -1)[1];
+      cursors.add(pollAgain(consumerIdOf(cursors.getFirst()), "&cursor=" + cursor));
     }
 
     transact(cursors.get(0) + "," + EVENTS).ok(201);

@@ -550,11 +550,11 @@ class ResponseJsonTest {
             new SeekResult.PartitionPosition("liked", 1, 6));
     var committed = List.of(new Committed("liked", 0, 5), new Committed("liked", 1, 6));
 
-    assertThat(json(new SeekResult(7, "g", positions)))
+    assertThat(json(new SeekResult(7, "g", positions, "c")))
         .isEqualTo(
             """
             {"consumer_id":7,"group":"g","positions":[{"topic":"liked","partition":0,"offset":5},\
-            {"topic":"liked","partition":1,"offset":6}]}
+            {"topic":"liked","partition":1,"offset":6}],"cursor":"c"}
             """);
     assertThat(json(new OffsetRoutes.CommitJson(OptionalLong.of(7), "g", committed)))
         .isEqualTo(

@@ -66,12 +66,12 @@ class ConsumeTest {
   }
 
   @Test
-  void subscribeCreatesConsumerThatResumesFromItsPosition() {
+  void subscribeCreatesConsumerThatResumesFromItsCursor() {
     fixture.publish(topic, 0, "a", "b");
 
     PollResult first = fixture.poll(Poll.subscribe(topic));
     fixture.publish(topic, 0, "c");
-    PollResult second = fixture.poll(Poll.forConsumer(first.consumerId()));
+    PollResult second = fixture.poll(fixture.nextPoll(first.consumerId()));
 
     assertThat(first.consumerId()).isPositive();
     assertThat(first.group()).isEqualTo("consumer-" + first.consumerId());
@@ -81,7 +81,7 @@ class ConsumeTest {
             new PollResult.NamedPartition(topic, 0), new PollResult.NamedPartition(topic, 1));
     assertThat(texts(first)).containsExactly("a", "b");
     assertThat(texts(second)).containsExactly("c");
-    assertThat(texts(fixture.poll(Poll.forConsumer(first.consumerId())))).isEmpty();
+    assertThat(texts(fixture.poll(fixture.nextPoll(first.consumerId())))).isEmpty();
   }
 
   @Test
@@ -102,8 +102,9 @@ class ConsumeTest {
     fixture.publish(topic, 0, "a", "b", "c");
     long consumerId = fixture.poll(Poll.subscribe(topic).withLimits(2, Duration.ZERO)).consumerId();
 
-    assertThat(texts(fixture.poll(Poll.forConsumer(consumerId).withLimits(2, Duration.ZERO))))
+    assertThat(texts(fixture.poll(fixture.nextPoll(consumerId).withLimits(2, Duration.ZERO))))
         .containsExactly("c");
+    value(fixture.tryCommit(consumerId));
     fixture.publish(topic, 1, "d".repeat(5_000), "e");
     PollRequest oneByteRequest =
         new PollRequest(
@@ -122,6 +123,7 @@ class ConsumeTest {
     assertThat(
             texts(value(fixture.pollService.poll(oneByteRequest, WaitingClient.ALWAYS_CONNECTED))))
         .containsExactly("d".repeat(5_000));
+    value(fixture.tryCommit(consumerId));
     assertThat(
             texts(value(fixture.pollService.poll(oneByteRequest, WaitingClient.ALWAYS_CONNECTED))))
         .containsExactly("e");
@@ -134,7 +136,7 @@ class ConsumeTest {
     assertThat(fixture.committedOffset(consumerId, 0)).isEqualTo(-1);
 
     fixture.nowMs.addAndGet(1_000);
-    fixture.poll(Poll.forConsumer(consumerId));
+    fixture.poll(fixture.nextPoll(consumerId));
 
     assertThat(fixture.committedOffset(consumerId, 0)).isEqualTo(2);
   }
@@ -144,7 +146,7 @@ class ConsumeTest {
     fixture.publish(topic, 0, "a", "b");
     long consumerId = fixture.poll(Poll.subscribe(topic).withManualCommit()).consumerId();
     fixture.nowMs.addAndGet(2_000);
-    fixture.poll(Poll.forConsumer(consumerId));
+    fixture.poll(fixture.nextPoll(consumerId));
     assertThat(fixture.committedOffset(consumerId, 0)).isEqualTo(-1);
 
     CommitResult committed = value(fixture.tryCommit(consumerId));

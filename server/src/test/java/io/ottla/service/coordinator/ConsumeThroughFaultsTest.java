@@ -100,7 +100,7 @@ class ConsumeThroughFaultsTest {
       await()
           .until(
               () -> {
-                if (fixture.tryPoll(Poll.forConsumer(consumerId))
+                if (fixture.tryPoll(fixture.nextPoll(consumerId))
                     instanceof ServiceResult.Ok<PollResult>(PollResult result)) {
                   received.addAll(texts(result));
                 }
@@ -163,7 +163,7 @@ class ConsumeThroughFaultsTest {
       cluster.dataGroup(1).accumulator().submit(List.of(trim)).join();
       fixture.publish("t", 0, "d");
 
-      PollResult result = fixture.poll(Poll.forConsumer(consumerId));
+      PollResult result = fixture.poll(fixture.nextPoll(consumerId));
 
       assertThat(texts(result)).containsExactly("d");
       assertThat(result.skipped())

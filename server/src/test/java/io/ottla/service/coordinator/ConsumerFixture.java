@@ -49,6 +49,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
@@ -80,6 +81,7 @@ final class ConsumerFixture implements AutoCloseable {
   final DescribeConsumerGroups describeGroups;
   final DeleteGroup deleteGroup;
   private final TopicResolver directory;
+  private final Map<Long, String> lastCursors = new ConcurrentHashMap<>();
 
   private ConsumerFixture(TestDeployment deployment, TopicResolver directory) {
     this.deployment = deployment;
@@ -192,7 +194,17 @@ final class ConsumerFixture implements AutoCloseable {
   }
 
   ServiceResult<PollResult> tryPoll(Poll poll) {
-    return pollService.poll(request(poll), WaitingClient.ALWAYS_CONNECTED);
+    ServiceResult<PollResult> result =
+        pollService.poll(request(poll), WaitingClient.ALWAYS_CONNECTED);
+    if (result instanceof ServiceResult.Ok<PollResult>(PollResult response)) {
+      lastCursors.put(response.consumerId(), response.cursor());
+    }
+    return result;
+  }
+
+  /** Returns a poll with the last cursor that the consumer has received. */
+  Poll nextPoll(long consumerId) {
+    return Poll.forConsumer(consumerId).withCursor(lastCursors.get(consumerId));
   }
 
   static PollRequest request(Poll poll) {

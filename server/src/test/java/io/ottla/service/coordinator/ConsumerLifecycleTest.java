@@ -179,7 +179,7 @@ class ConsumerLifecycleTest {
     fixture.poll(Poll.forConsumer(id));
     var pendingPoll =
         ConsumerFixture.runAsync(
-            () -> fixture.tryPoll(Poll.forConsumer(id).withLimits(10, LONG_WAIT)));
+            () -> fixture.tryPoll(fixture.nextPoll(id).withLimits(10, LONG_WAIT)));
     await().until(() -> hasPendingPoll(id));
 
     SeekResult result = value(seek(id, 0, 1));
@@ -219,6 +219,7 @@ class ConsumerLifecycleTest {
     long owner = value(fixture.tryCreateConsumer(Optional.of(group), topic)).consumerId();
     long other = value(fixture.tryCreateConsumer(Optional.of(group), topic)).consumerId();
     fixture.poll(Poll.forConsumer(owner));
+    value(fixture.tryCommit(owner));
 
     assertThat(error(seek(owner, 0, 2)).code()).isEqualTo(ErrorCode.OFFSET_BEYOND_END);
     assertThat(error(seek(other, 0, 0)).code()).isEqualTo(ErrorCode.NOT_ASSIGNED);

@@ -67,10 +67,10 @@ class CoordinatorLeaderChangeTest {
     fixture.publish("t", 0, "c");
 
     failEachLeaderLookup(
-        () -> fixture.poll(Poll.forConsumer(id).withLimits(500, LONG_WAIT)),
+        () -> fixture.poll(fixture.nextPoll(id).withLimits(500, LONG_WAIT)),
         result -> {
           assertThat(texts(result)).containsExactly("c");
-          assertThat(texts(fixture.poll(Poll.forConsumer(id)))).isEmpty();
+          assertThat(texts(fixture.poll(fixture.nextPoll(id)))).isEmpty();
           fixture.publish("t", 0, "c");
         });
   }
@@ -117,7 +117,7 @@ class CoordinatorLeaderChangeTest {
   @Test
   void leaderLossFailsWaitingPollWithoutLosingEvents() {
     long id = fixture.poll(Poll.subscribe("t")).consumerId();
-    Poll longPoll = Poll.forConsumer(id).withLimits(500, LONG_WAIT);
+    Poll longPoll = fixture.nextPoll(id).withLimits(500, LONG_WAIT);
     WaitingClient loseLeaderWhileWaiting =
         _ -> {
           fixture.publish("t", 0, "c");
@@ -128,7 +128,7 @@ class CoordinatorLeaderChangeTest {
         error(fixture.pollService.poll(ConsumerFixture.request(longPoll), loseLeaderWhileWaiting));
 
     assertThat(error.code()).isEqualTo(ErrorCode.NO_LEADER);
-    assertThat(texts(fixture.poll(Poll.forConsumer(id)))).containsExactly("c");
+    assertThat(texts(fixture.poll(fixture.nextPoll(id)))).containsExactly("c");
   }
 
   /**

@@ -113,7 +113,8 @@ class RecoveredPartitionTest {
         assertThat(texts(next)).as("%s", poll).containsExactly(newEvents);
       }
       for (long consumer : List.of(earlyId, lateId, resumingId)) {
-        PollResult emptyPoll = afterFailover.poll(Poll.forConsumer(consumer).withManualCommit());
+        PollResult emptyPoll =
+            afterFailover.poll(afterFailover.nextPoll(consumer).withManualCommit());
         assertThat(emptyPoll.records())
             .as("records redelivered to consumer %d", consumer)
             .isEmpty();

@@ -134,6 +134,7 @@ class RejectedProposalTest {
       assertThat(error(fixture.deleteService.delete(id)).code()).isEqualTo(ErrorCode.NO_LEADER);
       directory.injectFault(Fault.NONE);
 
+      value(fixture.tryCommit(id));
       fixture.publish("t", 0, "c");
       assertThat(texts(fixture.poll(Poll.forConsumer(id).withManualCommit()))).containsExactly("c");
     }

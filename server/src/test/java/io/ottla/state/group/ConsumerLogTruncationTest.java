@@ -110,6 +110,7 @@ class ConsumerLogTruncationTest {
       }
     }
     Delivered last = poll(usesCursors ? cursor : Optional.empty(), Integer.MAX_VALUE);
+    commit(last.cursor());
     deliveredCount = 0;
     poll(usesCursors ? Optional.of(last.cursor()) : Optional.empty(), Integer.MAX_VALUE);
   }

@@ -32,15 +32,14 @@ class DecisionRollbackTest {
   @Test
   void rejectedLeaveKeepsPosition() {
     context.poll(manualCommit(pollRequest("g", "1", "one")), 3);
-    PollPlan pendingPoll = context.beginPoll(manualCommit(pollRequest("g", "1")));
+    PollPlan pendingPoll = context.beginPoll(manualCommit(context.nextPoll("g", "1")));
     context.propose(context.coordinator.leave(new GroupRequest.Leave("g", "1"), context));
 
     context.rejectPending();
 
     assertThat(context.position("g", partition)).hasValue(3);
     context.deliver(pendingPoll, 4);
-    assertThat(context.beginPoll(manualCommit(pollRequest("g", "1"))).positions())
-        .containsEntry(partition, 7L);
+    assertThat(context.position("g", partition)).hasValue(7);
   }
 
   @Test
@@ -53,8 +52,7 @@ class DecisionRollbackTest {
 
     context.rejectPending();
 
-    assertThat(context.beginPoll(manualCommit(pollRequest("g", "1"))).positions())
-        .containsEntry(partition, 3L);
+    assertThat(context.position("g", partition)).hasValue(3);
   }
 
   @Test
@@ -81,7 +79,7 @@ class DecisionRollbackTest {
   @Test
   void rejectedPollDoesNotSupersedeOlderPoll() {
     context.poll(manualCommit(pollRequest("g", "1", "one")), 3);
-    PollPlan olderPoll = context.beginPoll(manualCommit(pollRequest("g", "1")));
+    PollPlan olderPoll = context.beginPoll(manualCommit(context.nextPoll("g", "1")));
     context.propose(
         context.coordinator.poll(
             pollRequest("g", "1", "liked", "one"), context, context, context.nowMs));
@@ -99,10 +97,10 @@ class DecisionRollbackTest {
     context.poll(pollRequest("g", "1", "one"), 3);
     context.nowMs += 2_000;
     context.propose(
-        context.coordinator.poll(pollRequest("g", "1"), context, context, context.nowMs));
+        context.coordinator.poll(context.nextPoll("g", "1"), context, context, context.nowMs));
 
     context.rejectPending();
-    context.beginPoll(pollRequest("g", "1"));
+    context.beginPoll(context.nextPoll("g", "1"));
 
     assertThat(context.committedOffset("g", partition)).isEqualTo(3);
   }
@@ -111,12 +109,12 @@ class DecisionRollbackTest {
   void rejectedPartitionReleaseKeepsPositions() {
     context.poll(manualCommit(pollRequest("g", "1", "liked")), 3);
     context.beginPoll(pollRequest("g", "2", "liked"));
-    Delivered revocation = context.poll(manualCommit(pollRequest("g", "1")), 0);
+    Delivered revocation = context.poll(manualCommit(context.nextPoll("g", "1")), 0);
     Set<TopicPartition> revoking = revocation.membership().revoking().keySet();
     assertThat(revoking).hasSize(3);
     context.propose(
         context.coordinator.poll(
-            manualCommit(pollRequest("g", "1")), context, context, context.nowMs));
+            manualCommit(context.nextPoll("g", "1")), context, context, context.nowMs));
 
     context.rejectPending();
 
@@ -128,7 +126,7 @@ class DecisionRollbackTest {
   @Test
   void deliveryDuringRejectedReassignmentKeepsPosition() {
     context.poll(manualCommit(pollRequest("g", "1", "one")), 3);
-    PollPlan pendingPoll = context.beginPoll(manualCommit(pollRequest("g", "1")));
+    PollPlan pendingPoll = context.beginPoll(manualCommit(context.nextPoll("g", "1")));
     context.nowMs += 50_000;
     context.applyNow(context.tick());
     context.propose(
@@ -141,8 +139,7 @@ class DecisionRollbackTest {
 
     context.rejectPending();
 
-    assertThat(context.beginPoll(manualCommit(pollRequest("g", "1"))).positions())
-        .containsEntry(partition, 3L);
+    assertThat(context.position("g", partition)).hasValue(3);
   }
 
   @Test
@@ -177,14 +174,14 @@ class DecisionRollbackTest {
 
     context.rejectPending();
 
-    assertThat(context.beginPoll(manualCommit(pollRequest("g", "1"))).positions())
-        .containsEntry(partition, 3L);
+    assertThat(context.position("g", partition)).hasValue(3);
+    assertThat(context.beginPoll(pollRequest("g", "1")).positions()).isEmpty();
   }
 
   @Test
   void cursorOfRejectedPollDoesNotMovePosition() {
     Delivered first = context.poll(manualCommit(pollRequest("g", "1", "one")), 3);
-    context.poll(manualCommit(pollRequest("g", "1")), 4);
+    context.poll(manualCommit(context.nextPoll("g", "1")), 4);
     context.propose(
         context.coordinator.poll(
             withCursor(pollRequest("g", "1", "liked", "one"), first.cursor()),
@@ -194,8 +191,7 @@ class DecisionRollbackTest {
 
     context.rejectPending();
 
-    assertThat(context.beginPoll(manualCommit(pollRequest("g", "1"))).positions())
-        .containsEntry(partition, 7L);
+    assertThat(context.position("g", partition)).hasValue(7);
   }
 
   @Test
@@ -207,8 +203,7 @@ class DecisionRollbackTest {
 
     context.rejectPending();
 
-    assertThat(context.beginPoll(manualCommit(pollRequest("g", "1"))).positions())
-        .containsEntry(partition, 3L);
+    assertThat(context.position("g", partition)).hasValue(3);
   }
 
   @Test
@@ -226,8 +221,7 @@ class DecisionRollbackTest {
 
     context.rejectPending();
 
-    assertThat(context.beginPoll(manualCommit(pollRequest("g", "1"))).positions())
-        .containsEntry(partition, 3L);
+    assertThat(context.position("g", partition)).hasValue(3);
   }
 
   @Test

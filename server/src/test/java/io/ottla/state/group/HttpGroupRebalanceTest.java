@@ -34,17 +34,17 @@ class HttpGroupRebalanceTest {
     context.poll(manualCommit(pollRequest("g", "1", "liked")), 3);
     assertThat(context.beginPoll(pollRequest("g", "2", "liked")).membership().assigned()).isEmpty();
 
-    Delivered revocation = context.poll(manualCommit(pollRequest("g", "1")), 3);
+    Delivered revocation = context.poll(manualCommit(context.nextPoll("g", "1")), 3);
     assertThat(revocation.membership().assigned()).hasSize(3);
     assertThat(revocation.membership().revoking()).hasSize(3);
     assertThat(revocation.accepted()).isEqualTo(revocation.membership().assigned().keySet());
-    assertThat(context.beginPoll(pollRequest("g", "2")).membership().assigned()).isEmpty();
+    assertThat(context.beginPoll(context.nextPoll("g", "2")).membership().assigned()).isEmpty();
 
     // The owner may still commit partitions that are being revoked.
     commitCursor("1", revocation.cursor());
     Set<TopicPartition> revoking = Set.copyOf(revocation.membership().revoking().keySet());
-    context.poll(manualCommit(pollRequest("g", "1")), 3);
-    PollPlan newOwnerPlan = context.beginPoll(pollRequest("g", "2"));
+    context.poll(manualCommit(context.nextPoll("g", "1")), 3);
+    PollPlan newOwnerPlan = context.beginPoll(context.nextPoll("g", "2"));
 
     assertThat(newOwnerPlan.membership().assigned().keySet()).isEqualTo(revoking);
     assertThat(newOwnerPlan.positions().values()).containsOnly(3L);
@@ -64,10 +64,12 @@ class HttpGroupRebalanceTest {
   void revocationAutoCommitsDeliveredOffsets() {
     context.poll(pollRequest("g", "1", "liked"), 3);
     context.poll(pollRequest("g", "2", "liked"), 0);
-    context.poll(pollRequest("g", "1"), 3);
-    context.poll(pollRequest("g", "1"), 3);
+    context.poll(context.nextPoll("g", "1"), 3);
+    context.poll(context.nextPoll("g", "1"), 3);
 
-    assertThat(context.beginPoll(pollRequest("g", "2")).positions()).hasSize(3).containsValue(3L);
+    assertThat(context.beginPoll(context.nextPoll("g", "2")).positions())
+        .hasSize(3)
+        .containsValue(3L);
   }
 
   @Test
@@ -114,7 +116,7 @@ class HttpGroupRebalanceTest {
     context.applyNow(context.tick());
     context.poll(pollRequest("g", "2", "liked"), 10);
     context.nowMs += 1_000;
-    context.poll(pollRequest("g", "2"), 0);
+    context.poll(context.nextPoll("g", "2"), 0);
     context.applyNow(context.coordinator.leave(new GroupRequest.Leave("g", "2"), context));
 
     PollPlan rejoined =
@@ -145,10 +147,10 @@ class HttpGroupRebalanceTest {
   void revocationIsCancelledWhenNewMemberLeaves() {
     context.poll(pollRequest("g", "1", "liked"), 3);
     context.poll(pollRequest("g", "2", "liked"), 0);
-    context.poll(pollRequest("g", "1"), 3);
+    context.poll(context.nextPoll("g", "1"), 3);
     context.applyNow(context.coordinator.leave(new GroupRequest.Leave("g", "2"), context));
 
-    PollPlan plan = context.beginPoll(pollRequest("g", "1"));
+    PollPlan plan = context.beginPoll(context.nextPoll("g", "1"));
 
     assertThat(plan.membership().assigned()).hasSize(6);
     assertThat(plan.membership().revoking()).isEmpty();
@@ -158,7 +160,7 @@ class HttpGroupRebalanceTest {
   @Test
   void rebalanceEndsPendingPoll() {
     context.poll(pollRequest("g", "1", "liked"), 3);
-    PollPlan pendingPoll = context.beginPoll(pollRequest("g", "1"));
+    PollPlan pendingPoll = context.beginPoll(context.nextPoll("g", "1"));
     context.poll(pollRequest("g", "2", "liked"), 0);
 
     assertThat(context.coordinator.pollStatus(pendingPoll)).isEqualTo(PollStatus.REASSIGNED);
@@ -190,8 +192,8 @@ class HttpGroupRebalanceTest {
     context.rejectPending();
 
     assertThat(context.table.group("g").orElseThrow().members()).containsOnlyKeys("1");
-    assertThat(context.beginPoll(pollRequest("g", "1")).membership().revoking()).isEmpty();
-    assertThat(context.beginPoll(pollRequest("g", "1")).positions().values()).containsOnly(3L);
+    assertThat(context.beginPoll(context.nextPoll("g", "1")).membership().revoking()).isEmpty();
+    assertThat(context.beginPoll(context.nextPoll("g", "1")).positions().values()).containsOnly(3L);
   }
 
   @Test

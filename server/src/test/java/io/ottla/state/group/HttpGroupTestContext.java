@@ -36,6 +36,7 @@ final class HttpGroupTestContext implements ExistingTopics, LogBounds {
   private final Map<String, TopicLayout> topics = new TreeMap<>();
   private final Map<TopicPartition, Bounds> bounds = new HashMap<>();
   private final List<PendingDecision> pending = new ArrayList<>();
+  private final Map<GroupReply.MemberKey, Cursor> lastCursors = new HashMap<>();
   private long version = 1;
   private boolean metadataCurrent = true;
 
@@ -225,17 +226,14 @@ final class HttpGroupTestContext implements ExistingTopics, LogBounds {
         MemberClient.UNKNOWN);
   }
 
+  /** Returns a request with the last cursor that was delivered to the member. */
+  GroupRequest.Poll nextPoll(String group, String member, String... topics) {
+    Cursor cursor = lastCursors.get(new GroupReply.MemberKey(group, member));
+    return pollRequest(group, member, topics).withCursor(Optional.ofNullable(cursor));
+  }
+
   static GroupRequest.Poll withCursor(GroupRequest.Poll poll, Cursor cursor) {
-    return new GroupRequest.Poll(
-        poll.group(),
-        poll.memberId(),
-        poll.topics(),
-        poll.initialSubscription(),
-        poll.autoCommit(),
-        poll.autoCommitIntervalMs(),
-        Optional.of(cursor),
-        poll.maxWaitMs(),
-        MemberClient.UNKNOWN);
+    return poll.withCursor(Optional.of(cursor));
   }
 
   static GroupRequest.Poll manualCommit(GroupRequest.Poll poll) {
@@ -269,7 +267,10 @@ final class HttpGroupTestContext implements ExistingTopics, LogBounds {
     }
     Map<TopicPartition, Long> nextOffsets = new HashMap<>();
     plan.positions().forEach((p, offset) -> nextOffsets.put(p, offset + eventsPerPartition));
-    return applyNow(coordinator.completePoll(plan, nextOffsets, this, nowMs));
+    GroupReply.Delivered delivered =
+        applyNow(coordinator.completePoll(plan, nextOffsets, this, nowMs));
+    lastCursors.put(new GroupReply.MemberKey(plan.group(), plan.memberId()), delivered.cursor());
+    return delivered;
   }
 
   private long startOffset(TopicPartition partition, StartFrom from) {

@@ -48,6 +48,7 @@ class RandomGroupsTest {
 
     private final PositionModel positionModel = new PositionModel();
     private final Map<String, List<Cursor>> cursors = new HashMap<>();
+    private final Set<String> seekers = new HashSet<>();
     private final Map<String, Integer> generations = new HashMap<>();
 
     Simulation(long seed) {
@@ -117,7 +118,7 @@ class RandomGroupsTest {
     private void poll(String group, String member) {
       List<Cursor> receivedCursors = cursors.getOrDefault(group + member, List.of());
       Optional<Cursor> cursor =
-          receivedCursors.isEmpty() || random.nextInt(4) > 0
+          receivedCursors.isEmpty() || random.nextBoolean()
               ? Optional.empty()
               : Optional.of(receivedCursors.get(random.nextInt(receivedCursors.size())));
       List<String> topics =
@@ -142,11 +143,12 @@ class RandomGroupsTest {
       Map<TopicPartition, Session.Position> positions =
           cursor.isPresent()
               ? PositionModel.toPositions(cursor.get(), group(group).member(member))
-              : positionModel.positionsOf(group + member);
+              : new HashMap<>();
       var decision =
           proposeAndVerify(
               () -> context.coordinator.poll(request, context, context, context.nowMs));
       if (decision.outcome() instanceof Decision.Granted<PollPlan>(PollPlan plan)) {
+        addSeekPosition(group, member, positions);
         assertContinuesFrom(positions, plan);
         positions.putAll(PositionModel.positions(plan));
         positionModel.onDecision(group + member, positions, decision, Optional.of(plan));
@@ -154,8 +156,26 @@ class RandomGroupsTest {
     }
 
     /**
-     * Asserts that no event is skipped or repeated within an ownership epoch, and that a new epoch
-     * starts at the committed offset.
+     * Accepts the coordinator's position in a partition in which the member has ever seeked, unless
+     * the cursor has one. {@link SingleMemberGroupTest} checks those positions.
+     */
+    private void addSeekPosition(
+        String group, String member, Map<TopicPartition, Session.Position> positions) {
+      TopicPartition partition = context.partition("a", 0);
+      Ownership ownership = group(group).member(member).orElseThrow().owned().get(partition);
+      if (ownership != null && seekers.contains(group + member)) {
+        context
+            .position(group, partition)
+            .ifPresent(
+                offset ->
+                    positions.putIfAbsent(
+                        partition, new Session.Position(ownership.epoch(), offset, -1, false)));
+      }
+    }
+
+    /**
+     * Asserts that a poll starts at its cursor within an ownership epoch, and otherwise at the
+     * committed offset, whatever has been delivered before.
      */
     private void assertContinuesFrom(
         Map<TopicPartition, Session.Position> positions, PollPlan plan) {
@@ -288,6 +308,7 @@ class RandomGroupsTest {
                       new GroupRequest.Seek(group, member, offsets), context, context.nowMs));
       if (decision.outcome() instanceof Decision.Granted) {
         var positions = positionModel.positionsOf(group + member);
+        seekers.add(group + member);
         Member seeker = group(group).member(member).orElseThrow();
         offsets.forEach(
             (p, offset) ->

@@ -18,9 +18,11 @@ import io.ottla.state.group.model.Member.Subscription;
 import io.ottla.state.group.model.MemberClient;
 import io.ottla.state.group.model.StartFrom;
 import io.ottla.state.group.model.TopicPartition;
+import io.ottla.testkit.Seeds;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Random;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
@@ -49,11 +51,11 @@ class SingleMemberGroupTest {
   @Test
   void pollAutoCommitsPreviouslyDeliveredOffsets() {
     context.poll(pollRequest(GROUP, MEMBER, "liked"), 3);
-    context.poll(pollRequest(GROUP, MEMBER), 3);
+    context.poll(context.nextPoll(GROUP, MEMBER), 3);
     assertThat(context.committedOffset(GROUP, p0)).isEqualTo(-1);
 
     context.nowMs += 1_000;
-    context.poll(pollRequest(GROUP, MEMBER), 3);
+    context.poll(context.nextPoll(GROUP, MEMBER), 3);
 
     assertThat(context.committedOffset(GROUP, p0)).isEqualTo(6);
     assertThat(context.position(GROUP, p0)).hasValue(9);
@@ -63,7 +65,7 @@ class SingleMemberGroupTest {
   void commitsOnlyExplicitlyWhenAutoCommitIsDisabled() {
     context.poll(manualCommit(pollRequest(GROUP, MEMBER, "liked")), 3);
     context.nowMs += 10_000;
-    context.poll(manualCommit(pollRequest(GROUP, MEMBER)), 3);
+    context.poll(manualCommit(context.nextPoll(GROUP, MEMBER)), 3);
     assertThat(context.committedOffset(GROUP, p0)).isEqualTo(-1);
 
     var committed =
@@ -78,7 +80,7 @@ class SingleMemberGroupTest {
   @Test
   void sameCursorRedeliversSameEvents() {
     Delivered first = context.poll(manualCommit(pollRequest(GROUP, MEMBER, "liked")), 3);
-    context.poll(manualCommit(pollRequest(GROUP, MEMBER)), 4);
+    context.poll(manualCommit(context.nextPoll(GROUP, MEMBER)), 4);
 
     for (int i = 0; i < 2; i++) {
       PollPlan replay = context.beginPoll(withCursor(pollRequest(GROUP, MEMBER), first.cursor()));
@@ -90,7 +92,7 @@ class SingleMemberGroupTest {
   @Test
   void pollWithOldCursorDoesNotCommitPastIt() {
     Delivered first = context.poll(pollRequest(GROUP, MEMBER, "liked"), 3);
-    context.poll(pollRequest(GROUP, MEMBER), 4); // The response is lost.
+    context.poll(context.nextPoll(GROUP, MEMBER), 4); // The response is lost.
     context.nowMs += 1_000;
 
     context.poll(withCursor(pollRequest(GROUP, MEMBER), first.cursor()), 4);
@@ -126,8 +128,8 @@ class SingleMemberGroupTest {
   @Test
   void newerPollSupersedesOlderOneWithoutMovingPosition() {
     context.poll(pollRequest(GROUP, MEMBER, "liked"), 3);
-    PollPlan older = context.beginPoll(pollRequest(GROUP, MEMBER));
-    PollPlan newer = context.beginPoll(pollRequest(GROUP, MEMBER));
+    PollPlan older = context.beginPoll(context.nextPoll(GROUP, MEMBER));
+    PollPlan newer = context.beginPoll(context.nextPoll(GROUP, MEMBER));
 
     assertThat(context.coordinator.pollStatus(older)).isEqualTo(PollStatus.SUPERSEDED);
     assertThat(context.coordinator.pollStatus(newer)).isEqualTo(PollStatus.CURRENT);
@@ -422,7 +424,7 @@ class SingleMemberGroupTest {
             new TreeMap<>(Map.of(p0, new Cursor.CursorPosition(1, 5_000, -1))));
     context.beginPoll(withCursor(pollRequest(GROUP, MEMBER), forged));
     context.nowMs += 1_000;
-    context.beginPoll(pollRequest(GROUP, MEMBER));
+    context.beginPoll(withCursor(pollRequest(GROUP, MEMBER), forged));
 
     assertThat(context.committedOffset(GROUP, p0)).isEqualTo(-1);
     var commit = new GroupRequest.CommitPosition(GROUP, MEMBER);
@@ -446,7 +448,7 @@ class SingleMemberGroupTest {
 
     // Changing the subscription commits immediately, before the auto-commit interval has elapsed.
     context.poll(pollRequest(GROUP, MEMBER, "liked"), 2);
-    context.beginPoll(pollRequest(GROUP, MEMBER, "seen"));
+    context.beginPoll(context.nextPoll(GROUP, MEMBER, "seen"));
     assertThat(context.beginPoll(pollRequest(GROUP, MEMBER, "liked")).positions())
         .containsEntry(p0, 5L);
   }
@@ -485,13 +487,75 @@ class SingleMemberGroupTest {
     context.poll(pollRequest(GROUP, MEMBER, "liked"), 30);
     PollPlan plan = context.beginPoll(pollRequest(GROUP, MEMBER));
 
-    var seek = new GroupRequest.Seek(GROUP, MEMBER, new TreeMap<>(Map.of(p0, 4L)));
-    context.applyNow(context.coordinator.seek(seek, context, context.nowMs));
+    Cursor cursor = seek(p0, 4);
 
     assertThat(context.coordinator.pollStatus(plan)).isEqualTo(PollStatus.REPOSITIONED);
     assertThat(context.beginPoll(pollRequest(GROUP, MEMBER)).positions())
-        .containsEntry(p0, 4L)
-        .containsEntry(p1, 30L);
+        .containsOnly(Map.entry(p0, 4L));
+    context.failOver();
+    assertThat(context.beginPoll(withCursor(pollRequest(GROUP, MEMBER), cursor)).positions())
+        .containsOnly(Map.entry(p0, 4L));
+  }
+
+  @Test
+  void pollWithoutCursorNeitherSkipsNorCommitsEarlierResponses() {
+    Delivered lost = context.poll(pollRequest(GROUP, MEMBER, "liked"), 3);
+    context.nowMs += 1_000;
+
+    Delivered repeated = context.poll(pollRequest(GROUP, MEMBER), 3);
+
+    assertThat(repeated.cursor()).isEqualTo(lost.cursor());
+    assertThat(context.committedOffset(GROUP, p0)).isEqualTo(-1);
+  }
+
+  @Test
+  void pollWithoutCursorStartsAtTheLastCommitOrSeek() {
+    Seeds.tryEach(
+        4,
+        seed -> {
+          var random = new Random(seed);
+          String group = "g" + seed;
+          context.poll(manualCommit(pollRequest(group, MEMBER, "liked")), 0);
+          long committed = 0;
+          long start = 0;
+          for (int step = 0; step < 100; step++) {
+            Cursor cursor = context.poll(manualCommit(pollRequest(group, MEMBER)), 3).cursor();
+            assertThat(cursor.positions().get(p0).nextOffset()).isEqualTo(start + 3);
+            switch (random.nextInt(5)) {
+              case 0 -> {
+                start = random.nextInt(100);
+                var seek = new GroupRequest.Seek(group, MEMBER, new TreeMap<>(Map.of(p0, start)));
+                context.applyNow(context.coordinator.seek(seek, context, context.nowMs));
+              }
+              case 1 -> {
+                start += 3;
+                committed = Math.max(committed, start);
+                var commit = new GroupRequest.CommitPosition(group, MEMBER);
+                context.applyNow(
+                    context.coordinator.commit(commit, context, context, context.nowMs));
+              }
+              case 2 -> {
+                start += 3;
+                committed = Math.max(committed, start);
+                var commit = new GroupRequest.CommitCursor(group, MEMBER, cursor);
+                context.applyNow(
+                    context.coordinator.commit(commit, context, context, context.nowMs));
+              }
+              case 3 -> {
+                start = random.nextInt(100);
+                committed = start;
+                var offsets =
+                    new TreeMap<>(Map.of(p0, new GroupRequest.OffsetToCommit("liked", start, "")));
+                var commit = new GroupRequest.CommitOffsets(group, MEMBER, offsets);
+                context.applyNow(context.coordinator.commit(commit, context, context.nowMs));
+              }
+              default -> {
+                // The response is lost.
+              }
+            }
+            assertThat(Math.max(0, context.committedOffset(group, p0))).isEqualTo(committed);
+          }
+        });
   }
 
   @Test
@@ -517,6 +581,11 @@ class SingleMemberGroupTest {
     context.applyNow(
         context.coordinator.commit(
             new GroupRequest.CommitOffsets(GROUP, MEMBER, offsets), context, context.nowMs));
+  }
+
+  private Cursor seek(TopicPartition partition, long offset) {
+    var seek = new GroupRequest.Seek(GROUP, MEMBER, new TreeMap<>(Map.of(partition, offset)));
+    return context.applyNow(context.coordinator.seek(seek, context, context.nowMs));
   }
 
   private long groupCreatedAtMs() {

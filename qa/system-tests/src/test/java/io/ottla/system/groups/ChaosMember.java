@@ -119,7 +119,7 @@ final class ChaosMember implements Runnable {
       leave(api);
     } else if (roll < 89) {
       stall(api);
-    } else if (roll < 93 && context.streamingEnabled() && (positionInSync || member.hasCursor())) {
+    } else if (roll < 93 && context.streamingEnabled()) {
       stream(api);
     } else {
       LoadPause.pause(Duration.ofMillis(random.nextInt(100)));
@@ -141,20 +141,12 @@ final class ChaosMember implements Runnable {
     }
   }
 
-  /**
-   * Polls, omitting the cursor only if the position is in sync. Otherwise the coordinator may be
-   * ahead, and the API contract allows it to skip the events of the lost response.
-   */
   private void poll(Api api) throws IOException, InterruptedException {
     String limits = "max_events=" + (1 + random.nextInt(200)) + "&wait_ms=" + random.nextInt(300);
-    boolean byCursor = member.hasCursor() && (!positionInSync || random.nextBoolean());
-    if (!byCursor && !positionInSync) {
-      leave(api);
-      return;
-    }
-    Api.Reply reply = byCursor ? member.pollFromCursor(api, limits) : member.poll(api, limits);
+    Api.Reply reply =
+        random.nextInt(4) > 0 ? member.poll(api, limits) : member.pollWithoutCursor(api, limits);
     checkResponse(reply, "poll", "");
-    if (reply.status() == 200 && byCursor) {
+    if (reply.status() == 200) {
       positionInSync = true;
     }
   }

@@ -16,14 +16,14 @@ import java.util.TreeMap;
 
 /**
  * Checks the order in which each member received events. A partition's offsets must be consecutive
- * within a response, and across responses while the member definitely owned the partition. Delivery
- * must not start below the offset that was committed before the member acquired the partition.
+ * within a response, and from a response to the poll that sends its cursor while the member
+ * definitely owned the partition. Delivery must not start below the offset that was committed
+ * before the member acquired the partition.
  */
 final class DeliveryCheck {
   private final List<Response> responses;
   private final List<RequestSpan> incompletePolls;
   private final List<RequestSpan> seeks;
-  private final List<Span> failovers;
   private final long sessionTimeout;
   private final CommitFloors floors;
   private final List<String> violations = new ArrayList<>();
@@ -37,13 +37,11 @@ final class DeliveryCheck {
       List<Response> responses,
       List<RequestSpan> incompletePolls,
       List<RequestSpan> seeks,
-      List<Span> failovers,
       long sessionTimeout,
       CommitFloors floors) {
     this.responses = responses;
     this.incompletePolls = incompletePolls;
     this.seeks = seeks;
-    this.failovers = failovers;
     this.sessionTimeout = sessionTimeout;
     this.floors = floors;
   }
@@ -113,8 +111,7 @@ final class DeliveryCheck {
           current -> current.assigned().forEach(p -> ownedSince.putIfAbsent(p, earliestStart)));
       response.events().forEach(event -> ownedSince.putIfAbsent(event.partition(), earliestStart));
 
-      int baseIndex =
-          response.base() >= 0 ? indexByNumber.getOrDefault(response.base(), -1) : index - 1;
+      int baseIndex = indexByNumber.getOrDefault(response.base(), -1);
       Map<Integer, Long> expectedOffsets = new HashMap<>();
       if (baseIndex >= 0) {
         nextOffsets
@@ -187,14 +184,6 @@ final class DeliveryCheck {
      * base response ended.
      */
     private boolean mustContinueFromBase(int baseIndex, int index, int partition) {
-      Response first = consumerResponses.get(baseIndex);
-      Response last = consumerResponses.get(index);
-      if (last.base() < 0
-          && (anyOverlaps(failovers, first, last)
-              || anyOverlaps(incompleteSpans, first, last)
-              || anyOverlaps(seekSpans, first, last))) {
-        return false;
-      }
       for (int i = baseIndex; i < index; i++) {
         if (!isOwnedThroughout(consumerResponses.get(i), consumerResponses.get(i + 1), partition)) {
           return false;

@@ -173,7 +173,7 @@ final class GroupHistory {
     violations.addAll(
         new OwnershipCheck(responses, incompletePolls, commits, observations).findViolations());
     violations.addAll(
-        new DeliveryCheck(responses, incompletePolls, seeks, failovers, sessionTimeout, floors)
+        new DeliveryCheck(responses, incompletePolls, seeks, sessionTimeout, floors)
             .findViolations());
     violations.addAll(new ContentCheck(responses, lastCommitted()).findViolations(produced));
     return violations;

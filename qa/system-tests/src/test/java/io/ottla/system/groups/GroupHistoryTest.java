@@ -226,8 +226,8 @@ class GroupHistoryTest {
 
   @Test
   void detectsSkippedOffsetBetweenResponses() {
-    poll(CONSUMER_1, NO_CURSOR, owned(1, 0), events(0, 0, 2));
-    poll(CONSUMER_1, NO_CURSOR, owned(2, 0, 1), events(0, 3, 5));
+    int firstPoll = poll(CONSUMER_1, NO_CURSOR, owned(1, 0), events(0, 0, 2));
+    poll(CONSUMER_1, firstPoll, owned(2, 0, 1), events(0, 3, 5));
 
     assertThat(singleViolation())
         .startsWith("poll skip: 1 received DeliveredEvent[partition=0, offset=3");
@@ -235,9 +235,9 @@ class GroupHistoryTest {
 
   @Test
   void detectsRewindBetweenResponses() {
-    poll(CONSUMER_1, NO_CURSOR, owned(1, 0), events(0, 0, 3));
-    poll(CONSUMER_1, NO_CURSOR, owned(1, 0));
-    poll(CONSUMER_1, NO_CURSOR, owned(1, 0), events(0, 2, 4));
+    int firstPoll = poll(CONSUMER_1, NO_CURSOR, owned(1, 0), events(0, 0, 3));
+    int emptyPoll = poll(CONSUMER_1, firstPoll, owned(1, 0));
+    poll(CONSUMER_1, emptyPoll, owned(1, 0), events(0, 2, 4));
 
     assertThat(singleViolation())
         .startsWith("poll rewind: 1 received DeliveredEvent[partition=0, offset=2");

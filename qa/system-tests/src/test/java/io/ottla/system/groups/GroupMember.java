@@ -91,14 +91,16 @@ final class GroupMember {
     return positions;
   }
 
-  /** Polls without a cursor, from the position that the coordinator tracks. */
-  Api.Reply poll(Api api, String limits) throws IOException, InterruptedException {
+  /** Polls from the committed offsets. */
+  Api.Reply pollWithoutCursor(Api api, String limits) throws IOException, InterruptedException {
     return poll(api, GroupHistory.NO_CURSOR, "&" + limits);
   }
 
-  /** Polls from the cursor of the latest response. */
-  Api.Reply pollFromCursor(Api api, String limits) throws IOException, InterruptedException {
-    return poll(api, lastResponseIndex, "&cursor=" + cursor.orElseThrow() + "&" + limits);
+  /** Polls from the cursor of the latest response, if there is one. */
+  Api.Reply poll(Api api, String limits) throws IOException, InterruptedException {
+    return cursor.isEmpty()
+        ? pollWithoutCursor(api, limits)
+        : poll(api, lastResponseIndex, "&cursor=" + cursor.get() + "&" + limits);
   }
 
   private Api.Reply poll(Api api, int baseResponse, String query)

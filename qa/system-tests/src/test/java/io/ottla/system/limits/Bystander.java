@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -185,8 +186,16 @@ final class Bystander implements AutoCloseable {
     ObjectNode request = Api.object().put("group", name + "-http").put("from", "earliest");
     request.putArray("topics").add(TOPIC);
     long id = api.post("/consumer", request).expect(201).get("consumer_id").asLong();
+    var cursor = new AtomicReference<>("");
     return collect(
-        name, count, () -> api.get("/events?wait_ms=1000&consumer_id=" + id).expect(200));
+        name,
+        count,
+        () -> {
+          JsonNode page =
+              api.get("/events?wait_ms=1000&consumer_id=" + id + cursor.get()).expect(200);
+          cursor.set("&cursor=" + page.get("cursor").asString());
+          return page;
+        });
   }
 
   private List<String> take(String queue, String name, int count, String acknowledgement) {

@@ -6,7 +6,6 @@ import static io.ottla.system.matrix.MatrixAssertions.valuesOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.testkit.Api;
-import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.function.Executable;
 import tools.jackson.databind.JsonNode;
@@ -61,12 +60,10 @@ final class FilteredReadFeature extends Feature {
     for (String value : List.of("another", "b")) {
       topic.publish(topic.event(value).put("key", value).put("partition", topic.lastPartition()));
     }
-    List<String> received = new ArrayList<>();
     eventually(
-        () -> {
-          received.addAll(valuesOf(admin.ok("GET /events?consumer_id=" + consumerId)));
-          assertThat(received).containsExactly("b");
-        });
+        () ->
+            assertThat(valuesOf(admin.ok("GET /events?consumer_id=" + consumerId)))
+                .containsExactly("b"));
   }
 
   private void consumerKeepsFilter() throws Exception {

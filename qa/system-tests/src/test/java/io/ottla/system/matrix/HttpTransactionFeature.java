@@ -129,7 +129,7 @@ final class HttpTransactionFeature extends Feature {
   }
 
   private void recognizesAcceptedLease() throws Exception {
-    assertProblem(admin.send(withLease(acceptedLease, "result")), 409, "already_committed");
+    assertThat(admin.ok(withLease(acceptedLease, "result")).path("repeated").asBoolean()).isTrue();
   }
 
   private void commitsHeldLease() throws Exception {

@@ -88,9 +88,10 @@ final class ClientContext {
   private boolean recordOutcome(Write write, Api.Reply reply) throws IOException {
     Outcome outcome =
         switch (reply.body().path("code").asString(Integer.toString(reply.status()))) {
-          case "201", "202" -> Outcome.COMMITTED;
-          case "already_committed" -> {
-            coverage.add(Feature.ALREADY_COMMITTED);
+          case "201", "202" -> {
+            if (reply.body().has("repeated")) {
+              coverage.add(Feature.REPEATED_TRANSACTION);
+            }
             yield Outcome.COMMITTED;
           }
           case "lease_lost" -> {

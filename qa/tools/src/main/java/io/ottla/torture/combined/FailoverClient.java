@@ -54,7 +54,7 @@ final class FailoverClient {
   }
 
   /** Makes one attempt. If it fails, selects the next node and backs off before throwing. */
-  Api.Reply sendOnce(Request request) throws IOException, InterruptedException {
+  private Api.Reply sendOnce(Request request) throws IOException, InterruptedException {
     try {
       if (!isReachable.getAsBoolean()) {
         throw new IOException("the deployment is being restored");

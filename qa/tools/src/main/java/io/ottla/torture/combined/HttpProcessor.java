@@ -41,12 +41,7 @@ final class HttpProcessor implements Client {
   private void consume(long consumerId) throws IOException, InterruptedException {
     String path = "/events?max_events=100&wait_ms=1000&consumer_id=" + consumerId;
     long tick = context.ledger.tick();
-    Api.Reply reply;
-    try {
-      reply = context.http.sendOnce(node -> node.get(path));
-    } catch (IOException e) {
-      return; // without a cursor, a second poll would skip the events of the lost response
-    }
+    Api.Reply reply = context.http.get(path);
     // A poll that a paused node forwards late can supersede the current one, which then gets a 409.
     while (reply.status() != 409) {
       JsonNode response = reply.expect(200);

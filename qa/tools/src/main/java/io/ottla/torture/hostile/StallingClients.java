@@ -35,7 +35,7 @@ final class StallingClients {
         new Abuse(
             "unread NDJSON streams", unreadAsNewConsumer("&follow=true", "application/x-ndjson")),
         new Abuse(
-            "abandoned long polls", unreadAsNewConsumer("&wait_ms=20000&from=latest", "*/*")));
+            "abandoned long polls", unreadAsNewConsumer("&wait_ms=20000&from=2100-01-01", "*/*")));
   }
 
   /**

@@ -90,12 +90,6 @@ final class GroupMember implements Runnable {
       }
     } catch (IOException e) {
       hasRequestInDoubt = true;
-      if (cursor == null) {
-        // The first response may have been lost, and another poll without a cursor would skip its
-        // events. Rejoin as a new member.
-        consumerId = NO_CONSUMER;
-        highestOffsets.clear();
-      }
       WorkloadContext.backOff();
     }
   }
@@ -135,9 +129,6 @@ final class GroupMember implements Runnable {
     } else {
       handleError(reply, hasRequestInDoubt ? "poll_superseded" : "");
       hasRequestInDoubt |= reply.body().path("code").asString("").equals("not_committed");
-    }
-    if (cursor == null && reply.status() != 200) {
-      leave();
     }
   }
 

@@ -454,9 +454,8 @@ class BankIT {
     Api.Reply reply = sendWithRetries(api -> api.post("/transaction", request));
     String outcome = reply.body().path("code").asString("" + reply.status());
     countOutcome(kind + " " + outcome);
-    assertThat(outcome)
-        .isIn("201", "202", "already_committed", "not_assigned", "lease_lost", "stale_cursor");
-    return reply.status() < 300 || outcome.equals("already_committed");
+    assertThat(outcome).isIn("201", "202", "not_assigned", "lease_lost", "stale_cursor");
+    return reply.status() < 300;
   }
 
   private String bootstrapServers() {

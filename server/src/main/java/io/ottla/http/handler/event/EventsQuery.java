@@ -222,12 +222,25 @@ final class EventsQuery {
             .integer("max_events", 1, MAX_EVENTS)
             .orElse(isStreaming ? DEFAULT_STREAM_EVENTS : DEFAULT_MAX_EVENTS),
         isStreaming ? Math.min(maxBytes, DEFAULT_MAX_BYTES) : maxBytes,
-        fields.maxWait(),
+        maxWait(),
         request.memory().response(),
         request.memory().request(),
         request.quota(),
         fields.bool("raw").orElse(false),
         valuesAsText());
+  }
+
+  /**
+   * A read that starts at the end returns its position at once. If it waited for events, and its
+   * response was lost, the retry would start after them.
+   */
+  private Duration maxWait() throws InvalidJsonException {
+    Duration requested = fields.maxWait();
+    boolean startsAtEnd =
+        fields.startFrom("from").equals(Optional.of(StartFrom.LATEST))
+            && !fields.has("cursor")
+            && !fields.has("consumer_id");
+    return startsAtEnd ? Duration.ZERO : requested;
   }
 
   FetchRequest fetchRequest() throws InvalidJsonException {
@@ -324,12 +337,23 @@ final class EventsQuery {
         fields.text("group"),
         fields.startFrom("from").orElse(new StartFrom.Earliest()),
         cursor,
-        new PollRequest.AutoCommit(fields.bool("auto_commit"), Duration.ofMillis(intervalMs)),
+        new PollRequest.AutoCommit(autoCommit(), Duration.ofMillis(intervalMs)),
         Duration.ofMillis(sessionTimeoutMs),
         limits(),
         paused(),
         request.memberClient(fields),
         filter.map(Filter::text));
+  }
+
+  /**
+   * A stream auto-commits events that its client has not confirmed. The client must ask for that,
+   * unless no later request can start at those offsets.
+   */
+  private Optional<Boolean> autoCommit() throws InvalidJsonException {
+    Optional<Boolean> requested = fields.bool("auto_commit");
+    boolean needsConsent =
+        format.isStreaming() && (fields.has("group") || fields.has("consumer_id"));
+    return needsConsent ? Optional.of(requested.orElse(false)) : requested;
   }
 
   private Set<NamedPartition> paused() throws InvalidJsonException {

@@ -116,10 +116,14 @@ public final class SeekConsumer {
     return runtime
         .decide(context -> context.http().seek(seek, bounds, context.nowMs()))
         .then(
-            _ -> {
+            granted -> {
               runtime.polls().wake(new MemberKey(group, consumerRef.memberId()));
               return ServiceResult.ok(
-                  new SeekResult(consumerRef.consumer().id(), group, positions(targets)));
+                  new SeekResult(
+                      consumerRef.consumer().id(),
+                      group,
+                      positions(targets),
+                      granted.value().encode()));
             });
   }
 

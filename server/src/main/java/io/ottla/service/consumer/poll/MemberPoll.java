@@ -11,6 +11,7 @@ import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.poll.PollEvents.PollResult;
 import io.ottla.service.coordinator.ConsumerLookup.ConsumerRef;
 import io.ottla.service.coordinator.CoordinatorRuntime;
+import io.ottla.service.coordinator.CoordinatorRuntime.DecisionContext;
 import io.ottla.service.coordinator.CoordinatorRuntime.GrantedValue;
 import io.ottla.service.coordinator.DeletionChecks;
 import io.ottla.service.fetch.StartOffsets;
@@ -41,7 +42,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BooleanSupplier;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -126,16 +128,27 @@ public final class MemberPoll implements AutoCloseable {
   }
 
   /**
-   * Starts the poll that follows this one in a stream. Fails with {@code POLL_SUPERSEDED} if a
-   * newer request has superseded this poll. The check runs under the coordinator's lock, so that an
-   * abandoned stream does not in turn supersede that request. The caller must close both polls.
+   * Starts the poll that follows this one in a stream. After a seek, it ignores the request's
+   * cursor. Fails with {@code POLL_SUPERSEDED} if a newer request has superseded this poll. Both
+   * checks run under the coordinator's lock, so that the stream neither undoes a seek nor
+   * supersedes that request. The caller must close both polls.
    */
   public ServiceResult<MemberPoll> beginNext(GroupRequest.Poll request) {
     // Checked only once: on a retry, the newer poll could be this call's own first attempt.
     var isFirstAttempt = new AtomicBoolean(true);
-    BooleanSupplier isSuperseded =
-        () -> isFirstAttempt.getAndSet(false) && status() == PollStatus.SUPERSEDED;
-    return plan(consumerRef, runtime, request, isSuperseded)
+    var next = new AtomicReference<>(request);
+    Function<DecisionContext, Decision<PollPlan>> start =
+        context -> {
+          PollStatus status = status();
+          if (isFirstAttempt.getAndSet(false) && status == PollStatus.SUPERSEDED) {
+            return Decision.denied(new GroupError.PollSuperseded());
+          }
+          if (status == PollStatus.REPOSITIONED) {
+            next.set(request.withCursor(context.http().currentCursor(grantedPlan.value())));
+          }
+          return startPoll(context, Objects.requireNonNull(next.get()));
+        };
+    return plan(consumerRef, runtime, start)
         .then(nextPlan -> authorize(consumerRef, nextPlan))
         .then(nextPlan -> create(consumerRef, runtime, nextPlan, batchReader, limits));
   }
@@ -178,38 +191,33 @@ public final class MemberPoll implements AutoCloseable {
    */
   public static ServiceResult<GrantedValue<PollPlan>> plan(
       ConsumerRef consumerRef, CoordinatorRuntime runtime, GroupRequest.Poll request) {
-    return plan(consumerRef, runtime, request, () -> false);
+    return plan(consumerRef, runtime, context -> startPoll(context, request));
   }
 
   private static ServiceResult<GrantedValue<PollPlan>> plan(
       ConsumerRef consumerRef,
       CoordinatorRuntime runtime,
-      GroupRequest.Poll request,
-      BooleanSupplier isSuperseded) {
+      Function<DecisionContext, Decision<PollPlan>> start) {
     return LeaderRetry.callAcrossCoordinators(
-        consumerRef.cluster(),
-        () -> planOnce(consumerRef, runtime, request, isSuperseded),
-        () -> true);
+        consumerRef.cluster(), () -> planOnce(consumerRef, runtime, start), () -> true);
+  }
+
+  private static Decision<PollPlan> startPoll(DecisionContext context, GroupRequest.Poll request) {
+    return context.http().poll(request, context.topics(), context.bounds(), context.nowMs());
   }
 
   private static ServiceResult<GrantedValue<PollPlan>> planOnce(
       ConsumerRef consumerRef,
       CoordinatorRuntime runtime,
-      GroupRequest.Poll request,
-      BooleanSupplier isSuperseded) {
+      Function<DecisionContext, Decision<PollPlan>> start) {
     return runtime
-        .<PollPlan>decideFor(
-            consumerRef.consumer().owner(),
-            context ->
-                isSuperseded.getAsBoolean()
-                    ? Decision.denied(new GroupError.PollSuperseded())
-                    : context
-                        .http()
-                        .poll(request, context.topics(), context.bounds(), context.nowMs()))
+        .decideFor(consumerRef.consumer().owner(), start)
         .then(
             grantedPlan -> {
               // Wake any older poll of this member, so that it detects that it was superseded.
-              runtime.polls().wake(new MemberKey(request.group(), request.memberId()));
+              runtime
+                  .polls()
+                  .wake(new MemberKey(consumerRef.consumer().group(), consumerRef.memberId()));
               return initializePositions(consumerRef.cluster(), runtime, grantedPlan);
             });
   }

@@ -24,8 +24,8 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Returns a consumer's next events, creating the consumer if necessary. Supports long polling. The
- * consumer's position advances only when the events are returned. Thread-safe.
+ * Returns a consumer's next events, creating the consumer if necessary. Supports long polling. A
+ * poll is safe to repeat, because it starts only where the client has confirmed. Thread-safe.
  */
 public final class PollEvents {
   /** The session timeout of a consumer whose request does not specify one. */
@@ -143,7 +143,7 @@ public final class PollEvents {
    *     consumer-<id>}
    * @param from where to start in partitions without a committed offset
    * @param cursor if present, reading resumes immediately after the response that returned this
-   *     cursor
+   *     cursor, and otherwise at the consumer's last commit or seek
    * @param autoCommit the auto-commit settings
    * @param sessionTimeout the session timeout of a new consumer
    * @param paused partitions to exclude from this poll. They stay assigned and keep their
@@ -184,7 +184,7 @@ public final class PollEvents {
     }
 
     /**
-     * Auto-commit settings. With auto-commit, a poll commits the events delivered by earlier polls.
+     * Auto-commit settings. With auto-commit, a poll commits its cursor.
      *
      * @param enabled if empty, the consumer's existing setting applies, or true for a new consumer
      * @param interval the minimum time between automatic commits

@@ -170,7 +170,9 @@ final class ConsumerStream implements EventStream {
           recordSent();
         }
         case ServiceResult.Rejected<PollDelivery>(ServiceError error) -> {
-          if (!error.code().retriable() || error.requiresForwarding()) {
+          if (!error.code().retriable()
+              || error.code() == ErrorCode.POLL_SUPERSEDED
+              || error.requiresForwarding()) {
             return ServiceResult.rejected(error);
           }
           if (cancelled || !remaining.isPositive()) {
@@ -216,7 +218,7 @@ final class ConsumerStream implements EventStream {
     }
     boolean revocationDue = pendingRevocation != null && timeUntilRevocation().isZero();
     if (status != PollStatus.CURRENT || revocationDue || poll.hasUnresolvedPositions()) {
-      Optional<ServiceError> error = restartPoll(status == PollStatus.REPOSITIONED);
+      Optional<ServiceError> error = restartPoll();
       if (error.isPresent()) {
         return ServiceResult.rejected(error.get());
       }
@@ -263,14 +265,13 @@ final class ConsumerStream implements EventStream {
    * Replaces the current poll, for example after a rebalance, a coordinator change or a seek. The
    * new poll also completes any pending revocation.
    */
-  private Optional<ServiceError> restartPoll(boolean afterSeek) {
+  private Optional<ServiceError> restartPoll() {
     if (pendingRevocation != null) {
       committer.commitBeforeRevocation(
           pendingRevocation.lastSent(), pendingRevocation.requestedAtNanos());
       pendingRevocation = null;
     }
-    Optional<Cursor> cursor = afterSeek ? Optional.empty() : lastCursor;
-    GroupRequest.Poll request = pollRequest(consumerRef, List.of(), Optional.empty(), cursor);
+    GroupRequest.Poll request = pollRequest(consumerRef, List.of(), Optional.empty(), lastCursor);
     return switch (poll.beginNext(request)) {
       case ServiceResult.Ok<MemberPoll>(MemberPoll newPoll) -> {
         MemberPoll previousPoll = poll;

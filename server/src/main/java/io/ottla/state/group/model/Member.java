@@ -109,7 +109,7 @@ public record Member(
    * @param from where to start in partitions without a committed offset
    * @param sessionTimeoutMs how long the member may go without a request before its partitions are
    *     reassigned
-   * @param autoCommit whether a poll commits the events delivered in earlier responses
+   * @param autoCommit whether a poll commits the cursor from which it resumes
    * @param filter the text of the filter that selects the events to deliver; only for HTTP members
    */
   public record Subscription(

@@ -1585,14 +1585,16 @@ paths:
           This is the default for a principal that has only a `read` grant on the topic.
         - **Without `partition`**, a consumer reads all partitions of the topic, or those assigned to it within its `group`. The first
           response contains a new `consumer_id`. Send this id and the `cursor` of the previous response to continue exactly where that
-          response ended.
+          response ended. Without a `cursor`, the consumer starts at its last commit or seek.
+
+        After a lost response, repeat the request.
 
         `Accept` selects the response format. With `text/event-stream`, or with NDJSON and `follow=true`, the response is an unbounded
         stream. The parameters may also be sent in a JSON body, where `paused` can list partitions to exclude from this poll.
 
-        On a stream, auto-commit covers the events that the client has read from its connection. Unless the client and server run on the
-        same Linux machine, an event is considered read once another 8 MiB has been sent. When a stream closes, its consumer keeps its
-        partitions for 5 s so that it can reconnect.
+        On a stream, auto-commit covers the events that the client has read from its connection, so a crash can skip them. Unless the
+        client and server run on the same Linux machine, an event is considered read once another 8 MiB has been sent. When a stream
+        closes, its consumer keeps its partitions for 5 s so that it can reconnect.
       parameters:
         - name: topic
           in: query
@@ -1611,7 +1613,9 @@ paths:
           schema: {type: integer, minimum: 1, maximum: 16777216, default: 1048576}
         - name: wait_ms
           in: query
-          description: Maximum time to wait for the first event, in milliseconds. The server caps it at 55 s.
+          description: |
+            Maximum time to wait for the first event, in milliseconds. The server caps it at 55 s. A request with `from=latest` and neither
+            `cursor` nor `consumer_id` returns its position at once.
           schema: {type: integer, minimum: 0, maximum: 60000, default: 0}
         - name: text
           in: query
@@ -1664,7 +1668,8 @@ paths:
         - name: auto_commit
           in: query
           description: |
-            Whether each poll commits the events of previous responses. Default: `true`, or the setting that the consumer was created with.
+            Whether a poll commits its `cursor`, and a stream the events that it has delivered. Default: `false` for a stream with `group` or
+            `consumer_id`, and otherwise the setting that the consumer was created with, or `true`.
           schema: {type: boolean}
         - name: auto_commit_interval_ms
           in: query
@@ -1795,7 +1800,7 @@ paths:
               x-codes: [not_acceptable]
         '409':
           description: |
-            - `poll_superseded`: a newer poll by this consumer replaced this one. The position has not advanced.
+            - `poll_superseded`: a newer poll by this consumer replaced this one. Repeat the request.
             - `filter_differs`: this consumer, or the active members of its group, have another filter.
             - `group_protocol`: the group has active members that use a different protocol, given in `protocol`.
           content:
@@ -2063,7 +2068,7 @@ paths:
       tags: [Consumers]
       x-stability: stable
       summary: Change a consumer's read positions
-      description: Committed offsets are not changed. Send either `to` or `offsets`, and omit `cursor` from the next poll.
+      description: Committed offsets are not changed. Send either `to` or `offsets`, and continue with the returned `cursor`.
       requestBody:
         required: true
         content:
@@ -2092,12 +2097,17 @@ paths:
             application/json:
               schema:
                 type: object
-                required: [consumer_id, group, positions]
+                required: [consumer_id, group, positions, cursor]
                 properties:
                   consumer_id: {type: integer, format: int64}
                   group: {type: string}
                   positions: {type: array, items: {$ref: '#/components/schemas/PartitionOffset'}}
-              example: {consumer_id: 2, group: g1, positions: [{topic: liked, partition: 1, offset: 1}]}
+                  cursor: {description: The cursor for the next poll. Other partitions continue at their last commit or seek., type: string}
+              example:
+                consumer_id: 2
+                group: g1
+                positions: [{topic: liked, partition: 1, offset: 1}]
+                cursor: AQEz4vni0Kg0Ac8JKruNskCLuFcxN--04vIEAAEBAQEAAgEAAwEATCYRTw
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -2127,7 +2137,7 @@ paths:
       description: |
         A committed offset is the offset of the next event to read. Send one of these combinations:
 
-        - Only `consumer_id`: commits all events delivered to the consumer so far.
+        - Only `consumer_id`: commits all events up to the last response that the server sent to the consumer.
         - `consumer_id` and `cursor`: commits all events up to and including that response or event.
         - `consumer_id` and `offsets`: commits exactly these offsets, which may be lower than the current ones.
         - `group`, `topic` and either `to` or `offsets`: resets the offsets of a group that has no active members.
@@ -2448,7 +2458,6 @@ paths:
               x-codes: [cluster_not_found, consumer_not_found, queue_not_found, topic_not_found, unknown_producer]
         '409':
           description: |
-            - `already_committed`: an earlier request committed the same input and events. Continue with the next input.
             - `stale_cursor`: the input is empty, deleted, or at least partly committed. Continue with a new consumer.
             - `lease_lost`: the worker no longer holds the lease. Take the next events.
             - `not_assigned`, `group_protocol`: as for `POST /offset`.
@@ -2456,9 +2465,7 @@ paths:
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes:
-                [already_committed, group_protocol, lease_lost, not_assigned, producer_expired, sequence_reused, sequence_too_old,
-                 stale_cursor]
+              x-codes: [group_protocol, lease_lost, not_assigned, producer_expired, sequence_reused, sequence_too_old, stale_cursor]
         '413':
           description: '`batch_too_large`, `body_too_large`, `record_too_large`'
           content:
@@ -3048,7 +3055,7 @@ paths:
         A batch comes from one partition and is limited to 4 MiB. From its third delivery on, an event is no longer batched with other
         events. If its previous lease has expired, it may also wait until no other such event of the queue is in flight.
 
-        After a lost response or a `503`, retry the same request. It immediately returns the same events, which counts as another delivery.
+        After a lost response or a `503`, retry the same request. While the lease lasts, it returns the same events and uses no attempt.
         A retry is identified by its `id` and by the leases that it accepts, releases or rejects.
       requestBody:
         content:
@@ -6807,7 +6814,7 @@ components:
           type: string
           minLength: 1
           maxLength: 249
-        auto_commit: {description: 'Whether each poll commits the events of previous responses. Default: `true`.', type: boolean}
+        auto_commit: {description: 'Whether each poll commits its `cursor`. Default: `true`.', type: boolean}
         filter: {$ref: '#/components/schemas/FilterExpression'}
 
     Membership:
@@ -7233,7 +7240,7 @@ components:
         cluster: {description: The cluster that served the request, type: string}
         committed: {type: boolean}
         count: {description: The number of events, type: integer}
-        repeated: {description: Present if an earlier request with this key or sequence committed the transaction, type: boolean}
+        repeated: {description: Present if an earlier request with this key, sequence, cursor or lease committed the transaction, type: boolean}
         id_window_ms: {description: 'With an `Idempotency-Key`: the age up to which keys are retained', type: integer, format: int64}
         group: {type: string}
         offsets: {description: The offsets committed by this request, type: array, items: {$ref: '#/components/schemas/PartitionOffset'}}

@@ -7,13 +7,17 @@ import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.wire.head.RequestHeaders;
 import io.ottla.service.fetch.PartitionCursor;
+import io.ottla.service.fetch.reader.ReadLimits;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class EventsQueryTest {
   private static final Map<String, String> SSE_HEADERS = Map.of("Accept", "text/event-stream");
@@ -33,6 +37,51 @@ class EventsQueryTest {
 
     assertThat(uncapped).isEqualTo(Duration.ofSeconds(50));
     assertThat(capped).isEqualTo(Duration.ofSeconds(55));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "partition=0&from=latest, 0",
+    "partition=all&from=latest, 0",
+    "from=latest, 0",
+    "partition=0&from=2026-01-01, 500",
+    "partition=all&from=latest&cursor=c, 500",
+    "from=latest&consumer_id=1, 500"
+  })
+  void readFromTheEndWaitsOnlyOnceItsClientKnowsThePosition(String text, long waitMs)
+      throws Exception {
+    EventsQuery query = parse(Map.of(), "wait_ms=500&" + text);
+
+    ReadLimits limits =
+        switch (query.source()) {
+          case PARTITION -> query.fetchRequest().limits();
+          case TOPIC -> query.topicRequest().limits();
+          case CONSUMER -> query.pollRequest().limits();
+        };
+
+    assertThat(limits.maxWait()).isEqualTo(Duration.ofMillis(waitMs));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "group=g, false",
+    "consumer_id=1, false",
+    "group=g&auto_commit=true, true",
+    "from=earliest,"
+  })
+  void streamCommitsSharedOffsetsOnlyOnRequest(String text, Boolean autoCommit) throws Exception {
+    assertThat(parse(SSE_HEADERS, text).pollRequest().autoCommit().enabled())
+        .isEqualTo(Optional.ofNullable(autoCommit));
+  }
+
+  private static EventsQuery parse(Map<String, String> headers, String text) throws Exception {
+    Map<String, String> query = new HashMap<>(Map.of("topic", "t"));
+    for (String parameter : text.split("&", -1)) {
+      String[] parts = parameter.split("=", 2);
+      query.put(parts[0], parts[1]);
+    }
+    return EventsQuery.parse(
+        new Request(List.of(), query, RequestHeaders.of(headers), new byte[0], 0));
   }
 
   @Test
