@@ -84,7 +84,7 @@ async function resultsOf<T>(convert: Transformer<T>, event: StoredEvent<T>): Pro
   return results.map((result) => addTraceContext(result, trace));
 }
 
-/** Joins the group, polls, and leaves on exit. Each poll sends the last cursor, so the events of a lost response are fetched again. */
+/** Joins the group, polls, and leaves on exit. */
 async function* pages<T>(transport: Transport, topic: string, options: ConsumeOptions): AsyncGenerator<GroupPage<T>> {
   const { group, from, filter, maxEvents, clientId: client_id, sessionTimeoutMs: session_timeout_ms = 45_000, signal } = options;
   const { cluster } = transport.options;
@@ -92,11 +92,6 @@ async function* pages<T>(transport: Transport, topic: string, options: ConsumeOp
   const skips = new SkipLog(transport);
   let id: number | undefined;
   let cursor: string | undefined;
-  const leave = async () => {
-    const leaving = id;
-    id = undefined;
-    if (leaving) await transport.tryRequest('DELETE', `/consumer/${leaving}`);
-  };
   // If heartbeats fail, the next commit or poll reports the reason.
   const sendHeartbeat = () => id && transport.request('POST', `/consumer/${id}/heartbeat`).catch(() => {});
   const heartbeats = setInterval(sendHeartbeat, session_timeout_ms / 3);
@@ -104,7 +99,7 @@ async function* pages<T>(transport: Transport, topic: string, options: ConsumeOp
     for (let failures = 0; !signal?.aborted; ) {
       try {
         id ??= (await transport.request<{ consumer_id: number }>('POST', '/consumer', subscription)).consumer_id;
-        const query = { consumer_id: id, cursor, wait_ms: cursor && POLL_WAIT_MS, max_events: maxEvents, raw: options.raw };
+        const query = { consumer_id: id, cursor, wait_ms: POLL_WAIT_MS, max_events: maxEvents, raw: options.raw };
         const page: GroupPage<T> = await transport.request('GET', transport.path(['events'], query), undefined, signal);
         cursor = page.cursor;
         failures = 0;
@@ -113,15 +108,13 @@ async function* pages<T>(transport: Transport, topic: string, options: ConsumeOp
         yield page;
       } catch (error) {
         if (signal?.aborted) return;
-        if (!(error instanceof OttlaError && (error.retriable || error.code === 'poll_superseded'))) throw error;
-        // Without a cursor, this consumer would skip the events of the lost response. A new one starts at the committed offsets.
-        if (!cursor) await leave();
+        if (!(error instanceof OttlaError && error.retriable)) throw error;
         await transport.backOff(error, failures++);
       }
     }
   } finally {
     clearInterval(heartbeats);
-    await leave();
+    if (id) await transport.tryRequest('DELETE', `/consumer/${id}`);
   }
 }
 

@@ -59,8 +59,7 @@ export async function* stream<T>(transport: Transport, topic: string, options: S
   for (let failures = 0; !signal?.aborted; ) {
     let page: Page<T>;
     try {
-      // The first request does not wait, so that it turns `latest` into a cursor at once.
-      page = await fetchPage<T>(transport, topic, { ...options, cursor, waitMs: cursor ? POLL_WAIT_MS : 0 });
+      page = await fetchPage<T>(transport, topic, { ...options, cursor, waitMs: POLL_WAIT_MS });
     } catch (error) {
       if (signal?.aborted) return;
       if (!(error instanceof OttlaError && error.retriable)) throw error;

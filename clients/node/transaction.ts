@@ -1,6 +1,6 @@
 import type { NewEvent } from './events.js';
 import { currentTraceContext } from './trace.js';
-import { OttlaError, type Transport } from './transport.js';
+import type { Transport } from './transport.js';
 
 /** An event of a transaction. It has no `id`, because the transaction is deduplicated as a whole. @stable */
 export type TransactionEvent = Omit<NewEvent, 'id'> & { topic: string };
@@ -20,11 +20,6 @@ export async function commitTransaction(transport: Transport, fields: object, id
   const headers = { ...currentTraceContext(transport.options.traceContext), ...(id && { 'Idempotency-Key': id }) };
   const body = JSON.stringify(fields);
   const send = () => transport.request<Partial<TransactionReceipt>>('POST', transport.path(['transaction']), body, undefined, headers);
-  try {
-    const { repeated = false } = await transport.retry(send);
-    return { repeated };
-  } catch (error) {
-    if (error instanceof OttlaError && error.code === 'already_committed') return { repeated: true };
-    throw error;
-  }
+  const { repeated = false } = await transport.retry(send);
+  return { repeated };
 }

@@ -118,7 +118,7 @@ class Consumer:
             raise error
 
     def _pages(self) -> Generator[Page, None, None]:
-        """Joins the group, polls, and leaves on exit. Each poll sends the last cursor, so a lost response is fetched again."""
+        """Joins the group, polls, and leaves on exit."""
         cursor = None
         failures = 0
         done = threading.Event()
@@ -128,13 +128,10 @@ class Consumer:
                 try:
                     page = self._poll(cursor)
                 except OttlaError as error:
-                    if not error.retriable and error.code != "poll_superseded":
+                    if not error.retriable:
                         raise
                     failures += 1
                     self._stop.wait(retry_delay(error, failures))
-                    # Without a cursor, this consumer would skip the events of the lost response. A new one starts at the committed offsets.
-                    if cursor is None:
-                        self._leave()
                 else:
                     cursor = page.cursor
                     failures = 0
@@ -146,8 +143,9 @@ class Consumer:
     def _poll(self, cursor: str | None) -> Page:
         if self._id is None:
             self._id = self._transport.request("POST", self._transport.path("consumer"), self._subscription)["consumer_id"]
-        wait_ms = POLL_WAIT_MS if cursor else None
-        page = fetch_page(self._transport, consumer_id=self._id, cursor=cursor, wait_ms=wait_ms, max_events=self._max_events, raw=self._raw)
+        page = fetch_page(
+            self._transport, consumer_id=self._id, cursor=cursor, wait_ms=POLL_WAIT_MS, max_events=self._max_events, raw=self._raw
+        )
         self._skips.report(page)
         return page
 

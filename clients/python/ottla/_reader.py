@@ -75,8 +75,7 @@ class TopicReader:
         failures = 0
         while not stop.is_set():
             try:
-                # The first request does not wait, so that it turns `latest` into a cursor at once.
-                page = self.read(cursor, POLL_WAIT_MS if cursor else 0)
+                page = self.read(cursor, POLL_WAIT_MS)
             except OttlaError as error:
                 if not error.retriable:
                     raise

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from functools import partial
 
 from ._events import NewEvent, event_fields, to_json
-from ._transport import OttlaError, Transport
+from ._transport import Transport
 
 
 @dataclass(frozen=True)
@@ -34,10 +34,5 @@ def commit_transaction(transport: Transport, fields: Mapping[str, object], id: s
             raise ValueError("The id must have 1 to 256 printable ASCII characters.")
         headers["Idempotency-Key"] = id
     body = to_json(fields)
-    try:
-        response = transport.retry(partial(transport.request, "POST", transport.path("transaction"), body, headers=headers))
-    except OttlaError as error:
-        if error.code == "already_committed":
-            return TransactionReceipt(repeated=True)
-        raise
+    response = transport.retry(partial(transport.request, "POST", transport.path("transaction"), body, headers=headers))
     return TransactionReceipt(response.get("repeated", False))

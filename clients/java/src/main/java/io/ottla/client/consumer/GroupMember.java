@@ -1,6 +1,5 @@
 package io.ottla.client.consumer;
 
-import io.ottla.client.OttlaException;
 import io.ottla.client.TopicPartition;
 import io.ottla.client.producer.ProducerRecord;
 import io.ottla.client.wire.Fields;
@@ -16,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The client side of the HTTP consumer group protocol, for one member. Each poll carries the cursor
- * of the previous response, so that the server can replay a lost response. Not thread-safe.
+ * of the previous response. Not thread-safe.
  */
 final class GroupMember {
   static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
@@ -25,13 +24,6 @@ final class GroupMember {
   private final RequestThread requestThread;
   private final long consumerId;
   private @Nullable String cursor;
-  private boolean hasPolled;
-
-  /**
-   * The number of polls that were abandoned by this client, a proxy or a node, but may still reach
-   * the server.
-   */
-  private int abandonedPolls;
 
   private GroupMember(ConsumerConfig config, RequestThread requestThread, long consumerId) {
     this.config = config;
@@ -56,10 +48,6 @@ final class GroupMember {
 
   /** Polls once. Polling again after a retriable failure does not skip records. */
   GroupPage poll(Duration maxWait) {
-    if (cursor == null && hasPolled) {
-      rewind();
-    }
-    hasPolled = true;
     // Send the parameters in the body, because a cursor may exceed the URL length limit.
     Request request =
         Request.get("events")
@@ -71,44 +59,9 @@ final class GroupMember {
             .field("auto_commit", config.autoCommit)
             .header("Accept", "application/json")
             .timeout(REQUEST_TIMEOUT.plus(maxWait));
-    try {
-      GroupPage page = PageParser.groupPage(requestThread.send(request));
-      cursor = page.cursor();
-      return page;
-    } catch (OttlaException e) {
-      if (e.code().equals("poll_superseded") && abandonedPolls > 0) {
-        // Superseded by one of our own delayed polls, not by another process with this consumer id.
-        abandonedPolls--;
-        throw asRetriable(e);
-      }
-      if (e.status() == 0 || e.status() >= 500) {
-        abandonedPolls++;
-      }
-      throw e;
-    }
-  }
-
-  /**
-   * Seeks back to the committed offsets after the response to the first poll was lost. These are
-   * the start positions, because the server commits a partition's start position unless it is the
-   * earliest offset.
-   */
-  private void rewind() {
-    Map<TopicPartition, Long> startOffsets = new HashMap<>();
-    for (Fields row : fetchOwnedOffsets()) {
-      if (row.has("position")) {
-        startOffsets.put(row.partition(), row.count("committed"));
-      }
-    }
-    try {
-      if (!startOffsets.isEmpty()) {
-        requestThread.send(
-            Request.post("consumer", Long.toString(consumerId), "seek").offsets(startOffsets));
-      }
-    } catch (OttlaException e) {
-      // A partition has just been reassigned.
-      throw e.code().equals("not_assigned") ? asRetriable(e) : e;
-    }
+    GroupPage page = PageParser.groupPage(requestThread.send(request));
+    cursor = page.cursor();
+    return page;
   }
 
   /**
@@ -139,10 +92,6 @@ final class GroupMember {
     Set<TopicPartition> owned = new HashSet<>(membership.objects("assignment", Fields::partition));
     owned.addAll(membership.objects("revoking", Fields::partition));
     return Set.copyOf(owned);
-  }
-
-  private static OttlaException asRetriable(OttlaException e) {
-    return OttlaException.noResponse(e.code(), e.getMessage(), e);
   }
 
   /**

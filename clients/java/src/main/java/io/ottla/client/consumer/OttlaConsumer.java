@@ -8,7 +8,6 @@ import io.ottla.client.TopicPartition;
 import io.ottla.client.producer.ProducerRecord;
 import io.ottla.client.wire.Backoff;
 import io.ottla.client.wire.Request;
-import io.ottla.client.wire.Transactions;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ConcurrentModificationException;
@@ -220,10 +219,8 @@ public final class OttlaConsumer implements AutoCloseable {
       }
       sendWithRetries(request);
     } catch (OttlaException e) {
-      if (!Transactions.isAlreadyCommitted(e)) {
-        leave(GroupMember.REQUEST_TIMEOUT);
-        throw e;
-      }
+      leave(GroupMember.REQUEST_TIMEOUT);
+      throw e;
     }
   }
 

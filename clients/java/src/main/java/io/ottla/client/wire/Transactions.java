@@ -40,11 +40,6 @@ public final class Transactions {
     return Request.post("transaction").query("cluster", cluster).json(body.toByteArray());
   }
 
-  /** Returns whether an error reports that an earlier attempt committed the same transaction. */
-  public static boolean isAlreadyCommitted(OttlaException error) {
-    return error.code().equals("already_committed");
-  }
-
   /**
    * Sends a request that has an idempotency key, a sequence or a lease, with retries.
    *
@@ -58,9 +53,6 @@ public final class Transactions {
       try {
         return Fields.of(transport.send(request).orThrow()).isTrue("repeated");
       } catch (OttlaException e) {
-        if (isAlreadyCommitted(e)) {
-          return true;
-        }
         if (e.status() == 0 || e.status() >= 500) {
           mayBeAppended = true;
         }

@@ -110,39 +110,12 @@ class GroupMemberTest {
         (request, number) ->
             switch (number) {
               case 1 -> Reply.disconnect();
-              case 2 -> Reply.problem(409, "poll_superseded", false, null);
+              case 2 -> Reply.problem(409, "poll_superseded", true, null);
               default -> group.poll(request);
             });
     openConsumer(config());
 
     assertThat(poll()).containsExactly(0);
-  }
-
-  @Test
-  void retriesPollSupersededAfterRetriableError() {
-    group.append(0, 1);
-    server.stub(
-        "GET /events",
-        (request, number) ->
-            switch (number) {
-              case 1 -> Reply.problem(503, "not_committed", true, null);
-              case 2 -> Reply.problem(409, "poll_superseded", false, null);
-              default -> group.poll(request);
-            });
-    openConsumer(config());
-
-    assertThat(poll()).containsExactly(0);
-  }
-
-  @Test
-  void failsWhenAnotherClientUsesSameConsumerId() {
-    server.stub(
-        "GET /events", (request, number) -> Reply.problem(409, "poll_superseded", false, null));
-    openConsumer(config());
-
-    assertThatThrownBy(this::poll)
-        .isInstanceOfSatisfying(
-            OttlaException.class, e -> assertThat(e.code()).isEqualTo("poll_superseded"));
   }
 
   @Test

@@ -32,7 +32,6 @@ public final class FakeGroup {
     server.stub("POST /consumer", (request, number) -> createConsumer(request));
     server.stub("GET /events", (request, number) -> poll(request));
     server.stub("POST /consumer/1/heartbeat", (request, number) -> Reply.of(200, membership()));
-    server.stub("POST /consumer/1/seek", (request, number) -> seek(request));
     server.stub("GET /offset", (request, number) -> describeOffsets());
     server.stub("POST /offset", (request, number) -> commit(request));
     server.stub("DELETE /consumer/1", (request, number) -> Reply.of(204, new byte[0]));
@@ -72,8 +71,8 @@ public final class FakeGroup {
   /** Returns up to {@code max_events} events and advances the positions. */
   public synchronized Reply poll(RecordedRequest request) {
     Map<String, Object> body = request.json();
+    positions.clear();
     if (body.get("cursor") instanceof String cursor) {
-      positions.clear();
       positions.putAll(parseCursor(cursor));
     }
     positions
@@ -146,18 +145,6 @@ public final class FakeGroup {
       offsets.put(((Long) fields.get("partition")).intValue(), (Long) fields.get("offset"));
     }
     return offsets;
-  }
-
-  private synchronized Reply seek(RecordedRequest request) {
-    Map<Integer, Long> offsets = new TreeMap<>();
-    if (request.json().get("to") instanceof String to) {
-      assigned.forEach(
-          partition ->
-              offsets.put(partition, to.equals("latest") ? (long) endOffsets.get(partition) : 0L));
-    } else {
-      offsets.putAll(parseOffsets(request));
-    }
-    return applyIfOwned(offsets, () -> positions.putAll(offsets));
   }
 
   /** Handles {@code POST /offset}. */

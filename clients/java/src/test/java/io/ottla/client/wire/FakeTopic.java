@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /**
  * Fakes the consumer endpoints for a single-partition topic and one consumer at a time. A cursor is
@@ -30,7 +31,6 @@ public final class FakeTopic {
         "POST /consumer/1/heartbeat",
         (request, number) ->
             Reply.of(200, Map.of("assignment", List.of(Map.of("topic", "t", "partition", 0)))));
-    server.stub("POST /consumer/1/seek", (request, number) -> seek(request));
     server.stub("DELETE /consumer/1", (request, number) -> Reply.of(204, new byte[0]));
   }
 
@@ -45,7 +45,7 @@ public final class FakeTopic {
   }
 
   /**
-   * Returns up to {@code max_events} events from the cursor or the current position, and advances
+   * Returns up to {@code max_events} events from the cursor or the committed offset, and advances
    * the position.
    */
   public synchronized Reply poll(RecordedRequest request) {
@@ -54,7 +54,7 @@ public final class FakeTopic {
         (int)
             (parameters.containsKey("cursor")
                 ? Long.parseLong(parameters.get("cursor"))
-                : position);
+                : Objects.requireNonNullElse(committed, 0L));
     int maxEvents = Integer.parseInt(parameters.get("max_events"));
     int to = Math.min(events.size(), from + maxEvents);
     position = to;
@@ -73,12 +73,6 @@ public final class FakeTopic {
   private synchronized Reply commit(RecordedRequest request) {
     Object cursor = request.json().get("cursor");
     committed = cursor == null ? parseOffset(request) : Long.valueOf((String) cursor);
-    return Reply.of(200, Map.of());
-  }
-
-  private synchronized Reply seek(RecordedRequest request) {
-    Object to = request.json().get("to");
-    position = to == null ? parseOffset(request) : to.equals("latest") ? events.size() : 0;
     return Reply.of(200, Map.of());
   }
 
