@@ -1668,8 +1668,8 @@ paths:
         - name: auto_commit
           in: query
           description: |
-            Whether a poll commits its `cursor`, and a stream the events that it has delivered. Default: `false` for a stream with `group` or
-            `consumer_id`, and otherwise the setting that the consumer was created with, or `true`.
+            Whether a poll commits its `cursor`, and a stream the events that it has delivered. Default: `false` for a stream with `group`
+            or `consumer_id`, and otherwise the setting that the consumer was created with, or `true`.
           schema: {type: boolean}
         - name: auto_commit_interval_ms
           in: query
@@ -7240,7 +7240,7 @@ components:
         cluster: {description: The cluster that served the request, type: string}
         committed: {type: boolean}
         count: {description: The number of events, type: integer}
-        repeated: {description: Present if an earlier request with this key, sequence, cursor or lease committed the transaction, type: boolean}
+        repeated: {description: Present if an earlier request committed the same transaction, type: boolean}
         id_window_ms: {description: 'With an `Idempotency-Key`: the age up to which keys are retained', type: integer, format: int64}
         group: {type: string}
         offsets: {description: The offsets committed by this request, type: array, items: {$ref: '#/components/schemas/PartitionOffset'}}
