@@ -210,7 +210,13 @@ public final class GroupCoordinators implements AutoCloseable {
       }
       runtime.decideNow(
           context ->
-              context.coordinators().tick(context.topics(), context.nowMs(), context.ageMs()));
+              context
+                  .coordinators()
+                  .tick(
+                      context.topics(),
+                      context.nowMs(),
+                      runtime.isUnderPressure(),
+                      context.ageMs()));
     } catch (RuntimeException | Error e) {
       LOG.error("failed to expire consumer sessions: cluster={}", cluster.name(), e);
     }

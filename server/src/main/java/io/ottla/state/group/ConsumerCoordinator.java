@@ -328,9 +328,11 @@ public final class ConsumerCoordinator {
    * Expires sessions, rebalances groups after topic changes and deletes unused groups. Should be
    * called several times per second.
    *
+   * @param underPressure whether space is so short that unused committed offsets expire
    * @param ageMs returns the age of a persisted timestamp, excluding untrusted clock jumps
    */
-  public Decision<Acknowledged> tick(ExistingTopics topics, long nowMs, LongUnaryOperator ageMs) {
+  public Decision<Acknowledged> tick(
+      ExistingTopics topics, long nowMs, boolean underPressure, LongUnaryOperator ageMs) {
     boolean sweepDue =
         lastSweepMs == Long.MIN_VALUE
             || lastSweepTopicsVersion != topics.version()
@@ -362,7 +364,8 @@ public final class ConsumerCoordinator {
         rebalance(draft, topics, nowMs);
       }
       if (sweepDue) {
-        GroupExpiration.expire(draft, draft.group().members().isEmpty(), topics, nowMs, ageMs);
+        GroupExpiration.expire(
+            draft, draft.group().members().isEmpty(), topics, nowMs, underPressure, ageMs);
       }
       if (!draft.records().isEmpty()) {
         sequence = groups.stage(draft);

@@ -118,11 +118,13 @@ public final class Coordinators {
   /**
    * Runs the periodic tasks of both Kafka coordinators. The HTTP coordinator is ticked separately.
    *
+   * @param underPressure whether space is so short that unused committed offsets expire
    * @param ageMs returns the age of a persisted timestamp, excluding untrusted clock jumps
    */
-  public Decision<Acknowledged> tick(ExistingTopics topics, long nowMs, LongUnaryOperator ageMs) {
-    Decision<Acknowledged> classicDecision = classic.tick(topics, nowMs, ageMs);
-    Decision<Acknowledged> consumerDecision = consumer.tick(topics, nowMs, ageMs);
+  public Decision<Acknowledged> tick(
+      ExistingTopics topics, long nowMs, boolean underPressure, LongUnaryOperator ageMs) {
+    Decision<Acknowledged> classicDecision = classic.tick(topics, nowMs, underPressure, ageMs);
+    Decision<Acknowledged> consumerDecision = consumer.tick(topics, nowMs, underPressure, ageMs);
     List<GroupRecord> records = new ArrayList<>(classicDecision.records());
     records.addAll(consumerDecision.records());
     long sequence = Math.max(classicDecision.sequence(), consumerDecision.sequence());

@@ -97,7 +97,8 @@ final class HttpGroupSweeper {
     for (Group group : groupsToCheck) {
       GroupDraft draft = groups.draft(group.name());
       expiration.expireIfEmpty(draft, nowMs);
-      GroupExpiration.expireLeftTopics(draft, nowMs, expiration.ageMs());
+      GroupExpiration.expireLeftTopics(
+          draft, nowMs, expiration.underPressure(), expiration.ageMs());
       List<Savepoint> savepoints = new ArrayList<>();
       boolean hasActiveMember = group.hasActiveMembers();
       for (Member member : group.members().values()) {
@@ -140,7 +141,8 @@ final class HttpGroupSweeper {
 
     /**
      * Records when the group was first found empty, and deletes it once the retention time has
-     * passed. An empty implicit group is deleted immediately, since no consumer can join it.
+     * passed; see {@link GroupExpiration} for a group with offsets. An empty implicit group is
+     * deleted immediately, since no consumer can join it.
      */
     void expireIfEmpty(GroupDraft draft, long nowMs) {
       Group group = draft.group();
@@ -158,7 +160,8 @@ final class HttpGroupSweeper {
       }
       if (header.emptySinceMs() == 0) {
         draft.add(new GroupRecord.GroupSet(group.name(), header.withEmptySince(nowMs)));
-      } else if (ageMs.applyAsLong(lastUsedMs) > RETENTION_MS) {
+      } else if ((underPressure || group.offsets().isEmpty())
+          && ageMs.applyAsLong(lastUsedMs) > RETENTION_MS) {
         Memberships.deleteGroup(draft);
       }
     }

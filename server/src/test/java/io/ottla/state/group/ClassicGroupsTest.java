@@ -349,6 +349,23 @@ class ClassicGroupsTest {
     assertThat(context.committedOffset(0)).isEqualTo(5);
   }
 
+  @Test
+  void committedOffsetsExpireAfterAWeekOnlyIfSpaceIsShort() {
+    commit(dynamicMember(""), -1, 5);
+    tick();
+    context.underPressure = true;
+    context.nowMs += 6L * 24 * 3600 * 1000;
+    tick();
+    context.underPressure = false;
+    context.nowMs += 30L * 24 * 3600 * 1000;
+    tick();
+    assertThat(context.committedOffset(0)).isEqualTo(5);
+
+    context.underPressure = true;
+    tick();
+    assertThat(context.table.group(GROUP)).isEmpty();
+  }
+
   private void tick() {
     context.nowMs += 31_000;
     context.tick();

@@ -44,6 +44,7 @@ final class HttpGroupTestContext implements ExistingTopics, LogBounds {
   HttpGroupCoordinator coordinator =
       TestGroups.httpCoordinator(table, TestGroups.unlimitedMemory());
   long nowMs = 1_000_000;
+  boolean underPressure;
 
   /** Total size of the keys and values of all applied records. */
   long recordBytes;
@@ -129,9 +130,9 @@ final class HttpGroupTestContext implements ExistingTopics, LogBounds {
     return pending.size();
   }
 
-  /** Runs the coordinator's periodic work, with no memory pressure and a trusted clock. */
+  /** Runs the coordinator's periodic work, with a trusted clock. */
   Decision<GroupReply.RemovedMembers> tick() {
-    return coordinator.tick(this, nowMs, false, timestampMs -> nowMs - timestampMs);
+    return coordinator.tick(this, nowMs, underPressure, timestampMs -> nowMs - timestampMs);
   }
 
   /** Applies all pending decisions, passing their records through the codec. */

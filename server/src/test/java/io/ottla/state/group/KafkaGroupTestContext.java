@@ -41,6 +41,7 @@ final class KafkaGroupTestContext implements ExistingTopics {
   private List<TopicLayout> topics = List.of(TOPIC, OTHER_TOPIC);
   private long version = 1;
 
+  boolean underPressure;
   GroupTable table = new GroupTable();
   Coordinators coordinators =
       new Coordinators(table, TestGroups.unlimitedMemory(), UnstableOffsets.NONE);
@@ -142,7 +143,9 @@ final class KafkaGroupTestContext implements ExistingTopics {
   }
 
   void tick() {
-    propose(coordinators.tick(this, nowMs, timestampMs -> nowMs - timestampMs), () -> {});
+    propose(
+        coordinators.tick(this, nowMs, underPressure, timestampMs -> nowMs - timestampMs),
+        () -> {});
   }
 
   String newId(String prefix) {

@@ -60,7 +60,39 @@ class OffsetLifecycleTest {
   }
 
   @Test
-  void offsetsExpireSevenDaysAfterGroupHasLastLeftTheirTopic() {
+  void offsetsOfALeftTopicStayWhileThereIsSpace() {
+    context.beginPoll(pollRequest("g", "m", "b"));
+    commit("b", 3);
+
+    consumeForDays("a", 30);
+
+    assertThat(context.committedOffset("g", context.partition("b", 0))).isEqualTo(3);
+  }
+
+  @Test
+  void idleGroupKeepsItsOffsetsUntilSpaceIsShort() {
+    TopicPartition partition = context.partition("b", 0);
+    context.beginPoll(pollRequest("g", "m", "b"));
+    commit("b", 3);
+
+    idleForDays(30);
+    assertThat(context.committedOffset("g", partition)).isEqualTo(3);
+
+    context.underPressure = true;
+    idleForDays(1);
+    assertThat(context.table.groups()).isEmpty();
+  }
+
+  private void idleForDays(int days) {
+    for (int day = 0; day < days; day++) {
+      context.nowMs += Duration.ofDays(1).toMillis();
+      context.applyNow(context.tick());
+    }
+  }
+
+  @Test
+  void underPressureOffsetsExpireSevenDaysAfterGroupHasLastLeftTheirTopic() {
+    context.underPressure = true;
     TopicPartition partition = context.partition("b", 0);
     context.beginPoll(pollRequest("g", "m", "b"));
     commit("b", 3);

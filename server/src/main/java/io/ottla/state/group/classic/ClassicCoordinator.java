@@ -314,9 +314,11 @@ public final class ClassicCoordinator {
    * Expires sessions, completes rebalance phases that are due and deletes unused groups. Should be
    * called several times per second.
    *
+   * @param underPressure whether space is so short that unused committed offsets expire
    * @param ageMs returns the age of a persisted timestamp, excluding untrusted clock jumps
    */
-  public Decision<Acknowledged> tick(ExistingTopics topics, long nowMs, LongUnaryOperator ageMs) {
+  public Decision<Acknowledged> tick(
+      ExistingTopics topics, long nowMs, boolean underPressure, LongUnaryOperator ageMs) {
     List<GroupRecord> records = new ArrayList<>();
     long sequence = 0;
     boolean sweepDue = nowMs - lastSweepMs > SWEEP_INTERVAL_MS || lastSweepMs == Long.MIN_VALUE;
@@ -334,7 +336,7 @@ public final class ClassicCoordinator {
       GroupDraft draft = groups.draft(name);
       ClassicGroup group = loadAndExpire(draft, topics, nowMs);
       if (sweepDue) {
-        GroupExpiration.expire(draft, group.isUnused(), topics, nowMs, ageMs);
+        GroupExpiration.expire(draft, group.isUnused(), topics, nowMs, underPressure, ageMs);
       }
       Decision<Acknowledged> decision = decide(draft, group, topics, nowMs, new Acknowledged());
       records.addAll(decision.records());

@@ -18,19 +18,23 @@ import java.util.function.LongUnaryOperator;
 /**
  * Expires empty Kafka groups, and the committed offsets of deleted and unsubscribed topics.
  * Stateless.
+ *
+ * <p>Invariant: the committed offsets of an existing topic expire only under pressure, which means
+ * that groups or consumers use more than half of their limit. A group that returns without its
+ * offsets would repeat or skip events unnoticed.
  */
 public final class GroupExpiration {
   /** How long a group with neither members nor committed offsets is retained. */
   private static final long UNUSED_RETENTION_MS = 10 * 60_000;
 
-  /** How long a group with committed offsets but no members is retained. */
+  /** How long unused committed offsets are retained under pressure. */
   private static final long RETENTION_MS = 7L * 24 * 3600 * 1000;
 
   private GroupExpiration() {}
 
   /**
    * Removes the committed offsets of deleted and unsubscribed topics, and deletes the group if it
-   * has had no members and no new commits for the retention time.
+   * has had no members and no new commits for its retention time.
    *
    * @param isUnused whether the group currently has no members
    * @param ageMs returns the age of a persisted timestamp, excluding untrusted clock jumps
@@ -40,6 +44,7 @@ public final class GroupExpiration {
       boolean isUnused,
       ExistingTopics topics,
       long nowMs,
+      boolean underPressure,
       LongUnaryOperator ageMs) {
     Group group = draft.group();
     if (topics.isAuthoritative()) {
@@ -55,7 +60,7 @@ public final class GroupExpiration {
               });
       draft.addAll(tombstones);
     }
-    expireLeftTopics(draft, nowMs, ageMs);
+    expireLeftTopics(draft, nowMs, underPressure, ageMs);
     if (!isUnused || group.header().isEmpty()) {
       return;
     }
@@ -68,8 +73,10 @@ public final class GroupExpiration {
     for (CommittedOffset offset : group.offsets().values()) {
       lastUsedMs = Math.max(lastUsedMs, offset.committedAtMs());
     }
-    long retentionMs = draft.group().offsets().isEmpty() ? UNUSED_RETENTION_MS : RETENTION_MS;
-    if (ageMs.applyAsLong(lastUsedMs) > retentionMs) {
+    long idleMs = ageMs.applyAsLong(lastUsedMs);
+    if (draft.group().offsets().isEmpty()
+        ? idleMs > UNUSED_RETENTION_MS
+        : underPressure && idleMs > RETENTION_MS) {
       Memberships.deleteGroup(draft);
     }
   }
@@ -79,7 +86,8 @@ public final class GroupExpiration {
    * committed in it for the retention time. Unlike in KIP-496, an old commit alone is not
    * sufficient, or restarting the only consumer of an idle topic would lose its offsets.
    */
-  public static void expireLeftTopics(GroupDraft draft, long nowMs, LongUnaryOperator ageMs) {
+  public static void expireLeftTopics(
+      GroupDraft draft, long nowMs, boolean underPressure, LongUnaryOperator ageMs) {
     Group group = draft.group();
     if (group.header().isEmpty()) {
       return;
@@ -101,7 +109,7 @@ public final class GroupExpiration {
                   group.name(), commit.getKey(), commit.getValue().topic()));
         }
       }
-      if (ageMs.applyAsLong(lastUsedMs) > RETENTION_MS) {
+      if ((underPressure || tombstones.isEmpty()) && ageMs.applyAsLong(lastUsedMs) > RETENTION_MS) {
         topics.remove(topicId);
         draft.addAll(tombstones);
       }
