@@ -36,6 +36,12 @@ record LeasedEvent(
     var _ = partition.ack(List.of(new Ack(AckType.RETURN, range.lease(), offset, offset + 1)));
   }
 
+  /** Makes the event a dead letter without an attempt. Blocks. */
+  void reject(String reason) {
+    var ack = new Ack(AckType.REJECT, range.lease(), offset, offset + 1, 0, reason);
+    var _ = partition.ack(List.of(ack));
+  }
+
   /** Acknowledges the event and logs the attempt, in one journal entry. Blocks. */
   void acknowledge(AckType type, Exchange exchange) {
     long delayMs = type == AckType.RELEASE ? Ack.BACK_OFF : 0;

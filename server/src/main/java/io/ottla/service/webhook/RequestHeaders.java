@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.ottla.platform.result.ServiceError;
 import io.ottla.storage.record.Header;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
@@ -27,7 +28,7 @@ final class RequestHeaders {
   private static final int MAX_CONFIGURED_CHARS = 4096;
 
   /** The limit on the headers taken from an event. Common servers reject more than this. */
-  private static final int MAX_EVENT_CHARS = 16 * 1024;
+  static final int MAX_EVENT_CHARS = 16 * 1024;
 
   /** A token of RFC 9110, section 5.6.2. */
   private static final Pattern NAME = Pattern.compile("[\\w!#$%&'*+.^`|~-]{1,100}");
@@ -83,18 +84,19 @@ final class RequestHeaders {
 
   /**
    * Returns the request headers for an event's W3C trace context, CloudEvents attributes and
-   * forwarded headers. The last header of a name is used. Headers that exceed the size limit are
-   * omitted.
+   * forwarded headers. The last header of a name is used. Returns empty if they exceed {@link
+   * #MAX_EVENT_CHARS}.
    */
-  static Map<String, String> ofEvent(List<Header> eventHeaders, List<String> forwardedNames) {
+  static Optional<Map<String, String>> ofEvent(
+      List<Header> eventHeaders, List<String> forwardedNames) {
     Map<String, String> headers = new LinkedHashMap<>();
     for (Header header : eventHeaders) {
       byte[] value = header.value();
-      if (value == null
-          || value.length > MAX_EVENT_CHARS
-          || !NAME.matcher(header.name()).matches()) {
+      if (value == null || !NAME.matcher(header.name()).matches()) {
         continue;
       }
+      // The start of a longer value suffices to exceed the limit, and is cheaper to encode.
+      value = value.length > MAX_EVENT_CHARS ? Arrays.copyOf(value, MAX_EVENT_CHARS) : value;
       String name = header.name().toLowerCase(Locale.ROOT);
       if (CLOUD_EVENT_ATTRIBUTE.matcher(name).matches()) {
         headers.put(name.replace('_', '-'), encodeAttribute(value));
@@ -105,7 +107,11 @@ final class RequestHeaders {
         headers.put(name, VALUE.matcher(text).matches() ? text : percentEncode(value, "%"));
       }
     }
-    return withinSizeLimit(headers);
+    long chars =
+        headers.entrySet().stream()
+            .mapToLong(header -> header.getKey().length() + header.getValue().length())
+            .sum();
+    return chars > MAX_EVENT_CHARS ? Optional.empty() : Optional.of(headers);
   }
 
   /**
@@ -115,19 +121,6 @@ final class RequestHeaders {
    */
   private static String encodeAttribute(byte[] value) {
     return percentEncode(value, "\"%").replaceAll("^ | $", "%20");
-  }
-
-  private static Map<String, String> withinSizeLimit(Map<String, String> headers) {
-    Map<String, String> retained = new LinkedHashMap<>();
-    int remainingChars = MAX_EVENT_CHARS;
-    for (Map.Entry<String, String> header : headers.entrySet()) {
-      int chars = header.getKey().length() + header.getValue().length();
-      if (chars <= remainingChars) {
-        retained.put(header.getKey(), header.getValue());
-        remainingChars -= chars;
-      }
-    }
-    return retained;
   }
 
   /** Percent-encodes the given characters, and all bytes that are not printable ASCII. */

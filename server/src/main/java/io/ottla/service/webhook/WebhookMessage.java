@@ -38,11 +38,16 @@ record WebhookMessage(String id, Map<String, String> headers, byte[] body) {
   /** The size above which a key or an event id is not sent. */
   private static final int MAX_KEY_BYTES = 1024;
 
-  static WebhookMessage of(QueueEvent event) {
-    StoredRecord record = event.record();
+  /** Returns the request for an event, or empty if the headers that it must carry are too large. */
+  static Optional<WebhookMessage> of(QueueEvent event) {
     Webhook webhook = event.partition().queue().webhook().orElseThrow();
-    Map<String, String> headers =
-        new HashMap<>(RequestHeaders.ofEvent(record.headers(), webhook.forwardHeaders()));
+    return RequestHeaders.ofEvent(event.record().headers(), webhook.forwardHeaders())
+        .map(headers -> of(event, headers));
+  }
+
+  private static WebhookMessage of(QueueEvent event, Map<String, String> eventHeaders) {
+    StoredRecord record = event.record();
+    Map<String, String> headers = new HashMap<>(eventHeaders);
     headers.put("ottla-topic", event.partition().topic().name());
     headers.put("ottla-partition", Integer.toString(event.partition().key().partition()));
     headers.put("ottla-offset", Long.toString(event.offset()));

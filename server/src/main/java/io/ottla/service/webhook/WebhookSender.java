@@ -192,7 +192,12 @@ final class WebhookSender {
         hasFailed = result.error().isPresent();
         for (QueueEvent event : result.events()) {
           LeasedEvent leased = LeasedEvent.of(event);
-          admit(leased, WebhookMessage.of(event))
+          Optional<WebhookMessage> message = WebhookMessage.of(event);
+          if (message.isEmpty()) {
+            leased.reject("the headers exceed " + RequestHeaders.MAX_EVENT_CHARS + " characters");
+            continue;
+          }
+          admit(leased, message.get())
               .ifPresentOrElse(
                   delivery -> requests.add(deliverAsync(delivery, permits.pop())),
                   leased::returnToQueue);

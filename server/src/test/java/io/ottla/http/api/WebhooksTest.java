@@ -433,6 +433,20 @@ class WebhooksTest {
   }
 
   @Test
+  void eventWhoseHeadersDoNotFitBecomesADeadLetter() throws Exception {
+    createWebhook(",'forward_headers':['a','b']");
+    String large = "x".repeat(9_000);
+    String event = "{'topic':'$','value':1,'headers':{'a':'%s','%s':'%s'}}";
+
+    send("POST", "/events", event.formatted(large, "b", large)).ok(201);
+    send("POST", "/events", event.formatted("small", "internal", large + large)).ok(201);
+
+    assertThat(nextRequest().getRequestHeaders().get("a")).containsExactly("small");
+    awaitField("dead", "1");
+    assertThat(send("GET", "/queue/$/jobs?state=dead", "").text()).contains("headers exceed");
+  }
+
+  @Test
   void attemptLogHasTheEventAndTheStartOfTheResponse() throws Exception {
     createWebhook(",'retry_backoff_ms':0");
     send("POST", "/events", "{'topic':'$','id':'order-1','value':1}").ok(201);
