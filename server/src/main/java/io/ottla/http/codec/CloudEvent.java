@@ -63,6 +63,9 @@ record CloudEvent(Map<String, String> attributes, @Nullable ByteBuffer data) {
             data,
             headers,
             Event.NO_TIMESTAMP);
+    if (data == null) {
+      event = event.withValueOmitted();
+    }
     return assignsId ? event.withId(deduplicationId()) : event;
   }
 

@@ -102,6 +102,16 @@ class CloudEventsTest {
     assertSameEvents(receiveFromWebhook());
   }
 
+  @Test
+  void eventWithoutDataDeletesNoKeyOfACompactedTopic() {
+    api.send("PATCH", "/topic/" + name, "{\"cleanup_policy\":\"compact\"}").ok(200);
+
+    JsonNode problem = postJson(BATCH, "[{$,'partitionkey':'k'}]").problem(400, "invalid_request");
+
+    assertThat(problem.get("detail").asString()).contains("compacted");
+    postJson(BATCH, "[{$,'partitionkey':'k','data':1}]").ok(201);
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void recordsOfTheKafkaBindingLeaveThroughAWebhook(boolean isStructured) throws Exception {
