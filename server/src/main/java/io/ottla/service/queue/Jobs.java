@@ -92,7 +92,12 @@ public final class Jobs {
           .orElseGet(() -> ServiceError.of(ErrorCode.JOB_NOT_FOUND, text));
     }
 
+    /** Fails during an outage, because a skipped job with the same id would run unchanged. */
     private ServiceResult<Changes> toChanges(ServiceResult<List<Position>> changed) {
+      if (changed instanceof ServiceResult.Ok<?> && bucketError.isPresent()) {
+        String text = "the readable jobs were changed, but " + UnreadableJobs.describe(unreadable);
+        return ServiceResult.rejected(bucketError.get().withContext(text));
+      }
       return changed.mapError(this::explain).map(positions -> new Changes(positions, unreadable));
     }
   }
@@ -100,7 +105,7 @@ public final class Jobs {
   /**
    * The jobs that were cancelled or rescheduled.
    *
-   * @param unreadable the jobs that were skipped, of which some may have the id too
+   * @param unreadable the damaged jobs, which become dead letters and may have the id too
    */
   public record Changes(List<Position> jobs, List<UnreadableJobs> unreadable) {}
 

@@ -154,13 +154,20 @@ class UnavailableRangeTest {
     }
 
     JsonNode found = api.get("/queue/q/jobs?id=local").ok(200);
-    JsonNode moved = api.post("/queue/q/reschedule", "{\"id\":\"local\",\"delay_ms\":0}").ok(200);
-    JsonNode cancelled = api.post("/queue/q/cancel", "{\"id\":\"local\"}").ok(200);
+    Api.Response moved = api.post("/queue/q/reschedule", "{\"id\":\"local\",\"delay_ms\":0}");
+    Api.Response cancelled = api.post("/queue/q/cancel", "{\"id\":\"local\"}");
     Api.Response absent = api.post("/queue/q/cancel", "{\"id\":\"other\"}");
 
-    for (JsonNode response : List.of(found, moved, cancelled)) {
-      assertThat(response.findValuesAsString("offset")).containsExactly("35");
-      assertUnreadable(response, isOutage ? 0 : 10, isOutage ? CLOSED_EVENTS : 20);
+    assertThat(found.findValuesAsString("offset")).containsExactly("35");
+    assertUnreadable(found, isOutage ? 0 : 10, isOutage ? CLOSED_EVENTS : 20);
+    for (Api.Response change : List.of(moved, cancelled)) {
+      if (isOutage) { // An unreadable job with this id would still run.
+        change.problem(503, "bucket_unavailable");
+        assertThat(change.text()).contains("were changed", "offsets 0 to 29 of t-0");
+      } else {
+        assertThat(change.ok(200).findValuesAsString("offset")).containsExactly("35");
+        assertUnreadable(change.json(), 10, 20);
+      }
     }
     absent.problem(isOutage ? 503 : 404, isOutage ? "bucket_unavailable" : "job_not_found");
     assertThat(absent.text())
