@@ -1,5 +1,7 @@
 package io.ottla.client.producer;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import io.ottla.client.OttlaException;
 import io.ottla.client.Stable;
 import io.ottla.client.producer.TopicQueue.Lane;
@@ -14,7 +16,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,8 +29,9 @@ import org.jspecify.annotations.Nullable;
  * record may have been appended. With a backlog, up to five requests per topic are in flight, but
  * at most one per partition. A leaderless partition can delay its entire topic.
  *
- * <p>The producer uses daemon threads. If the JVM exits without {@link #close}, buffered records
- * may be lost, and a warning is printed to standard error.
+ * <p>Buffered records keep the JVM alive until they have been appended or have failed. If a signal
+ * or {@link System#exit} ends it before {@link #close}, they may be lost, and a warning is printed
+ * to standard error.
  *
  * <p>Callbacks and the dependent actions of futures run on the producer's threads. They may call
  * {@code send}, which never blocks there, but must not call {@link #flush}. Exceptions that they
@@ -47,8 +51,17 @@ public final class OttlaProducer implements AutoCloseable {
   private final Transport transport;
   private final SendBuffer buffer;
   private final Map<String, TopicSender> senders = new ConcurrentHashMap<>();
+
+  /** Its threads are not daemons, so an idle one ends after a second. */
   private final ExecutorService executor =
-      Executors.newCachedThreadPool(Transport.daemonThreadFactory("ottla-producer"));
+      new ThreadPoolExecutor(
+          0,
+          Integer.MAX_VALUE,
+          1,
+          SECONDS,
+          new SynchronousQueue<>(),
+          OttlaProducer::newSenderThread);
+
   private final Thread shutdownHook = new Thread(this::warnUnlessClosed, "ottla-producer-exit");
 
   /**
@@ -169,6 +182,12 @@ public final class OttlaProducer implements AutoCloseable {
         future.completeExceptionally(failure);
       }
     };
+  }
+
+  private static Thread newSenderThread(Runnable task) {
+    Thread thread = new Thread(task, "ottla-producer");
+    thread.setDaemon(false);
+    return thread;
   }
 
   private void drain(String topic) {

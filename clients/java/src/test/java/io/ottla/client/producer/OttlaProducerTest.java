@@ -303,6 +303,18 @@ class OttlaProducerTest {
   }
 
   @Test
+  void bufferedRecordKeepsTheJvmAlive() throws Exception {
+    openProducer(config());
+    var isDaemon = new CompletableFuture<Boolean>();
+
+    producer.send(
+        ProducerRecord.ofJson("t", "k", "1"),
+        (metadata, failure) -> isDaemon.complete(Thread.currentThread().isDaemon()));
+
+    assertThat(isDaemon.get(HangTimeout.SECONDS, TimeUnit.SECONDS)).isFalse();
+  }
+
+  @Test
   void retriesPartiallyFailedRequestWithIdenticalBytes() throws Exception {
     server.stub(
         POST_EVENTS,
