@@ -39,7 +39,7 @@ final class SchemaImport {
   int run() {
     Response subjects = read(Request.get("subjects").query("deleted", true));
     Fields.ofArray("subjects", subjects).texts("subjects").forEach(this::readSubject);
-    String defaultLevel = levelOf(read(Request.get("config")));
+    String defaultLevel = levelOf("the registry", read(Request.get("config")));
 
     setMode("IMPORT");
     try {
@@ -71,7 +71,8 @@ final class SchemaImport {
       }
     }
     Response config = source.send(Request.get("config", subject));
-    String level = config.status() == NOT_FOUND ? null : levelOf(requireSuccess(config));
+    String level =
+        config.status() == NOT_FOUND ? null : levelOf("subject " + subject, requireSuccess(config));
     if (level != null) {
       levelsBySubject.put(subject, level);
     }
@@ -96,8 +97,17 @@ final class SchemaImport {
     return Fields.ofArray("versions", response).integers("versions");
   }
 
-  private static @Nullable String levelOf(Response config) {
-    return Fields.of(config).optionalText("compatibilityLevel");
+  /** Fails if the configuration has a rule set, which would otherwise be lost unnoticed. */
+  private static @Nullable String levelOf(String owner, Response response) {
+    Fields config = Fields.of(response);
+    for (String name : List.of("defaultRuleSet", "overrideRuleSet")) {
+      if (config.members().get(name) != null) {
+        throw OttlaException.of(
+            "source_failed",
+            "Cannot import the configuration of %s: %s is not supported.".formatted(owner, name));
+      }
+    }
+    return config.optionalText("compatibilityLevel");
   }
 
   private Response read(Request request) {

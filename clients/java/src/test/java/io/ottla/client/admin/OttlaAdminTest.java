@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.client.OttlaException;
+import io.ottla.client.ServerAddress;
 import io.ottla.client.TopicPartition;
 import io.ottla.testkit.FakeServer;
 import io.ottla.testkit.FakeServer.RecordedRequest;
@@ -67,6 +68,20 @@ class OttlaAdminTest {
 
     try (OttlaAdmin twoNodeAdmin = new OttlaAdmin(stoppedServer.url() + "," + server.url())) {
       assertThat(twoNodeAdmin.listClusters()).hasSize(1);
+    }
+  }
+
+  @Test
+  void schemaImportRejectsRuleSetsOfAConfigurationBeforeItWrites() throws IOException {
+    try (FakeServer source = FakeServer.start()) {
+      source.stub("GET /subjects?deleted=true", 200, "[]");
+      source.stub("GET /config", 200, "{\"compatibilityLevel\":\"FULL\",\"defaultRuleSet\":{}}");
+      ServerAddress address = ServerAddress.of(source.url().toString());
+
+      assertThatThrownBy(() -> admin.schemas("c1").importFrom(address))
+          .isInstanceOf(OttlaException.class)
+          .hasMessageContaining("defaultRuleSet");
+      assertThat(server.requests()).isEmpty();
     }
   }
 
