@@ -384,6 +384,7 @@ public final class QueueView {
     long unfinished = countUntaken(state.scan == null ? 0 : state.scan.examinedOffset(), end);
     unfinished += state.leased.within(0, end).stream().mapToLong(DeliveryRange::count).sum();
     unfinished += countBelow(state.untried, end) + countBelow(state.retrying, end);
+    unfinished += countBelow(state.suspects, end);
     if (state.scan != null) {
       unfinished += countBelow(state.scan.blocked, end) + countBelow(state.scan.rescan, end);
     }

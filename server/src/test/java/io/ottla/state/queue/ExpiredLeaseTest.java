@@ -102,6 +102,17 @@ class ExpiredLeaseTest {
         .anyMatch(range -> range.first() == fresh);
   }
 
+  @Test
+  void waitingSuspectsAreAmongTheJobsThatADeletionWouldLose() {
+    open(new RetryPolicy(2, 0, 0), 0, 3);
+    queue.take(3);
+    queue.advance(LEASE_MS);
+
+    assertThat(takeAll(3)).hasSize(1);
+
+    assertThat(queue.query(view -> view.countJobsBelow(3)).unfinished()).isEqualTo(3);
+  }
+
   /** Several workers run jobs of random lengths, and each is restarted after a crash. */
   @Test
   void onlyTheEventThatCrashesItsWorkersBecomesADeadLetter() {
