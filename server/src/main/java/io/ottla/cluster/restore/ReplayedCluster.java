@@ -178,7 +178,7 @@ public final class ReplayedCluster implements LogBounds, AutoCloseable {
 
   /** Returns the ids with which a partition deduplicates events. */
   public List<IdWindow.Snapshot> eventIds(Topic topic, int partition) {
-    return groupOf(topic, partition).eventIds(new PartitionId(topic.id(), partition));
+    return groupOf(topic, partition).eventIds().snapshot(new PartitionId(topic.id(), partition));
   }
 
   /**

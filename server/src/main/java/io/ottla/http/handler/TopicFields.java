@@ -98,6 +98,11 @@ final class TopicFields {
     Optional<TimestampType> timestampType = timestampType(fields);
     Optional<SchemaValidation> validation =
         fields.oneOf("schema_validation", SchemaValidation.values(), SchemaValidation::text);
+    OptionalLong minIdWindowMs =
+        fields.longInteger(
+            "min_id_window_ms",
+            TopicConfig.SHORTEST_ID_WINDOW_MS,
+            TopicConfig.LONGEST_ID_WINDOW_MS);
     OptionalInt replicas = fields.integer("replication_factor", 1, ClusterLayout.MAX_REPLICAS);
     return config ->
         config
@@ -109,6 +114,7 @@ final class TopicFields {
             .withMaxRecordBytes(maxRecordBytes.orElse(config.maxRecordBytes()))
             .withTimestampType(timestampType.orElse(config.timestampType()))
             .withSchemaValidation(validation.orElse(config.schemaValidation()))
+            .withMinIdWindowMs(minIdWindowMs.orElse(config.minIdWindowMs()))
             .withDeclaredReplicas(replicas.orElse(config.declaredReplicas()));
   }
 

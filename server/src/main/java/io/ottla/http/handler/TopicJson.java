@@ -7,6 +7,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.UUID;
 
 /** JSON representation of a topic, with its configuration and partitions. */
@@ -24,6 +25,8 @@ record TopicJson(
     int maxRecordBytes,
     String timestampType,
     String schemaValidation,
+    long minIdWindowMs,
+    OptionalLong idWindowMs,
     OptionalInt replicationFactor,
     Map<String, String> configs,
     Instant createdAt,
@@ -31,19 +34,27 @@ record TopicJson(
     List<PartitionJson> partitionDetails) {
 
   static TopicJson of(TopicDescription topic) {
-    return of(topic, PartitionJson.of(topic));
+    return of(topic, OptionalLong.empty(), PartitionJson.of(topic));
   }
 
-  /** Also shows each replica, and the transactions that block readers. */
-  static TopicJson detailed(TopicDescription topic, List<TransactionDescription> openTransactions) {
+  /**
+   * Also shows the current deduplication window, each replica, and the transactions that block
+   * readers.
+   */
+  static TopicJson detailed(
+      TopicDescription topic,
+      OptionalLong idWindowMs,
+      List<TransactionDescription> openTransactions) {
     return of(
         topic,
+        idWindowMs,
         PartitionJson.withReplicas(topic).stream()
             .map(partition -> partition.withBlockingTransaction(topic.name(), openTransactions))
             .toList());
   }
 
-  private static TopicJson of(TopicDescription topic, List<PartitionJson> partitions) {
+  private static TopicJson of(
+      TopicDescription topic, OptionalLong idWindowMs, List<PartitionJson> partitions) {
     TopicConfig config = topic.config();
     return new TopicJson(
         topic.topicId(),
@@ -59,6 +70,8 @@ record TopicJson(
         config.maxRecordBytes(),
         config.timestampType().text(),
         config.schemaValidation().text(),
+        config.minIdWindowMs(),
+        idWindowMs,
         config.declaredReplicas() == TopicConfig.UNDECLARED
             ? OptionalInt.empty()
             : OptionalInt.of(config.declaredReplicas()),

@@ -20,6 +20,7 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
+import io.ottla.service.admin.DescribeTopics;
 import io.ottla.service.admin.RejectedCreations;
 import io.ottla.service.admin.TopicDescription;
 import io.ottla.service.admin.TopicRequest;
@@ -57,6 +58,7 @@ public final class TopicRoutes {
                   "max_record_bytes",
                   "timestamp_type",
                   "schema_validation",
+                  "min_id_window_ms",
                   "replication_factor",
                   "configs"))
           .and(TopicFields.RETENTION);
@@ -133,15 +135,13 @@ public final class TopicRoutes {
   /** {@code GET /topic/{name}}: describes a topic, with its partitions and replicas. */
   private Reply describe(Request request) throws InvalidJsonException, ProblemException {
     Optional<String> cluster = request.fields(Set.of("cluster")).text("cluster");
-    TopicDescription topic =
-        orProblem(
-            services
-                .describeTopics(request.permissions())
-                .describe(cluster, request.pathParameter(0)));
+    DescribeTopics topics = services.describeTopics(request.permissions());
+    TopicDescription topic = orProblem(topics.describe(cluster, request.pathParameter(0)));
     return Reply.json(
         200,
         TopicJson.detailed(
             topic,
+            topics.idWindowMs(topic),
             services.describeTransactions(request.permissions()).listAvailable(topic.cluster())));
   }
 

@@ -55,6 +55,7 @@ public final class ErrorCodes {
           TOO_MANY_CLUSTERS,
           TOO_MANY_QUEUES,
           TOO_MANY_DELAYED,
+          TOO_MANY_IDS,
           TOO_MANY_SEGMENTS ->
           Errors.POLICY_VIOLATION;
       case TOO_MANY_SCHEMAS, ASSIGNMENT_TOO_LARGE, DELAY_EXCEEDS_RETENTION, TOPIC_COMPACTED ->

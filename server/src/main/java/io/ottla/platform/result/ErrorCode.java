@@ -87,6 +87,8 @@ public enum ErrorCode {
   SCHEMA_CHANGE_NOT_ALLOWED(Category.UNPROCESSABLE, false),
   TOO_MANY_SCHEMAS(Category.LIMIT_REACHED, false),
   TOO_MANY_DELAYED(Category.LIMIT_REACHED, true),
+  /** The memory for deduplication is full of ids or keys that are within their minimum window. */
+  TOO_MANY_IDS(Category.LIMIT_REACHED, true),
   TOO_MANY_SEGMENTS(Category.LIMIT_REACHED, true),
   TOO_MANY_TRANSACTIONS(Category.LIMIT_REACHED, true),
   NOT_ASSIGNED(Category.CONFLICT, false),

@@ -2,6 +2,7 @@ package io.ottla.service.admin;
 
 import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.api.AuthorizedTopicResolver;
+import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.platform.result.Page;
@@ -13,6 +14,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -76,5 +79,31 @@ public final class DescribeTopics {
             resolved ->
                 ServiceResult.ok(
                     TopicDescriptions.of(resolved.cluster(), resolved.topic(), authorization)));
+  }
+
+  /**
+   * Returns the shortest deduplication window among the partitions of a described topic. Blocks
+   * while it queries their leaders.
+   *
+   * @return the window in milliseconds, or empty if a partition has no reachable leader
+   */
+  public OptionalLong idWindowMs(TopicDescription description) {
+    Cluster cluster =
+        deployment.resolveCluster(Optional.of(description.cluster())).toOptional().orElse(null);
+    Topic topic = cluster == null ? null : cluster.view().topic(description.topicId()).orElse(null);
+    if (cluster == null || topic == null) {
+      return OptionalLong.empty();
+    }
+    long nowMs = cluster.clock().millis();
+    var query = new LeaderQuery.ShortestIdWindow(topic.id(), nowMs);
+    long shortestMs = topic.maxIdWindowMs(nowMs);
+    for (int group : Set.copyOf(topic.groupOfPartition())) {
+      Optional<Long> windowMs = cluster.dataGroup(group).queryLeader(query).toOptional();
+      if (windowMs.isEmpty()) {
+        return OptionalLong.empty();
+      }
+      shortestMs = Math.min(shortestMs, windowMs.get());
+    }
+    return OptionalLong.of(shortestMs);
   }
 }

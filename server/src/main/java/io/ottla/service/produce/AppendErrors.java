@@ -10,6 +10,7 @@ import io.ottla.state.datagroup.CommandResult.Duplicate;
 import io.ottla.state.datagroup.CommandResult.NotAppended;
 import io.ottla.state.datagroup.CommandResult.SequenceExists;
 import io.ottla.state.datagroup.CommandResult.Unknown;
+import io.ottla.state.limit.StateKind;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.producer.IdWindow.JobLoss;
 
@@ -34,6 +35,14 @@ record AppendErrors(ServingCluster cluster, Topic topic) {
               "a Duplicate result is expected only for client-built batches");
       case Unknown(String detail) ->
           retriable(ErrorCode.NOT_COMMITTED, prefix + detail).possiblyAppended();
+      case CommandResult.OverLimit(var exceeded)
+          when exceeded.kind() == StateKind.EVENT_IDS && exceeded.canNeverFit() ->
+          ServiceError.of(
+                  ErrorCode.BATCH_TOO_LARGE,
+                  prefix
+                      + "the batch has more ids than the limit on event_ids can hold; send smaller"
+                      + " batches, or raise the server's --memory")
+              .notAppended();
       case CommandResult.OverLimit(var exceeded) -> cluster.reject(exceeded).notAppended();
       case NotAppended notAppended -> notAppended(notAppended, prefix);
     };

@@ -22,7 +22,6 @@ import io.ottla.state.partition.PartitionId;
 import io.ottla.state.producer.IdDedupToken;
 import io.ottla.state.producer.IdDedupToken.Fingerprint;
 import io.ottla.state.producer.IdWindow;
-import io.ottla.storage.topic.TopicExpansion;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -68,6 +67,7 @@ final class IdDedupSender {
   /** The events to look up in partitions other than their own, by partition number. */
   private final SortedMap<Integer, List<PendingEvent>> lookups = new TreeMap<>();
 
+  private final long maxDedupWindowMs;
   private long minDedupWindowMs = Long.MAX_VALUE;
 
   /** An event to send, and its result once known. */
@@ -118,14 +118,9 @@ final class IdDedupSender {
     this.nowMs = nowMs;
     this.errors = new AppendErrors(topicRef.cluster(), topicRef.topic());
     long clusterTimeMs = topicRef.cluster().clock().millis();
-    List<TopicExpansion> expansions = topicRef.topic().expansions();
     recentPartitionCounts =
         topicRef.topic().partitionCountsAfter(clusterTimeMs - IdWindow.MAX_AGE_MS);
-    if (expansions.size() == Topic.MAX_EXPANSIONS) {
-      // Older partition counts may have been forgotten.
-      minDedupWindowMs =
-          Math.clamp(clusterTimeMs - expansions.getFirst().timeMs(), 0, IdWindow.MAX_AGE_MS);
-    }
+    maxDedupWindowMs = topicRef.topic().maxIdWindowMs(clusterTimeMs);
   }
 
   /** Adds the next event. */
@@ -275,7 +270,7 @@ final class IdDedupSender {
         events.stream().map(IdDedupSender::resultOf).toList(),
         minDedupWindowMs == Long.MAX_VALUE
             ? OptionalLong.empty()
-            : OptionalLong.of(minDedupWindowMs));
+            : OptionalLong.of(Math.min(minDedupWindowMs, maxDedupWindowMs)));
   }
 
   private List<PartitionEvents> partitionsToSend() {

@@ -133,6 +133,7 @@ public final class ProduceEvents {
         topic
             .partitionCountsAfter(topicRef.cluster().clock().millis() - IdWindow.MAX_AGE_MS)
             .stream()
+            .limit(Topic.MAX_EXPANSIONS + 1)
             .map(count -> partitionEvents(topic, count, request))
             .toList();
     ProducerSequence producer = request.producer().get();

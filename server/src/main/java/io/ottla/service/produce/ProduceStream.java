@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
+import java.util.function.BooleanSupplier;
 
 /**
  * Appends the events of one request body in chunks. Each chunk is committed before the next is
@@ -73,6 +74,15 @@ public interface ProduceStream {
    * topic's current setting. Blocks while their schemas are parsed, which each call may do again.
    */
   ValidPrefix<NumberedEvent> applySchemas(List<NumberedEvent> events, EncodingBudget budget);
+
+  /**
+   * Makes {@link #append} wait at the limit on event ids instead of failing, once the stream has
+   * committed a few thousand events. A stream may have more ids than the limit holds, so a retry
+   * from its beginning might never get further, and would store the evicted ids again.
+   *
+   * @param mayWait is asked before each further attempt, about once a second
+   */
+  void waitAtIdLimitWhile(BooleanSupplier mayWait);
 
   /**
    * Appends the next chunk and blocks until it is committed.

@@ -4,6 +4,7 @@ import io.ottla.cluster.api.TopicResolver.TopicRef;
 import io.ottla.cluster.append.Event;
 import io.ottla.cluster.append.PartitionAppend;
 import io.ottla.cluster.append.PartitionAppend.Condition;
+import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Owner;
@@ -18,6 +19,7 @@ import io.ottla.state.datagroup.CommandResult.Unknown;
 import io.ottla.state.metadata.Producer;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.producer.SequenceDedupToken;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -26,6 +28,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
@@ -39,6 +43,15 @@ import org.jspecify.annotations.Nullable;
  * appended.
  */
 final class TopicProduceStream implements ProduceStream {
+  /**
+   * The maximum number of events with ids that are sent at once, so that they fit into a small
+   * limit on event ids.
+   */
+  private static final int MAX_IDS_PER_SEND = 4096;
+
+  private static final Duration ID_LIMIT_RETRY_INTERVAL = Duration.ofSeconds(1);
+  private static final Duration MAX_ID_LIMIT_WAIT = Duration.ofMinutes(5);
+
   private final StreamRequest request;
   private final Owner caller;
   private final Partitioner partitioner;
@@ -54,6 +67,7 @@ final class TopicProduceStream implements ProduceStream {
   private @Nullable StreamedPartition[] partitions;
 
   private TopicRef topicRef;
+  private BooleanSupplier mayWaitAtIdLimit = () -> false;
   private long duplicateCount;
   private OptionalLong idWindowMs = OptionalLong.empty();
 
@@ -107,11 +121,16 @@ final class TopicProduceStream implements ProduceStream {
   }
 
   @Override
+  public void waitAtIdLimitWhile(BooleanSupplier mayWait) {
+    mayWaitAtIdLimit = mayWait;
+  }
+
+  @Override
   public Optional<ServiceError> append(List<NumberedEvent> events) {
-    long deadlineNanos = System.nanoTime() + request.timeout().toNanos();
     if (NumberedEvent.countWithIds(events) > 0) {
-      return appendWithIds(events, deadlineNanos);
+      return appendWithIds(events);
     }
+    long deadlineNanos = System.nanoTime() + request.timeout().toNanos();
     assignToPartitions(events);
     while (true) {
       List<StreamedPartition> pendingPartitions = new ArrayList<>();
@@ -138,11 +157,54 @@ final class TopicProduceStream implements ProduceStream {
     }
   }
 
-  private Optional<ServiceError> appendWithIds(List<NumberedEvent> events, long deadlineNanos) {
+  private Optional<ServiceError> appendWithIds(List<NumberedEvent> events) {
+    Optional<ServiceError> error = Optional.empty();
+    for (int from = 0; from < events.size() && error.isEmpty(); from += MAX_IDS_PER_SEND) {
+      error =
+          sendUntilIdsFit(events.subList(from, Math.min(from + MAX_IDS_PER_SEND, events.size())));
+    }
+    return error;
+  }
+
+  /** Resends only rejected events. A partition rejects all of its events, so they stay in order. */
+  private Optional<ServiceError> sendUntilIdsFit(List<NumberedEvent> events) {
+    long waitUntilNanos = System.nanoTime() + MAX_ID_LIMIT_WAIT.toNanos();
+    boolean isLarge = progress().count() >= MAX_IDS_PER_SEND;
+    List<NumberedEvent> unsent = events;
+    while (true) {
+      ProduceResult result = sendWithIds(unsent);
+      List<NumberedEvent> rejected = new ArrayList<>();
+      for (int i = 0; i < unsent.size(); i++) {
+        if (result.events().get(i) instanceof EventResult.Failed(_, ServiceError error)) {
+          if (error.code() != ErrorCode.TOO_MANY_IDS) {
+            return result
+                .error()
+                .filter(ServiceError::mayHaveAppended)
+                .or(() -> Optional.of(error));
+          }
+          rejected.add(unsent.get(i));
+        }
+      }
+      if (rejected.isEmpty() || !isLarge || !awaitNextAttempt(waitUntilNanos)) {
+        return result.error();
+      }
+      unsent = rejected;
+    }
+  }
+
+  private boolean awaitNextAttempt(long waitUntilNanos) {
+    if (!mayWaitAtIdLimit.getAsBoolean() || System.nanoTime() - waitUntilNanos >= 0) {
+      return false;
+    }
+    LockSupport.parkNanos(ID_LIMIT_RETRY_INTERVAL.toNanos());
+    return !Thread.currentThread().isInterrupted();
+  }
+
+  private ProduceResult sendWithIds(List<NumberedEvent> events) {
     refreshTopic();
     IdDedupSender sender = new IdDedupSender(topicRef, metrics, clock.millis());
     events.forEach(event -> sender.add(event.event(), partitionOf(event)));
-    ProduceResult result = sender.send(deadlineNanos);
+    ProduceResult result = sender.send(System.nanoTime() + request.timeout().toNanos());
     for (EventResult event : result.events()) {
       if (event instanceof EventResult.Committed committed) {
         partitionState(committed.partition()).recordCommitted(committed.offset());
@@ -150,7 +212,7 @@ final class TopicProduceStream implements ProduceStream {
       }
     }
     idWindowMs = LongStream.concat(idWindowMs.stream(), result.idWindowMs().stream()).min();
-    return result.error();
+    return result;
   }
 
   /** Adopts added partitions, because the old ones reject ids that an outdated count assigns. */

@@ -25,6 +25,7 @@ import io.ottla.service.queue.ServedQueue;
 import io.ottla.service.transaction.TransactionInput.CoordinatorOutcome;
 import io.ottla.state.datagroup.DataGroupTransactions;
 import io.ottla.state.limit.LimitExceeded;
+import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.producer.IdDedupToken;
 import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceDedupToken.Mark;
@@ -189,8 +190,20 @@ public final class PublishAndCommit {
       long checksum = checksum();
       return Optional.of(
           key.isPresent()
-              ? new CommitReceipt(owner, CommitReceipt.ReceiptType.KEY, hash(key.get()), checksum)
-              : new CommitReceipt(owner, CommitReceipt.ReceiptType.INPUT, checksum, checksum));
+              ? new CommitReceipt(
+                  owner, CommitReceipt.ReceiptType.KEY, hash(key.get()), checksum, minKeyWindowMs())
+              : new CommitReceipt(owner, CommitReceipt.ReceiptType.INPUT, checksum, checksum, 0));
+    }
+
+    /** Returns the longest minimum window among the topics that the transaction publishes to. */
+    private long minKeyWindowMs() {
+      return request.events().stream()
+          .map(TopicEvent::topic)
+          .distinct()
+          .flatMap(name -> cluster.view().topic(name).stream())
+          .mapToLong(topic -> topic.config().minIdWindowMs())
+          .max()
+          .orElse(TopicConfig.DEFAULT_MIN_ID_WINDOW_MS);
     }
 
     private long checksum() {
@@ -348,7 +361,7 @@ public final class PublishAndCommit {
       TransactionCoordinator coordinator,
       DataGroupTransactions state,
       CommitTransaction transaction) {
-    Optional<LimitExceeded> exceeded = state.checkProducerLimit(transaction);
+    Optional<LimitExceeded> exceeded = state.checkAdmission(transaction, cluster.clock().millis());
     if (exceeded.isPresent()) {
       return ServiceResult.rejected(cluster.reject(exceeded.get()));
     }

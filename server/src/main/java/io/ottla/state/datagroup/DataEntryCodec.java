@@ -111,6 +111,7 @@ import java.util.UUID;
  * text         unsigned short length | ASCII
  * owner        unsigned byte length | id (ASCII)
  * config       long segmentBytes | long segmentMs | long retentionMs | long retentionBytes
+ *              | long minIdWindowMs
  *              | byte cleanup policy, plus 16 if the partition uses log append time
  * }</pre>
  */
@@ -118,7 +119,7 @@ public final class DataEntryCodec {
   /** The footprint of a command, and of a segment or queue state that it may create. */
   private static final int COMMAND_HEAP_BYTES = 768;
 
-  static final int CONFIG_BYTES = 4 * Long.BYTES + 1;
+  static final int CONFIG_BYTES = 5 * Long.BYTES + 1;
 
   private static final byte VERSION = 1;
   private static final int HEADER_BYTES = 1 + Integer.BYTES;
@@ -410,6 +411,7 @@ public final class DataEntryCodec {
   static void writeConfig(PartitionConfig config, ByteBuffer out) {
     out.putLong(config.segmentBytes()).putLong(config.segmentMs());
     out.putLong(config.retentionMs()).putLong(config.retentionBytes());
+    out.putLong(config.minIdWindowMs());
     byte policy =
         config.compacted()
             ? config.retentionEnabled() ? POLICY_COMPACT_DELETE : POLICY_COMPACT
@@ -619,6 +621,7 @@ public final class DataEntryCodec {
     long segmentMs = in.getLong();
     long retentionMs = in.getLong();
     long retentionBytes = in.getLong();
+    long minIdWindowMs = in.getLong();
     byte flags = in.get();
     int policy = flags & ~LOG_APPEND_TIME_FLAG;
     if (policy < POLICY_DELETE || policy > POLICY_COMPACT_DELETE) {
@@ -631,7 +634,8 @@ public final class DataEntryCodec {
         retentionBytes,
         policy != POLICY_DELETE,
         policy != POLICY_COMPACT,
-        (flags & LOG_APPEND_TIME_FLAG) != 0);
+        (flags & LOG_APPEND_TIME_FLAG) != 0,
+        minIdWindowMs);
   }
 
   private static String readTopicName(ByteBuffer in) throws CorruptEntryException {

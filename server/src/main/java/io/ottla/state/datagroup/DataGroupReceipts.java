@@ -2,8 +2,10 @@ package io.ottla.state.datagroup;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.ottla.security.authorization.Owner;
+import io.ottla.state.limit.LimitExceeded;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
+import io.ottla.state.limit.UsageCounter;
 import io.ottla.state.limit.UsageReport;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.producer.IdWindow;
@@ -15,11 +17,14 @@ import io.ottla.state.transaction.TransactionResult;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -27,15 +32,20 @@ import java.util.function.Supplier;
 
 /**
  * The receipts of the HTTP transactions that a data group has recently committed. Each owner has
- * one {@link IdWindow} per receipt type. Thread-safe; only the apply thread modifies it.
+ * one {@link IdWindow} per receipt type and minimum window. Thread-safe; only the apply thread
+ * modifies it.
  *
  * <h2>Invariants</h2>
  *
  * <ul>
  *   <li>A receipt is added by the entry that commits its transaction, and by no other.
  *   <li>All idempotency keys of an owner that are younger than {@link #keyWindowMs} are retained.
- *   <li>After {@link #add}, the usage is within the limit. Only the largest window is shortened for
- *       that, so a busy owner does not shorten the window of a quiet one. No window is empty.
+ *   <li>A receipt is <i>protected</i> for its minimum window, and is not evicted in that time.
+ *       Instead, {@link #checkLimit} rejects the receipts that an owner's share has no space for.
+ *   <li>After {@link #add}, the usage is within the limit, unless all receipts are protected. Only
+ *       the window with the most unprotected receipts is shortened for that, so a busy owner does
+ *       not shorten the window of a quiet one.
+ *   <li>No window is empty.
  * </ul>
  */
 public final class DataGroupReceipts implements StateComponent {
@@ -45,18 +55,20 @@ public final class DataGroupReceipts implements StateComponent {
   /** An eviction rebuilds the window's index, so it removes one in this many receipts at once. */
   private static final int EVICTION_DIVISOR = 8;
 
-  /** Orders windows so that the maximum is the largest, and of several the oldest. */
-  private static final Comparator<IdWindow> EVICTION_PRIORITY =
-      Comparator.comparingInt(IdWindow::size)
-          .thenComparingLong(window -> -window.get(0).appendTimeMs());
-
   private final SortedMap<WindowKey, IdWindow> windows =
-      new TreeMap<>(Comparator.comparing(WindowKey::owner).thenComparing(WindowKey::type));
+      new TreeMap<>(
+          Comparator.comparing(WindowKey::owner)
+              .thenComparing(WindowKey::type)
+              .thenComparingLong(WindowKey::minWindowMs));
 
   /** The commit time of the newest key in any window that has been removed, or 0. */
   private long removedUpToMs;
 
-  private record WindowKey(Owner owner, ReceiptType type) {}
+  private record WindowKey(Owner owner, ReceiptType type, long minWindowMs) {
+    static WindowKey of(CommitReceipt receipt) {
+      return new WindowKey(receipt.owner(), receipt.type(), receipt.minWindowMs());
+    }
+  }
 
   /** The receipt section of a checkpoint. */
   record Snapshot(
@@ -67,6 +79,7 @@ public final class DataGroupReceipts implements StateComponent {
   record SavedWindow(
       @JsonProperty("owner") Owner owner,
       @JsonProperty("type") ReceiptType type,
+      @JsonProperty("min_window_ms") long minWindowMs,
       @JsonProperty("receipts") ByteBuffer receipts) {}
 
   /**
@@ -76,28 +89,90 @@ public final class DataGroupReceipts implements StateComponent {
    *     different transaction, and otherwise {@code DONE}
    */
   public synchronized TransactionResult check(CommitReceipt receipt) {
-    IdWindow window = windows.get(new WindowKey(receipt.owner(), receipt.type()));
-    IdEntry original = window == null ? null : window.find(receipt.idHash());
-    if (original == null) {
-      return TransactionResult.DONE;
+    for (IdWindow window : windowsOf(receipt.owner(), receipt.type())) {
+      IdEntry original = window.find(receipt.idHash());
+      if (original != null) {
+        return original.checksum() == receipt.checksum()
+            ? TransactionResult.DUPLICATE
+            : TransactionResult.KEY_REUSED;
+      }
     }
-    return original.checksum() == receipt.checksum()
-        ? TransactionResult.DUPLICATE
-        : TransactionResult.KEY_REUSED;
+    return TransactionResult.DONE;
+  }
+
+  private Collection<IdWindow> windowsOf(Owner owner, ReceiptType type) {
+    return windows
+        .subMap(new WindowKey(owner, type, 0), new WindowKey(owner, type, Long.MAX_VALUE))
+        .values();
+  }
+
+  /**
+   * Checks that new receipts fit into their owners' shares without evicting a protected one. Has no
+   * side effects.
+   *
+   * @param limitBytes the limit that the owners share
+   */
+  public synchronized Optional<LimitExceeded> checkLimit(
+      List<CommitReceipt> added, long nowMs, long limitBytes) {
+    if (added.stream().allMatch(receipt -> receipt.minWindowMs() == 0)) {
+      return Optional.empty();
+    }
+    StateLimits limits = StateLimits.UNLIMITED.with(StateKind.IDEMPOTENCY_KEYS, limitBytes);
+    UsageCounter usage = new UsageCounter(StateKind.IDEMPOTENCY_KEYS);
+    Set<WindowKey> protectedWindows = new HashSet<>();
+    for (var entry : windows.entrySet()) {
+      int count = protectedCount(entry, nowMs);
+      if (count > 0) {
+        protectedWindows.add(entry.getKey());
+        usage.add(entry.getKey().owner().id(), heapBytes(count));
+      }
+    }
+    for (CommitReceipt receipt : added) {
+      if (receipt.minWindowMs() > 0) {
+        long bytes =
+            protectedWindows.add(WindowKey.of(receipt)) ? heapBytes(1) : IdWindow.HEAP_BYTES_PER_ID;
+        Optional<LimitExceeded> exceeded = usage.check(limits, receipt.owner().id(), bytes);
+        if (exceeded.isPresent()) {
+          return exceeded;
+        }
+        usage.add(receipt.owner().id(), bytes);
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static int protectedCount(Map.Entry<WindowKey, IdWindow> entry, long nowMs) {
+    long minWindowMs = entry.getKey().minWindowMs();
+    return minWindowMs == 0 ? 0 : entry.getValue().countSince(nowMs - minWindowMs);
+  }
+
+  private static int evictableCount(Map.Entry<WindowKey, IdWindow> entry, long nowMs) {
+    return entry.getValue().size() - protectedCount(entry, nowMs);
   }
 
   /** Returns the age in milliseconds below which all of an owner's keys are retained. */
   public synchronized long keyWindowMs(Owner owner, long nowMs) {
-    IdWindow window = windows.get(new WindowKey(owner, ReceiptType.KEY));
-    long evictedUpToMs = window == null ? removedUpToMs : window.evictedUpToMs();
+    long evictedUpToMs =
+        windowsOf(owner, ReceiptType.KEY).stream()
+            .mapToLong(IdWindow::evictedUpToMs)
+            .max()
+            .orElse(removedUpToMs);
     return Math.clamp(nowMs - evictedUpToMs, 0, EventIdTracker.WINDOW_MS);
   }
 
-  /** Adds a receipt unless it is present, and evicts old receipts. */
+  /** Returns the shortest {@link #keyWindowMs} of any owner. */
+  public synchronized long shortestKeyWindowMs(long nowMs) {
+    return windows.keySet().stream()
+        .mapToLong(key -> keyWindowMs(key.owner(), nowMs))
+        .reduce(Math.clamp(nowMs - removedUpToMs, 0, EventIdTracker.WINDOW_MS), Math::min);
+  }
+
+  /**
+   * Adds a receipt that has passed {@link #checkLimit} unless it is present, and evicts old
+   * receipts.
+   */
   synchronized void add(CommitReceipt receipt, long nowMs, StateLimits limits) {
-    IdWindow window =
-        windows.computeIfAbsent(
-            new WindowKey(receipt.owner(), receipt.type()), _ -> new IdWindow());
+    IdWindow window = windows.computeIfAbsent(WindowKey.of(receipt), _ -> new IdWindow());
     if (window.size() == 0) {
       window.markEvictedUpTo(removedUpToMs);
     }
@@ -109,7 +184,7 @@ public final class DataGroupReceipts implements StateComponent {
               receipt.idHash(), receipt.checksum(), nowMs, serial, nowMs, IdWindow.JobLoss.NONE));
     }
     expireBefore(nowMs - EventIdTracker.WINDOW_MS);
-    enforceLimit(limits.of(StateKind.IDEMPOTENCY_KEYS));
+    enforceLimit(limits.of(StateKind.IDEMPOTENCY_KEYS), nowMs);
   }
 
   private void expireBefore(long timeMs) {
@@ -121,12 +196,24 @@ public final class DataGroupReceipts implements StateComponent {
     removeEmptyWindows();
   }
 
-  synchronized void enforceLimit(long limitBytes) {
-    while (windows.values().stream().mapToLong(DataGroupReceipts::heapBytes).sum() > limitBytes) {
-      IdWindow largest = Collections.max(windows.values(), EVICTION_PRIORITY);
-      largest.keepLast(largest.size() - Math.ceilDiv(largest.size(), EVICTION_DIVISOR));
+  synchronized void enforceLimit(long limitBytes, long nowMs) {
+    while (windows.values().stream().mapToLong(window -> heapBytes(window.size())).sum()
+        > limitBytes) {
+      var largest = Collections.max(windows.entrySet(), evictionPriority(nowMs));
+      int count = Math.ceilDiv(evictableCount(largest, nowMs), EVICTION_DIVISOR);
+      if (count == 0) {
+        return;
+      }
+      largest.getValue().keepLast(largest.getValue().size() - count);
       removeEmptyWindows();
     }
+  }
+
+  /** The maximum is the window with the most evictable receipts, and of several the oldest. */
+  private static Comparator<Map.Entry<WindowKey, IdWindow>> evictionPriority(long nowMs) {
+    return Comparator.<Map.Entry<WindowKey, IdWindow>>comparingInt(
+            entry -> evictableCount(entry, nowMs))
+        .thenComparingLong(entry -> -entry.getValue().get(0).appendTimeMs());
   }
 
   private void removeEmptyWindows() {
@@ -134,13 +221,15 @@ public final class DataGroupReceipts implements StateComponent {
         (key, window) -> {
           if (window.size() == 0 && key.type() == ReceiptType.KEY) {
             removedUpToMs = Math.max(removedUpToMs, window.evictedUpToMs());
+            windowsOf(key.owner(), key.type())
+                .forEach(other -> other.markEvictedUpTo(window.evictedUpToMs()));
           }
         });
     windows.values().removeIf(window -> window.size() == 0);
   }
 
-  private static long heapBytes(IdWindow window) {
-    return WINDOW_OVERHEAD_BYTES + (long) window.size() * IdWindow.HEAP_BYTES_PER_ID;
+  private static long heapBytes(int receiptCount) {
+    return WINDOW_OVERHEAD_BYTES + (long) receiptCount * IdWindow.HEAP_BYTES_PER_ID;
   }
 
   @Override
@@ -161,7 +250,11 @@ public final class DataGroupReceipts implements StateComponent {
       captured.forEach(
           (key, receipts) ->
               saved.add(
-                  new SavedWindow(key.owner(), key.type(), ByteBuffer.wrap(receipts.toBytes()))));
+                  new SavedWindow(
+                      key.owner(),
+                      key.type(),
+                      key.minWindowMs(),
+                      ByteBuffer.wrap(receipts.toBytes()))));
       return TransactionCodec.write(new Snapshot(saved, capturedRemovedUpToMs));
     };
   }
@@ -178,7 +271,7 @@ public final class DataGroupReceipts implements StateComponent {
       IdWindow window = new IdWindow();
       window.markEvictedUpTo(receipts.evictedUpToMs());
       receipts.ids().forEach(window::add);
-      windows.put(new WindowKey(saved.owner(), saved.type()), window);
+      windows.put(new WindowKey(saved.owner(), saved.type(), saved.minWindowMs()), window);
     }
   }
 
@@ -202,6 +295,6 @@ public final class DataGroupReceipts implements StateComponent {
   public synchronized void reportUsage(UsageReport report) {
     windows.forEach(
         (key, window) ->
-            report.add(StateKind.IDEMPOTENCY_KEYS, key.owner().id(), heapBytes(window)));
+            report.add(StateKind.IDEMPOTENCY_KEYS, key.owner().id(), heapBytes(window.size())));
   }
 }

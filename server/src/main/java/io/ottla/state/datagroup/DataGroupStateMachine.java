@@ -34,7 +34,6 @@ import io.ottla.state.partition.PartitionSummary;
 import io.ottla.state.partition.SegmentSource;
 import io.ottla.state.producer.ExpiredProducerIds;
 import io.ottla.state.producer.IdDedupToken.Fingerprint;
-import io.ottla.state.producer.IdWindow;
 import io.ottla.state.queue.QueueTable;
 import io.ottla.state.transaction.TransactionCommand.EndTransaction;
 import io.ottla.state.webhook.AttemptTable;
@@ -159,7 +158,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     this.disk = disk;
     this.directories = directories;
     this.listener = listener;
-    this.eventIds = new EventIdTracker(limits);
+    this.eventIds = new EventIdTracker(limits, partitions);
     this.producers = new DataGroupProducers(partitions.values(), limits);
     this.transactions = new DataGroupTransactions(group, this, producers);
     this.components =
@@ -243,8 +242,8 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
   }
 
   @Override
-  public List<IdWindow.Snapshot> eventIds(PartitionId partition) {
-    return eventIds.snapshot(partition);
+  public EventIdTracker eventIds() {
+    return eventIds;
   }
 
   @Override
@@ -432,7 +431,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     if (!isPadding(entry.payload())) {
       lastContentIndex = entry.index();
     }
-    eventIds.expire(entry.appendTimeMs());
+    eventIds.advanceTo(entry.appendTimeMs());
     queues.table().advanceTo(entry.appendTimeMs());
     for (DataCommand command : commands) {
       results.add(apply(command, entry, results.size()));
@@ -475,7 +474,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
       case ExpireProducers expire -> producers.expire(expire);
       case EvictSequences evict -> producers.evictSequences(evict);
       case DataCommand.ExpireIdleProducers expire -> producers.expireIdle(expire);
-      case DataCommand.SetLimits set -> setLimits(set.limits());
+      case DataCommand.SetLimits set -> setLimits(set.limits(), entry);
       case DataCommand.DigestState digest -> digestState(digest.checkId());
       case SplitGroup split -> split(split, entry);
       case DropSplitCheckpoints drop ->
@@ -523,12 +522,12 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     return CommandResult.DONE;
   }
 
-  private CommandResult setLimits(StateLimits newLimits) {
+  private CommandResult setLimits(StateLimits newLimits, Entry entry) {
     limits.set(newLimits);
     eventIds.enforceLimit();
     attempts.table().enforceLimit();
     queues.table().onLimitsChanged();
-    transactions.enforceLimits();
+    transactions.enforceLimits(entry.appendTimeMs());
     return CommandResult.DONE;
   }
 
@@ -538,6 +537,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
       return CommandResult.NO_SUCH_PARTITION;
     }
     replica.updateConfig(alter.config());
+    eventIds.onConfigChange();
     changes().afterDefinitionChange();
     return CommandResult.DONE;
   }

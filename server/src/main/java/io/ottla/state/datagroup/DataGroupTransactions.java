@@ -130,9 +130,26 @@ public final class DataGroupTransactions implements StateComponent {
     return isUsed;
   }
 
-  /** Checks that there is space for the sequence numbers of the transaction's HTTP producer. */
-  public Optional<LimitExceeded> checkProducerLimit(CommitTransaction commit) {
-    return commit.dedupToken().flatMap(producers::checkTransactionLimit);
+  /**
+   * Checks, before a transaction is proposed, that there is space for its sequence number or
+   * idempotency key. A sixteenth of the limit on keys is left to the proposals in flight, because a
+   * rejection in apply also fails the offset commits that share the entry.
+   */
+  public Optional<LimitExceeded> checkAdmission(CommitTransaction commit, long nowMs) {
+    long limitBytes = keyLimitBytes();
+    return checkDeduplicationLimits(commit, nowMs, limitBytes - limitBytes / 16);
+  }
+
+  private Optional<LimitExceeded> checkDeduplicationLimits(
+      CommitTransaction commit, long nowMs, long keyLimitBytes) {
+    return commit
+        .dedupToken()
+        .flatMap(producers::checkTransactionLimit)
+        .or(() -> receipts.checkLimit(commit.receipts(), nowMs, keyLimitBytes));
+  }
+
+  private long keyLimitBytes() {
+    return stateMachine.limits().of(StateKind.IDEMPOTENCY_KEYS);
   }
 
   /**
@@ -185,7 +202,8 @@ public final class DataGroupTransactions implements StateComponent {
     }
     if (result == DONE) {
       Optional<LimitExceeded> exceeded =
-          checkOutbox(commit.parts()).or(() -> checkProducerLimit(commit));
+          checkOutbox(commit.parts())
+              .or(() -> checkDeduplicationLimits(commit, entry.appendTimeMs(), keyLimitBytes()));
       if (exceeded.isPresent()) {
         return new CommandResult.OverLimit(exceeded.get());
       }
@@ -398,11 +416,11 @@ public final class DataGroupTransactions implements StateComponent {
   }
 
   /** Evicts the finished ids, fences and receipts that exceed the current limits. */
-  void enforceLimits() {
+  void enforceLimits(long nowMs) {
     StateLimits limits = stateMachine.limits();
     table.evictDownTo(limits.of(StateKind.TRANSACTIONAL_IDS));
     discardSequences(fences.evict(limits));
-    receipts.enforceLimit(limits.of(StateKind.IDEMPOTENCY_KEYS));
+    receipts.enforceLimit(keyLimitBytes(), nowMs);
   }
 
   /**

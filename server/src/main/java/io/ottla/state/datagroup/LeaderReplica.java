@@ -11,7 +11,6 @@ import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.state.partition.PartitionSummary;
 import io.ottla.state.producer.IdDedupToken.Fingerprint;
-import io.ottla.state.producer.IdWindow;
 import io.ottla.state.queue.QueueCommand.QueueRules;
 import io.ottla.state.queue.QueueTable;
 import io.ottla.state.queue.QueueTable.QueueKey;
@@ -46,8 +45,8 @@ public interface LeaderReplica {
    */
   LongStream producerIds();
 
-  /** Returns, in chunks, the event ids in a partition's deduplication window. */
-  List<IdWindow.Snapshot> eventIds(PartitionId partition);
+  /** Returns the deduplication windows of the partitions. */
+  EventIdTracker eventIds();
 
   /** Returns a partition's compaction history, which is empty if the partition is unknown. */
   CompactionHistory compactionHistory(PartitionId partition);

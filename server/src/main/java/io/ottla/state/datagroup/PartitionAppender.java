@@ -123,6 +123,9 @@ final class PartitionAppender {
       if (token.partitionCount() < fence) {
         return CommandResult.STALE_PARTITION_COUNT;
       }
+      overLimit =
+          overLimit.or(
+              () -> eventIds.checkLimit(partition, token).map(CommandResult.OverLimit::new));
       if (overLimit.isPresent()) {
         return overLimit.get();
       }
@@ -297,8 +300,7 @@ final class PartitionAppender {
     if (replica == null) {
       return CommandResult.NO_SUCH_PARTITION;
     }
-    eventIds.restore(replica.metadata().id(), restore.ids(), entry.appendTimeMs());
-    eventIds.enforceLimit();
+    eventIds.restoreFromBackup(replica.metadata().id(), restore.ids(), entry.appendTimeMs());
     return CommandResult.DONE;
   }
 }

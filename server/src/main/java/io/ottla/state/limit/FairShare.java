@@ -39,7 +39,7 @@ public final class FairShare {
    *
    * @param maxHolders an upper bound on the number of holders
    */
-  static long availableWithReserve(long held, long used, long limit, int maxHolders) {
+  public static long availableWithReserve(long held, long used, long limit, int maxHolders) {
     long reserve = limit / RESERVE_DIVISOR;
     long shared = Math.min(available(held, used, limit), limit - reserve - used);
     long guaranteed = Math.min(reserve / Math.max(1, maxHolders) - held, limit - used);

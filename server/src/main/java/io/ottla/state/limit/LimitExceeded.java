@@ -1,6 +1,7 @@
 package io.ottla.state.limit;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import java.util.Locale;
 
@@ -24,6 +25,9 @@ public record LimitExceeded(
   /** Returns the error for the client. It names no holder, because that could be another client. */
   public ServiceError toError() {
     ServiceError error = ServiceError.of(kind.errorCode(), message());
+    if (kind.errorCode() == ErrorCode.TOO_MANY_IDS) {
+      return error.retrySoon(); // Ids leave their minimum window continuously.
+    }
     return kind.errorCode().retriable() ? error.retryAfterSeconds(RETRY_AFTER_SECONDS) : error;
   }
 

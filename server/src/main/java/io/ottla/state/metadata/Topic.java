@@ -17,8 +17,8 @@ import java.util.stream.IntStream;
  * @param origins the topics from which this one was restored, directly or through earlier restores,
  *     oldest first. An event was first published to the first origin whose end offset exceeds the
  *     event's offset, or else to this topic
- * @param expansions the most recent increases of the partition count, oldest first; at most {@value
- *     #MAX_EXPANSIONS}
+ * @param expansions the most recent increases of the partition count, oldest first: the last
+ *     {@value #MAX_EXPANSIONS}, and those that were then within the minimum deduplication window
  * @param precedence a copy of the deployment's {@link TopicClaims} to the name when the topic was
  *     created. It is read only if the deployment has no entry, as after the loss of all disks
  */
@@ -37,7 +37,7 @@ public record Topic(
   /** A placeholder for a data group number that requests automatic placement. */
   public static final int ANY_GROUP = 0;
 
-  /** The maximum number of expansions that a topic records. */
+  /** The number of expansions that a topic records regardless of their age. */
   public static final int MAX_EXPANSIONS = 8;
 
   private static final int OVERRIDE_OVERHEAD_BYTES = 64;
@@ -93,7 +93,8 @@ public record Topic(
     if (groups.size() > partitions()) {
       updated.add(new TopicExpansion(partitions(), nowMs));
     }
-    if (updated.size() > MAX_EXPANSIONS) {
+    while (updated.size() > MAX_EXPANSIONS
+        && updated.getFirst().timeMs() < nowMs - newConfig.minIdWindowMs()) {
       updated.removeFirst();
     }
     return new Topic(id, name, groups, newConfig, createdAtMs, origins, updated, precedence);
@@ -111,6 +112,19 @@ public record Topic(
       }
     }
     return counts;
+  }
+
+  /**
+   * Returns the age in milliseconds up to which the partition of an id can be found, because the
+   * partition count of its time is still recorded. It is at most 24 hours.
+   */
+  public long maxIdWindowMs(long nowMs) {
+    return expansions.size() < MAX_EXPANSIONS
+        ? TopicConfig.LONGEST_ID_WINDOW_MS
+        : Math.clamp(
+            nowMs - expansions.getFirst().timeMs(),
+            config.minIdWindowMs(),
+            TopicConfig.LONGEST_ID_WINDOW_MS);
   }
 
   /** Returns the number of partitions. */

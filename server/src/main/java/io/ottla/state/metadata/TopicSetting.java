@@ -161,6 +161,13 @@ public enum TopicSetting {
               "off", SchemaValidation.OFF,
               "framed", SchemaValidation.FRAMED,
               "plain", SchemaValidation.PLAIN)),
+      Origin.OTTLA),
+  MIN_ID_WINDOW_MS(
+      "min.id.window.ms",
+      STABLE,
+      APPLIED,
+      TopicConfig.DEFAULT_MIN_ID_WINDOW_MS,
+      intBetween(TopicConfig.SHORTEST_ID_WINDOW_MS, TopicConfig.LONGEST_ID_WINDOW_MS),
       Origin.OTTLA);
 
   /** What a setting does in Ottla. */

@@ -16,6 +16,7 @@ import io.ottla.storage.log.LogConfig;
  *     retentionMs} and {@code retentionBytes} are ignored
  * @param usesLogAppendTime whether record timestamps are overwritten with the append time of their
  *     entry
+ * @param minIdWindowMs see {@link TopicConfig#minIdWindowMs}
  */
 public record PartitionConfig(
     long segmentBytes,
@@ -24,7 +25,8 @@ public record PartitionConfig(
     long retentionBytes,
     boolean compacted,
     boolean retentionEnabled,
-    boolean usesLogAppendTime) {
+    boolean usesLogAppendTime,
+    long minIdWindowMs) {
   private static final long MIN_RETENTION_SEGMENT_MS = 1_000;
 
   /**
@@ -64,7 +66,8 @@ public record PartitionConfig(
             config.retentionBytes(),
             config.compacted(),
             config.retentionEnabled(),
-            config.usesLogAppendTime());
+            config.usesLogAppendTime(),
+            config.minIdWindowMs());
     return requested.withSegmentsUpTo(config.segmentBytes(), config.segmentMs());
   }
 
@@ -94,10 +97,11 @@ public record PartitionConfig(
         retentionBytes,
         compacted,
         retentionEnabled,
-        usesLogAppendTime);
+        usesLogAppendTime,
+        minIdWindowMs);
   }
 
-  /** Creates a configuration that preserves producer timestamps. */
+  /** Creates a configuration that preserves producer timestamps, and has the default id window. */
   public PartitionConfig(
       long segmentBytes,
       long segmentMs,
@@ -105,7 +109,15 @@ public record PartitionConfig(
       long retentionBytes,
       boolean compacted,
       boolean retentionEnabled) {
-    this(segmentBytes, segmentMs, retentionMs, retentionBytes, compacted, retentionEnabled, false);
+    this(
+        segmentBytes,
+        segmentMs,
+        retentionMs,
+        retentionBytes,
+        compacted,
+        retentionEnabled,
+        false,
+        TopicConfig.DEFAULT_MIN_ID_WINDOW_MS);
   }
 
   /** Creates a configuration that uses either compaction or retention, but not both. */

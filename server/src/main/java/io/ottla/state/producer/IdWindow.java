@@ -1,5 +1,6 @@
 package io.ottla.state.producer;
 
+import io.ottla.state.metadata.TopicConfig;
 import java.nio.ByteBuffer;
 import java.util.AbstractList;
 import java.util.ArrayList;
@@ -23,9 +24,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <h2>Invariants</h2>
  *
- * Offsets are strictly increasing. Ids are stored in append-only blocks, so a {@link Snapshot} can
- * reference the blocks without copying them. {@link #markJobLoss} replaces the blocks that it
- * changes.
+ * Offsets are strictly increasing, and append times never decrease. Ids are stored in append-only
+ * blocks, so a {@link Snapshot} can reference the blocks without copying them. {@link #markJobLoss}
+ * replaces the blocks that it changes.
  */
 public final class IdWindow {
   /**
@@ -35,7 +36,7 @@ public final class IdWindow {
   public static final int HEAP_BYTES_PER_ID = 50;
 
   /** How long ids are retained if memory allows: 24 hours. */
-  public static final long MAX_AGE_MS = 86_400_000;
+  public static final long MAX_AGE_MS = TopicConfig.LONGEST_ID_WINDOW_MS;
 
   private static final int ID_BYTES = 5 * Long.BYTES;
   private static final int IDS_PER_BLOCK = 16;
@@ -84,6 +85,10 @@ public final class IdWindow {
       JobLoss jobLoss) {
     private IdEntry withJobLoss(JobLoss loss) {
       return new IdEntry(idHash, checksum, timestampMs, offset, appendTimeMs, loss);
+    }
+
+    public IdEntry withAppendTime(long timeMs) {
+      return new IdEntry(idHash, checksum, timestampMs, offset, timeMs, jobLoss);
     }
 
     private static IdEntry readAt(ByteBuffer in, int index) {
@@ -233,11 +238,20 @@ public final class IdWindow {
     return slot;
   }
 
-  /** Appends an id. Ignored unless its offset is greater than that of the newest id. */
+  /**
+   * Appends an id. Ignored unless its offset is greater than that of the newest id. An append time
+   * before that of the newest id, which a new leader's clock can cause, is raised to it.
+   */
   public void add(IdEntry id) {
-    if (size > 0 && id.offset() <= get(size - 1).offset()) {
-      return;
+    IdEntry newest = size == 0 ? null : get(size - 1);
+    if (newest == null) {
+      append(id);
+    } else if (id.offset() > newest.offset()) {
+      append(id.withAppendTime(Math.max(id.appendTimeMs(), newest.appendTimeMs())));
     }
+  }
+
+  private void append(IdEntry id) {
     int indexInBlock = (firstIndex + size) % IDS_PER_BLOCK;
     if (indexInBlock == 0) {
       blocks.add(new byte[IDS_PER_BLOCK * ID_BYTES]);
@@ -250,13 +264,24 @@ public final class IdWindow {
     }
   }
 
-  /** Evicts the oldest ids, stopping at the first one appended at or after the given time. */
-  public void evictBefore(long appendTimeMs) {
-    int expiredCount = 0;
-    while (expiredCount < size && get(expiredCount).appendTimeMs() < appendTimeMs) {
-      expiredCount++;
+  /** Returns the number of ids that were appended at or after a time, in logarithmic time. */
+  public int countSince(long appendTimeMs) {
+    int low = 0;
+    int high = size;
+    while (low < high) {
+      int middle = (low + high) >>> 1;
+      if (get(middle).appendTimeMs() < appendTimeMs) {
+        low = middle + 1;
+      } else {
+        high = middle;
+      }
     }
-    keepLast(size - expiredCount);
+    return size - low;
+  }
+
+  /** Evicts the ids that were appended before a time. */
+  public void evictBefore(long appendTimeMs) {
+    keepLast(countSince(appendTimeMs));
   }
 
   /**

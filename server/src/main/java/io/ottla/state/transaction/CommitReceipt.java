@@ -10,15 +10,17 @@ import io.ottla.security.authorization.Owner;
  * @param owner the principal that committed the transaction; only it can match the receipt
  * @param idHash 64 bits of the SHA-256 hash of the identifier
  * @param checksum the checksum of the transaction's input and events
+ * @param minWindowMs the time for which the receipt is never evicted; 0 if it may be at any time
  */
 public record CommitReceipt(
     @JsonProperty("owner") Owner owner,
     @JsonProperty("type") ReceiptType type,
     @JsonProperty("id_hash") long idHash,
-    @JsonProperty("checksum") long checksum) {
+    @JsonProperty("checksum") long checksum,
+    @JsonProperty("min_window_ms") long minWindowMs) {
 
   /** An upper bound on the size of a receipt as JSON. */
-  static final int MAX_ENCODED_BYTES = 2 * Owner.MAX_CHARS + 100;
+  static final int MAX_ENCODED_BYTES = 2 * Owner.MAX_CHARS + 128;
 
   /** What identifies the transaction. */
   public enum ReceiptType {

@@ -4,8 +4,11 @@ import static io.ottla.platform.memory.TestBudgets.withPartitionReplicas;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.platform.memory.MemoryBudget;
+import io.ottla.state.limit.FairShare;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
+import io.ottla.state.metadata.TopicConfig;
+import io.ottla.state.producer.IdWindow;
 import io.ottla.state.producer.KafkaProducerStates;
 import io.ottla.state.producer.SequenceWindow;
 import java.io.IOException;
@@ -15,6 +18,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -125,6 +129,47 @@ class StateBudgetTest {
         .asString()
         .contains(amount)
         .containsAnyOf("evicted", kind.errorCode().name().toLowerCase(Locale.ROOT));
+  }
+
+  @Test
+  void documentedDeduplicationWindowsFollowFromTheDefaultLimits() throws IOException {
+    StateLimits limits = new StateBudget(DEFAULT).limitsFor(3, ONE_CLUSTER);
+    long idBytes = limits.of(StateKind.EVENT_IDS);
+    long keyBytes = limits.of(StateKind.IDEMPOTENCY_KEYS);
+
+    assertThat(Files.readAllLines(DOCS.resolve("http.md")))
+        .contains(
+            windowRow("event ids", idBytes, idBytes),
+            windowRow("keys of transactions", keyBytes, keyBytes - keyBytes / 16));
+    assertThat(Files.readString(DOCS.resolve("../README.md")))
+        .contains(
+            "%s at 10 events a second, %s at 100, and %s at 1,000"
+                .formatted(window(idBytes, 10), window(idBytes, 100), window(idBytes, 1_000))
+                .replace(" h ", " hours ")
+                .replace(" min ", " minutes "));
+  }
+
+  /**
+   * Returns the manual's row for a holder that uses three data groups evenly. {@code
+   * EventIdTrackerTest} shows that the state machine reaches such windows and rates.
+   *
+   * @param admittedBytes the part of the limit from which the holder gets its share
+   */
+  private static String windowRow(String name, long limitBytes, long admittedBytes) {
+    long shareIds = 3 * FairShare.available(0, 0, admittedBytes) / IdWindow.HEAP_BYTES_PER_ID;
+    long maxRate = shareIds / (TopicConfig.DEFAULT_MIN_ID_WINDOW_MS / 1000 + 1) / 10 * 10;
+    return IntStream.of(10, 100, 1_000)
+        .mapToObj(rate -> rate > maxRate ? "rejected" : window(limitBytes, rate))
+        .collect(
+            Collectors.joining(
+                " | ", "| " + name + " | ", String.format(Locale.ROOT, " | %,d |", maxRate)));
+  }
+
+  /** Returns the window just after an eviction, which leaves at least 7/8 of the ids. */
+  private static String window(long limitBytes, int idsPerSecond) {
+    long seconds = 3 * limitBytes / IdWindow.HEAP_BYTES_PER_ID * 7 / 8 / idsPerSecond;
+    long minutes = Math.max(seconds, TopicConfig.DEFAULT_MIN_ID_WINDOW_MS / 1000) / 60;
+    return minutes < 60 ? minutes + " min" : minutes / 60 + " h";
   }
 
   @Test

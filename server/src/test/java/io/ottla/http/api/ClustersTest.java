@@ -354,6 +354,7 @@ class ClustersTest {
         "400 | cleanup_policy     | {\"name\":\"x\",\"cleanup_policy\":\"keep\"}",
         "400 | max_record_bytes   | {\"name\":\"x\",\"max_record_bytes\":3145729}",
         "400 | max_record_bytes   | {\"name\":\"x\",\"max_record_bytes\":0}",
+        "400 | min_id_window_ms   | {\"name\":\"x\",\"min_id_window_ms\":999}",
         "400 | replicas           | {\"name\":\"x\",\"replicas\":3}"
       })
   void rejectsInvalidTopicWithoutCreatingIt(int status, String field, String body) {

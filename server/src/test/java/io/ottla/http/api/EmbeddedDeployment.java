@@ -175,7 +175,7 @@ final class EmbeddedDeployment implements AutoCloseable {
         settings(interval).withBucket(BucketSettings.of(store).withBackupInterval(interval)));
   }
 
-  private static BrokerSettings settings(Duration retentionInterval) {
+  static BrokerSettings settings(Duration retentionInterval) {
     return new BrokerSettings(
         TestReplicationSettings.create(), 100, 50, retentionInterval, CATALOG_INTERVAL);
   }

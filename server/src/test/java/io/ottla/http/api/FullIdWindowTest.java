@@ -55,7 +55,7 @@ class FullIdWindowTest {
     nodes = EmbeddedNodes.bootstrap(directory, settings, Build.CURRENT, clock, clock, clock);
     nodes.createCluster("c1");
     api = nodes.api(nodes.addNode(directory, MemoryBudget.ofHeap(8L << 30)));
-    send("POST", "/topic", "{'name':'t','partitions':1}");
+    send("POST", "/topic", "{'name':'t','partitions':1,'min_id_window_ms':1000}");
     for (int batch = 0; batch < BATCHES; batch++) {
       assertStoredOnce("t", batch);
     }
@@ -142,11 +142,11 @@ class FullIdWindowTest {
         .containsExactly(String.valueOf(end - 1));
   }
 
-  /** Sends a request and, like a real client, retries on 503 during leader elections. */
+  /** Sends a request and, like a real client, retries during leader elections and at the limit. */
   private static Api.Response send(String method, String path, String body) {
     return await()
         .until(
             () -> api.send(method, path, body.replace('\'', '"')),
-            response -> response.status() != 503);
+            response -> response.status() != 503 && response.status() != 429);
   }
 }

@@ -283,6 +283,7 @@ class ResponseJsonTest {
             "retention_bytes":-1,"segment_bytes":1048576,"compression":"zstd",\
             "cleanup_policy":"compact,delete","max_record_bytes":1000,\
             "timestamp_type":"create_time","schema_validation":"off",\
+            "min_id_window_ms":120000,"id_window_ms":null,\
             "replication_factor":null,"configs":{"cleanup.policy":"compact,delete","compression.type":"zstd",\
             "max.message.bytes":"1000","segment.bytes":"1048576"},\
             "created_at":"2025-10-09T08:53:20Z","queues":[],\
@@ -294,13 +295,17 @@ class ResponseJsonTest {
             "segment_bytes":1048576,"compression":"zstd","cleanup_policy":"compact,delete",\
             "max_record_bytes":1000,\
             "timestamp_type":"create_time","schema_validation":"off",\
+            "min_id_window_ms":120000,"id_window_ms":null,\
             "replication_factor":null,"configs":{"cleanup.policy":"compact,delete","compression.type":"zstd",\
             "max.message.bytes":"1000","segment.bytes":"1048576"},\
             "created_at":"2025-10-09T08:53:20Z","queues":[],"partition_details":[{"partition":0,\
             "leader":1,"replicas":[1,2],"start_offset":3,"end_offset":1099511627776,"last_stable_offset":1099511627776}]}],\
             "next_cursor":null}
             """);
-    assertThat(json(TopicJson.detailed(topic(168, OptionalInt.of(1)), List.of())))
+    assertThat(
+            json(
+                TopicJson.detailed(
+                    topic(168, OptionalInt.of(1)), OptionalLong.of(600_000), List.of())))
         .isEqualTo(
             """
             {"topic_id":"00000000-0000-0001-0000-000000000002","name":"liked","cluster":"c1",\
@@ -308,6 +313,7 @@ class ResponseJsonTest {
             "retention_bytes":-1,"segment_bytes":1048576,"compression":"zstd",\
             "cleanup_policy":"compact,delete","max_record_bytes":1000,\
             "timestamp_type":"create_time","schema_validation":"off",\
+            "min_id_window_ms":120000,"id_window_ms":600000,\
             "replication_factor":null,"configs":{"cleanup.policy":"compact,delete","compression.type":"zstd",\
             "max.message.bytes":"1000","segment.bytes":"1048576"},\
             "created_at":"2025-10-09T08:53:20Z","queues":[],\

@@ -19,6 +19,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
+import java.util.function.BooleanSupplier;
 import java.util.zip.CRC32;
 
 /**
@@ -79,6 +80,11 @@ final class FakeProduceStream implements ProduceStream {
         ? ServiceResult.rejected(
             ServiceError.of(ErrorCode.RECORD_TOO_LARGE, "too large").notAppended())
         : ServiceResult.ok(event);
+  }
+
+  @Override
+  public void waitAtIdLimitWhile(BooleanSupplier mayWait) {
+    // The fake has no limit on ids.
   }
 
   @Override

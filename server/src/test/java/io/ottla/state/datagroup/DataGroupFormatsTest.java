@@ -100,7 +100,7 @@ class DataGroupFormatsTest {
   private static final PartitionConfig WITH_RETENTION =
       new PartitionConfig(1 << 20, 60_000, 3_600_000, 1 << 30, false);
   private static final PartitionConfig LOG_APPEND_TIME =
-      new PartitionConfig(1 << 20, 60_000, -1, -1, true, true, true);
+      new PartitionConfig(1 << 20, 60_000, -1, -1, true, true, true, 30_000);
 
   /**
    * Rolls segments after 1 ms. Entries are one second apart, so each batch gets its own segment.

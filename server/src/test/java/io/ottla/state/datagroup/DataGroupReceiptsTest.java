@@ -15,6 +15,7 @@ import io.ottla.state.transaction.CommitReceipt;
 import io.ottla.state.transaction.CommitReceipt.ReceiptType;
 import java.io.IOException;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -25,6 +26,7 @@ class DataGroupReceiptsTest {
   private static final long LIMIT_BYTES = 10_000;
   private static final StateLimits LIMITS =
       StateLimits.UNLIMITED.with(StateKind.IDEMPOTENCY_KEYS, LIMIT_BYTES);
+  private static final long MIN_WINDOW_MS = 1;
   private static final long START_MS = 1_700_000_000_000L;
 
   private final DataGroupReceipts receipts = new DataGroupReceipts();
@@ -35,7 +37,7 @@ class DataGroupReceiptsTest {
 
     assertThat(receipts.check(key(1, 5))).isEqualTo(DUPLICATE);
     assertThat(receipts.check(key(2, 5))).isEqualTo(DONE);
-    assertThat(receipts.check(new CommitReceipt(owner(1), ReceiptType.KEY, 5, -1)))
+    assertThat(receipts.check(new CommitReceipt(owner(1), ReceiptType.KEY, 5, -1, MIN_WINDOW_MS)))
         .isEqualTo(KEY_REUSED);
   }
 
@@ -45,7 +47,8 @@ class DataGroupReceiptsTest {
 
     for (int id = 1; id <= 1000; id++) {
       receipts.add(key(2, id), START_MS + id, LIMITS);
-      receipts.add(new CommitReceipt(owner(1), ReceiptType.INPUT, id, id), START_MS + id, LIMITS);
+      receipts.add(
+          new CommitReceipt(owner(1), ReceiptType.INPUT, id, id, 0), START_MS + id, LIMITS);
     }
 
     assertThat(receipts.check(key(1, 1))).isEqualTo(DUPLICATE);
@@ -55,7 +58,7 @@ class DataGroupReceiptsTest {
 
   @ParameterizedTest(name = "seed {0}")
   @ValueSource(ints = {1, 3, 6, 20})
-  void limitAndReportedWindowHoldAcrossCheckpoints(int seed) throws IOException {
+  void limitAndBothWindowsHoldAcrossCheckpoints(int seed) throws IOException {
     Random random = new Random(seed);
     Map<CommitReceipt, Long> commitTimes = new HashMap<>();
     DataGroupReceipts restarted = new DataGroupReceipts();
@@ -63,7 +66,12 @@ class DataGroupReceiptsTest {
 
     for (int id = 1; id <= 400; id++) {
       nowMs += random.nextInt(100) == 0 ? IdWindow.MAX_AGE_MS / 2 : random.nextInt(3);
-      CommitReceipt receipt = key(random.nextInt(seed), id);
+      long minWindowMs = random.nextBoolean() ? MIN_WINDOW_MS : 100;
+      var receipt =
+          new CommitReceipt(owner(random.nextInt(seed)), ReceiptType.KEY, id, id, minWindowMs);
+      if (receipts.checkLimit(List.of(receipt), nowMs, LIMIT_BYTES).isPresent()) {
+        continue;
+      }
       commitTimes.put(receipt, nowMs);
       receipts.add(receipt, nowMs, LIMITS);
       restarted.add(receipt, nowMs, LIMITS);
@@ -74,11 +82,52 @@ class DataGroupReceiptsTest {
       assertThat(checkpoint).isEqualTo(receipts.capture().get());
       assertThat(usedBytes()).isLessThanOrEqualTo(LIMIT_BYTES);
       for (var entry : commitTimes.entrySet()) {
-        if (nowMs - entry.getValue() < receipts.keyWindowMs(entry.getKey().owner(), nowMs)) {
+        long ageMs = nowMs - entry.getValue();
+        if (ageMs <= entry.getKey().minWindowMs()
+            || ageMs < receipts.keyWindowMs(entry.getKey().owner(), nowMs)) {
           assertThat(receipts.check(entry.getKey())).isEqualTo(DUPLICATE);
         }
       }
     }
+  }
+
+  @Test
+  void fullOwnerIsRejectedUntilItsKeysLeaveTheMinimumWindow() {
+    int count = 0;
+    while (count < 1000 && fits(key(1, count + 1), START_MS)) {
+      receipts.add(key(1, ++count), START_MS, LIMITS);
+    }
+    receipts.enforceLimit(LIMIT_BYTES / 2, START_MS + MIN_WINDOW_MS);
+
+    assertThat(count).isBetween(100, 200);
+    assertThat(receipts.check(key(1, 1))).isEqualTo(DUPLICATE);
+    assertThat(fits(new CommitReceipt(owner(1), ReceiptType.INPUT, 1, 1, 0), START_MS)).isTrue();
+    assertThat(fits(key(1, 0), START_MS + MIN_WINDOW_MS)).isFalse();
+    assertThat(fits(key(1, 0), START_MS + MIN_WINDOW_MS + 1)).isTrue();
+  }
+
+  @Test
+  void fullOwnerLeavesSpaceForAnother() {
+    long limitBytes = 10 * LIMIT_BYTES;
+    for (int id = 1;
+        receipts.checkLimit(List.of(key(1, id)), START_MS, limitBytes).isEmpty();
+        id++) {
+      receipts.add(key(1, id), START_MS, StateLimits.UNLIMITED);
+    }
+
+    assertThat(receipts.checkLimit(List.of(key(2, 1)), START_MS, limitBytes)).isEmpty();
+  }
+
+  @Test
+  void keyIsRecognizedAfterTheMinimumWindowOfItsTopicHasChanged() {
+    receipts.add(key(1, 5), START_MS, LIMITS);
+
+    assertThat(receipts.check(new CommitReceipt(owner(1), ReceiptType.KEY, 5, 5, 60_000)))
+        .isEqualTo(DUPLICATE);
+  }
+
+  private boolean fits(CommitReceipt receipt, long nowMs) {
+    return receipts.checkLimit(List.of(receipt), nowMs, LIMIT_BYTES).isEmpty();
   }
 
   private long usedBytes() {
@@ -90,7 +139,7 @@ class DataGroupReceiptsTest {
   }
 
   private static CommitReceipt key(int owner, long id) {
-    return new CommitReceipt(owner(owner), ReceiptType.KEY, id, id);
+    return new CommitReceipt(owner(owner), ReceiptType.KEY, id, id, MIN_WINDOW_MS);
   }
 
   private static Owner owner(int number) {

@@ -18,12 +18,14 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -36,6 +38,7 @@ class EventIdTrackerTest {
   private static final UUID TOPIC = new UUID(3, 4);
   private static final int PARTITIONS = 3;
   private static final int MAX_IDS = 200;
+  private static final long MIN_WINDOW_MS = 10_000;
   private static final int LIMIT_BYTES = MAX_IDS * IdWindow.HEAP_BYTES_PER_ID + PARTITIONS * 1024;
 
   private final long seed = Seeds.current();
@@ -43,6 +46,7 @@ class EventIdTrackerTest {
   private final RestartableReplica reference = new RestartableReplica(journal);
   private final RestartableReplica restarting = new RestartableReplica(journal);
   private long nowMs = 1_800_000_000_000L;
+  private long nextId = 1_000_000;
 
   private record OriginalAppend(long offset, long appendTimeMs) {}
 
@@ -52,7 +56,7 @@ class EventIdTrackerTest {
     restarting.disk.createDirectoriesDurably(Path.of("/broker"));
     reference.restart();
     restarting.restart();
-    apply(new DataCommand.SetLimits(StateLimits.UNLIMITED.with(StateKind.EVENT_IDS, LIMIT_BYTES)));
+    setLimit(LIMIT_BYTES);
     for (int partition = 0; partition < PARTITIONS; partition++) {
       createPartition(partition);
     }
@@ -158,33 +162,170 @@ class EventIdTrackerTest {
     append(0, 1, 2, 3);
 
     for (int id = 1; id <= 5 * MAX_IDS; id++) {
-      nowMs++;
+      nowMs += 1000;
       append(1, id);
     }
 
     assertThat(append(0, 1, 2, 3).duplicates()).hasSize(3);
     assertThat(append(0, 1).windowMs()).isEqualTo(EventIdTracker.WINDOW_MS);
     assertThat(append(1, 5L * MAX_IDS).windowMs())
-        .isEqualTo(idCount(1))
-        .isGreaterThan(MAX_IDS * 3 / 4);
+        .isEqualTo(1000L * idCount(1))
+        .isGreaterThan(1000L * MAX_IDS * 3 / 4);
   }
 
   @Test
-  void topicWithManyPartitionsGetsNoLargerShare() {
-    DataGroupLimits limits = new DataGroupLimits();
-    limits.set(StateLimits.UNLIMITED.with(StateKind.EVENT_IDS, 100_000));
-    EventIdTracker tracker = new EventIdTracker(limits);
+  void topicWithManyPartitionsGetsNoLargerShare() throws IOException {
+    setLimit(100_000);
     PartitionId narrow = new PartitionId(new UUID(5, 6), 0);
-
-    for (int id = 1; id <= 5_000; id++) {
-      tracker.recordAppend(
-          id <= 500 ? narrow : new PartitionId(TOPIC, id % 20),
-          new IdDedupToken(List.of(new Fingerprint(id, id, 500)), PARTITIONS),
-          new CommandResult.Appended(id),
-          nowMs++);
+    createPartition(narrow, MIN_WINDOW_MS);
+    for (int partition = PARTITIONS; partition < 20; partition++) {
+      createPartition(partition);
     }
 
+    for (int batch = 0; batch < 500; batch++) {
+      nowMs += 1000;
+      tryAppend(batch < 50 ? narrow : new PartitionId(TOPIC, batch % 20), newIds(10));
+    }
+
+    EventIdTracker tracker = reference.stateMachine.eventIds();
     assertThat(tracker.windowMs(narrow, nowMs)).isEqualTo(EventIdTracker.WINDOW_MS);
+    assertThat(tracker.shortestWindowMs(TOPIC::equals, nowMs)).isLessThan(450_000);
+  }
+
+  private long[] newIds(int count) {
+    nextId += count;
+    return LongStream.range(nextId - count, nextId).toArray();
+  }
+
+  @Test
+  void neverEvictsAnIdWithinTheMinimumWindow() throws IOException {
+    Random random = new Random(seed);
+    List<PartitionId> partitions = new ArrayList<>();
+    Map<PartitionId, Long> minWindows = new HashMap<>();
+    Map<PartitionId, Map<Long, Long>> protectedSince = new HashMap<>();
+    for (int i = 0; i < 4; i++) {
+      PartitionId partition = new PartitionId(new UUID(7, 10 + i / 2), i % 2);
+      createPartition(partition, MIN_WINDOW_MS);
+      partitions.add(partition);
+      minWindows.put(partition, MIN_WINDOW_MS);
+      protectedSince.put(partition, new HashMap<>());
+    }
+    int rejections = 0;
+    int appends = 0;
+
+    for (int step = 0; step < TestScale.of(2_000, 50_000); step++) {
+      nowMs += random.nextInt(100) == 0 ? random.nextInt(-5_000, 20_000) : random.nextInt(200);
+      maybeRestartOrCheckpoint(random);
+      PartitionId target = partitions.get(random.nextInt(1 + random.nextInt(partitions.size())));
+      switch (random.nextInt(100)) {
+        case 0 -> setLimit(random.nextInt(LIMIT_BYTES / 2, 2 * LIMIT_BYTES));
+        case 1 -> {
+          minWindows.put(target, random.nextLong(1_000, 3 * MIN_WINDOW_MS));
+          apply(
+              new DataCommand.AlterPartition(
+                  target.topicId(), target.partition(), config(minWindows.get(target))));
+        }
+        default -> {
+          long[] ids = newIds(1 + random.nextInt(8));
+          if (tryAppend(target, ids) instanceof CommandResult.OverLimit) {
+            rejections++;
+          } else {
+            appends++;
+            LongStream.of(ids).forEach(id -> protectedSince.get(target).put(id, nowMs));
+          }
+        }
+      }
+      for (PartitionId partition : partitions) {
+        Map<Long, Long> expected = protectedSince.get(partition);
+        expected.values().removeIf(sinceMs -> nowMs - sinceMs > minWindows.get(partition));
+        assertRetained(partition, expected.keySet());
+      }
+    }
+
+    assertThat(List.of(rejections, appends)).as("seed %d", seed).allMatch(count -> count > 100);
+    assertThat(restarting.checkpoint()).as("seed %d", seed).isEqualTo(reference.checkpoint());
+  }
+
+  private void assertRetained(PartitionId partition, Collection<Long> ids) {
+    List<Fingerprint> events = ids.stream().map(id -> new Fingerprint(id, -id, 500)).toList();
+    assertThat(reference.stateMachine.eventIds().findDuplicates(partition, events))
+        .as("seed %d", seed)
+        .hasSameSizeAs(events);
+  }
+
+  @Test
+  void fullTopicAcceptsRetriesAndEventsWithoutIdsAndLaterNewIds() throws IOException {
+    append(0, 1);
+    int count = fill(new PartitionId(TOPIC, 0));
+
+    assertThat(append(0, 1).duplicates()).containsOnlyKeys(0);
+    assertThat(append(0, Fingerprint.NO_ID).appended()).isNotNull();
+
+    nowMs += MIN_WINDOW_MS + 1000;
+
+    assertThat(fill(new PartitionId(TOPIC, 0))).isEqualTo(count + 1);
+    assertThat(usedBytes()).isLessThanOrEqualTo(LIMIT_BYTES);
+  }
+
+  @Test
+  void rateThatFitsTheShareIsNeverRejectedAndKeepsSevenEighthsOfTheIds() throws IOException {
+    int capacity = 2_000;
+    setLimit(capacity * IdWindow.HEAP_BYTES_PER_ID + 1024 + IdWindow.HEAP_BYTES_PER_ID);
+    int idsPerSecond = (int) (capacity * 8 / 9 / (MIN_WINDOW_MS / 1000 + 1));
+
+    for (int second = 1; second <= 100; second++) {
+      nowMs += 1000;
+      assertThat(append(0, newIds(idsPerSecond)).appended()).isNotNull();
+      assertThat(idCount(0))
+          .isGreaterThanOrEqualTo(Math.min(second * idsPerSecond, capacity * 7 / 8));
+    }
+  }
+
+  @Test
+  void manyFullTopicsLeaveSpaceForAnother() throws IOException {
+    setLimit(100_000);
+    List<PartitionId> greedy =
+        IntStream.range(10, 16).mapToObj(n -> new PartitionId(new UUID(7, n), 0)).toList();
+    for (PartitionId partition : greedy) {
+      createPartition(partition, EventIdTracker.WINDOW_MS);
+      tryAppend(partition, newIds(1));
+    }
+
+    for (PartitionId partition : greedy) {
+      fill(partition);
+    }
+
+    assertThat(append(0, newIds(10)).appended()).isNotNull();
+  }
+
+  @Test
+  void idsAboveALoweredLimitAreEvictedOnlyAfterTheMinimumWindow() throws IOException {
+    append(0, newIds(100));
+
+    setLimit(3_000);
+    assertThat(idCount(0)).isEqualTo(100);
+
+    nowMs += MIN_WINDOW_MS + 1000;
+    append(1, Fingerprint.NO_ID);
+    assertThat(usedBytes()).isLessThanOrEqualTo(3_000);
+  }
+
+  @Test
+  void restoredIdsStayWithinTheShareOfTheirTopic() throws IOException {
+    PartitionId copy = new PartitionId(new UUID(5, 6), 0);
+    createPartition(copy, MIN_WINDOW_MS);
+    append(0, 1, 2, 3);
+    List<IdWindow.IdEntry> ids =
+        LongStream.rangeClosed(1, 5 * MAX_IDS)
+            .mapToObj(id -> new IdWindow.IdEntry(id, -id, 500, id, nowMs, IdWindow.JobLoss.NONE))
+            .toList();
+
+    apply(new DataCommand.RestoreIds(copy.topicId(), 0, new IdWindow.Snapshot(0, ids)));
+
+    assertThat(usedBytes()).isLessThanOrEqualTo(LIMIT_BYTES);
+    assertRetained(copy, List.of(5L * MAX_IDS, 4L * MAX_IDS + 50));
+    assertThat(append(0, 1, 2, 3).duplicates()).hasSize(3);
+    assertThat(append(0, 4).appended()).isNotNull();
   }
 
   @Test
@@ -204,11 +345,15 @@ class EventIdTrackerTest {
     IdWindow.Snapshot snapshot =
         reference
             .stateMachine
-            .eventIds(new PartitionId(TOPIC, 0))
+            .eventIds()
+            .snapshot(new PartitionId(TOPIC, 0))
             .getFirst()
             .chunksBelow(2)
             .getFirst();
-    append(0, LongStream.range(10, 1_000).toArray());
+    for (int first = 10; first < 1_000; first += 100) {
+      nowMs += 2 * MIN_WINDOW_MS;
+      append(0, LongStream.range(first, first + 100).toArray());
+    }
 
     apply(new DataCommand.RestoreIds(TOPIC, 1, snapshot));
     apply(new DataCommand.RestoreIds(TOPIC, 1, snapshot));
@@ -218,31 +363,54 @@ class EventIdTrackerTest {
   }
 
   private int idCount(int partition) {
-    return reference.stateMachine.eventIds(new PartitionId(TOPIC, partition)).stream()
+    return reference.stateMachine.eventIds().snapshot(new PartitionId(TOPIC, partition)).stream()
         .mapToInt(chunk -> chunk.ids().size())
         .sum();
   }
 
   private void createPartition(int partition) throws IOException {
-    apply(
-        new DataCommand.CreatePartition(
-            TOPIC, "t", partition, new PartitionConfig(1 << 16, Long.MAX_VALUE, -1, -1, false)));
+    createPartition(new PartitionId(TOPIC, partition), MIN_WINDOW_MS);
+  }
+
+  private void createPartition(PartitionId id, long minWindowMs) throws IOException {
+    String name = "t" + id.topicId().getLeastSignificantBits();
+    apply(new DataCommand.CreatePartition(id.topicId(), name, id.partition(), config(minWindowMs)));
+  }
+
+  private static PartitionConfig config(long minWindowMs) {
+    return new PartitionConfig(1 << 16, Long.MAX_VALUE, -1, -1, false, true, false, minWindowMs);
+  }
+
+  private void setLimit(long bytes) throws IOException {
+    apply(new DataCommand.SetLimits(StateLimits.UNLIMITED.with(StateKind.EVENT_IDS, bytes)));
+  }
+
+  /** Appends new ids one by one until one is rejected, and returns how many were stored. */
+  private int fill(PartitionId partition) throws IOException {
+    int count = 0;
+    while (!(tryAppend(partition, nextId++) instanceof CommandResult.OverLimit)) {
+      assertThat(++count).isLessThan(10 * MAX_IDS);
+    }
+    return count;
   }
 
   private CommandResult.IdsChecked append(int partition, long... ids) throws IOException {
+    return (CommandResult.IdsChecked) tryAppend(new PartitionId(TOPIC, partition), ids);
+  }
+
+  private CommandResult tryAppend(PartitionId partition, long... ids) throws IOException {
     RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE);
     List<Fingerprint> fingerprints = new ArrayList<>();
     for (long id : ids) {
       batch.append(500, null, null, List.of());
       fingerprints.add(new Fingerprint(id, -id, 500));
     }
-    return (CommandResult.IdsChecked)
-        apply(
-            new DataCommand.Append(
-                TOPIC,
-                partition,
-                batch.build(),
-                Optional.of(new IdDedupToken(fingerprints, PARTITIONS))));
+    return apply(
+        new DataCommand.Append(
+            partition.topicId(),
+            partition.partition(),
+            batch.build(),
+            Optional.of(new IdDedupToken(fingerprints, PARTITIONS))));
   }
 
   private CommandResult apply(DataCommand command) throws IOException {

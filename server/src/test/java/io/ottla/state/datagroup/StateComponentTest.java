@@ -340,7 +340,8 @@ class StateComponentTest {
   }
 
   private static CommitReceipt receipt(int partition) {
-    return new CommitReceipt(Owner.ANONYMOUS, CommitReceipt.ReceiptType.KEY, 1L + partition, 7);
+    return new CommitReceipt(
+        Owner.ANONYMOUS, CommitReceipt.ReceiptType.KEY, 1L + partition, 7, 1000);
   }
 
   private static QueueKey queueKey(int partition) {

@@ -202,7 +202,8 @@ class TransactionLimitsTest {
 
     List<TransactionResult> results = new ArrayList<>();
     for (long checksum : List.of(11L, 11L, 12L)) {
-      var receipt = new CommitReceipt(OTHER, CommitReceipt.ReceiptType.INPUT, checksum, checksum);
+      var receipt =
+          new CommitReceipt(OTHER, CommitReceipt.ReceiptType.INPUT, checksum, checksum, 0);
       results.add(
           resultOf(
               apply(new CommitTransaction(Optional.empty(), List.of(part), List.of(receipt)))));
@@ -270,7 +271,7 @@ class TransactionLimitsTest {
   void loweringALimitEvictsImmediately(StateKind kind) throws IOException {
     commitWithNewIds(20);
     for (int key = 1; key <= 20; key++) {
-      var receipt = new CommitReceipt(GREEDY, CommitReceipt.ReceiptType.KEY, key, key);
+      var receipt = new CommitReceipt(GREEDY, CommitReceipt.ReceiptType.KEY, key, key, 0);
       apply(new CommitTransaction(Optional.empty(), List.of(), List.of(receipt)));
     }
 

@@ -99,6 +99,12 @@ final class Attacker implements AutoCloseable {
     }
     server
         .admin()
+        .patch(
+            "/topic/" + ID_TOPIC,
+            Api.object().put("min_id_window_ms", Duration.ofDays(1).toMillis()))
+        .expect(200);
+    server
+        .admin()
         .patch("/topic/" + LARGE_TOPIC, Api.object().put("compression", "none"))
         .expect(200);
     server
@@ -148,7 +154,7 @@ final class Attacker implements AutoCloseable {
           new Attack(kafka((producer, _) -> writeIdempotently(producer)), 16)
               .rejectedWith("REQUEST_TIMED_OUT")
               .freedBy(this::deleteProducers);
-      case EVENT_IDS -> new Attack(this::publishWithIds, DATA_GROUPS);
+      case EVENT_IDS -> new Attack(this::publishWithIds, DATA_GROUPS).rejectedWith("too_many_ids");
       case CONSUMER_GROUPS ->
           new Attack(kafka(this::commitOffset), 32)
               .rejectedWith("GROUP_MAX_SIZE_REACHED")
@@ -169,7 +175,7 @@ final class Attacker implements AutoCloseable {
       case PENDING_OFFSETS -> attackOnPendingOffsets();
       case TRANSACTION_OUTBOX ->
           new Attack(_ -> commitLargeTransaction(), 3).rejectedWith("too_many_transactions");
-      case IDEMPOTENCY_KEYS -> new Attack(this::commitWithKey, 1024);
+      case IDEMPOTENCY_KEYS -> new Attack(this::commitWithKey, 1024).rejectedWith("too_many_ids");
       case WEBHOOK_ATTEMPTS -> new Attack(attemptLogs::grow, 1);
       case SEGMENTS ->
           new Attack(_ -> fillSegments(), 1)

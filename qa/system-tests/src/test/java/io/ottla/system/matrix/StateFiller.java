@@ -117,7 +117,15 @@ final class StateFiller {
   }
 
   private void publishIds(int partition) throws Exception {
-    neighbor.ok(publishRequest(partition, BATCH_EVENTS, event -> event.put("id", uniqueName())));
+    assertStoredOrAtIdLimit(
+        neighbor.send(
+            publishRequest(partition, BATCH_EVENTS, event -> event.put("id", uniqueName()))));
+  }
+
+  private static void assertStoredOrAtIdLimit(Reply reply) throws Exception {
+    if (reply.status() != 201) {
+      assertProblem(reply, 429, "too_many_ids");
+    }
   }
 
   private void commitWithKeys(int partition) throws Exception {
@@ -125,7 +133,7 @@ final class StateFiller {
         "POST /transaction {'events':[{'topic':'%s','partition':%d,'value':0}]}"
             .formatted(NAME, partition);
     for (int i = 0; i < REQUESTS_PER_STEP; i++) {
-      neighbor.ok(request, "Idempotency-Key", uniqueName());
+      assertStoredOrAtIdLimit(neighbor.send(request, "Idempotency-Key", uniqueName()));
     }
   }
 

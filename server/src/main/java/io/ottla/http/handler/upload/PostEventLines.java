@@ -50,6 +50,7 @@ public final class PostEventLines implements StreamingRequestHandler {
     UploadQuery query = UploadQuery.ofLines(request);
     ProduceStream stream =
         RequestHandler.orProblem(opener.open(request.permissions(), query.streamRequest()));
+    stream.waitAtIdLimitWhile(() -> !body.isServerStopping());
     try (MemoryReservation memory = new MemoryReservation(body.memory())) {
       UploadChunks chunks = new UploadChunks(memory);
       body.readAsync(

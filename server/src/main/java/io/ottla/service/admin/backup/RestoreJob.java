@@ -283,7 +283,8 @@ final class RestoreJob {
             -1,
             false,
             true,
-            config.usesLogAppendTime());
+            config.usesLogAppendTime(),
+            config.minIdWindowMs());
     writer.apply(
         topic.groupOfPartition().get(partition),
         List.of(

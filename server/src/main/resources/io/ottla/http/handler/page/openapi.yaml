@@ -1367,9 +1367,9 @@ paths:
         and the result of each event in `events`, or of each partition in `partitions`.
 
         Every error response includes `may_be_appended`: `false` if this request appends nothing, and `true` if events may have been
-        appended. To retry safely, give each event an `id`, or the request an `Idempotency-Key`. Each partition deduplicates ids for 24
-        hours, unless the id cache is full, and returns the original result for a duplicate. Alternatively, an idempotent producer can send
-        a `sequence`, with its `producer_uuid` or `producer_id`.
+        appended. To retry safely, give each event an `id`, or the request an `Idempotency-Key`. Each partition deduplicates ids for at least
+        the topic's `min_id_window_ms` and at most 24 hours, and returns the original result for a duplicate. Alternatively, an idempotent
+        producer can send a `sequence`, with its `producer_uuid` or `producer_id`.
       parameters:
         - name: topic
           in: query
@@ -2479,11 +2479,11 @@ paths:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [delay_exceeds_retention, id_reused, key_required, offset_beyond_end, partition_out_of_range, schema_violation]
         '429':
-          description: '`rate_limited`, `too_many_delayed`, `too_many_groups`, `too_many_producers`, `too_many_segments`, `too_many_transactions`'
+          description: '`rate_limited`, `too_many_delayed`, `too_many_groups`, `too_many_ids`, `too_many_producers`, `too_many_segments`, `too_many_transactions`'
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [rate_limited, too_many_delayed, too_many_groups, too_many_producers, too_many_segments, too_many_transactions]
+              x-codes: [rate_limited, too_many_delayed, too_many_groups, too_many_ids, too_many_producers, too_many_segments, too_many_transactions]
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         '507': {$ref: '#/components/responses/DiskFull'}
@@ -3641,6 +3641,7 @@ paths:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [id_reused, key_required, schema_violation]
+        '429': {$ref: '#/components/responses/TooManyProducers'}
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         '507': {$ref: '#/components/responses/DiskFull'}
@@ -5569,12 +5570,14 @@ components:
           schema: {$ref: '#/components/schemas/Problem'}
           x-codes: [too_many_groups, too_many_partitions, too_many_queues]
     TooManyProducers:
-      description: '`too_many_producers`, `too_many_segments`, or `too_many_delayed` for events with `delay_ms`: the memory limit is reached'
+      description: |
+        `too_many_producers`, `too_many_segments`, `too_many_ids` for events with ids, or `too_many_delayed` for events with `delay_ms`:
+        the memory limit is reached
       headers: {Retry-After: {$ref: '#/components/headers/Retry-After'}}
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
-          x-codes: [too_many_delayed, too_many_producers, too_many_segments]
+          x-codes: [too_many_delayed, too_many_ids, too_many_producers, too_many_segments]
     TooManyConsumers:
       description: '`too_many_consumers`, or `too_many_groups`: the memory limit is reached'
       headers: {Retry-After: {$ref: '#/components/headers/Retry-After'}}
@@ -6242,6 +6245,7 @@ components:
           maximum: 3145728
         timestamp_type: {$ref: '#/components/schemas/TimestampType'}
         schema_validation: {$ref: '#/components/schemas/SchemaValidation'}
+        min_id_window_ms: {$ref: '#/components/schemas/MinIdWindow'}
         replication_factor: {$ref: '#/components/schemas/DeclaredReplicationFactor'}
         configs: {$ref: '#/components/schemas/TopicConfigChanges'}
 
@@ -6284,9 +6288,19 @@ components:
           maximum: 3145728
         timestamp_type: {$ref: '#/components/schemas/TimestampType'}
         schema_validation: {$ref: '#/components/schemas/SchemaValidation'}
+        min_id_window_ms: {$ref: '#/components/schemas/MinIdWindow'}
         replication_factor: {$ref: '#/components/schemas/DeclaredReplicationFactor'}
         configs: {$ref: '#/components/schemas/TopicConfigChanges'}
         force: {description: 'Proceed even if a lower retention is about to delete unfinished jobs or dead letters. Default: `false`.', type: boolean}
+
+    MinIdWindow:
+      description: |
+        The minimum deduplication window in milliseconds. An event's id, or the `Idempotency-Key` of a transaction that publishes to the
+        topic, is never evicted within it. New ids get `429 too_many_ids` instead. A new topic has 120000.
+      type: integer
+      format: int64
+      minimum: 1000
+      maximum: 86400000
 
     SchemaValidation:
       description: |
@@ -6339,6 +6353,8 @@ components:
         - cleanup_policy
         - max_record_bytes
         - timestamp_type
+        - min_id_window_ms
+        - id_window_ms
         - replication_factor
         - configs
         - created_at
@@ -6359,6 +6375,13 @@ components:
         max_record_bytes: {type: integer}
         timestamp_type: {$ref: '#/components/schemas/TimestampType'}
         schema_validation: {$ref: '#/components/schemas/SchemaValidation'}
+        min_id_window_ms: {$ref: '#/components/schemas/MinIdWindow'}
+        id_window_ms:
+          description: |
+            The current deduplication window in milliseconds, which is the shortest of the partitions. Only `GET /topic/{name}` reports it,
+            and only while all partitions have a leader.
+          type: [integer, 'null']
+          format: int64
         replication_factor: {description: 'The factor that was declared for Kafka clients, if any', type: [integer, 'null']}
         configs:
           description: The settings that were given, under their Kafka names and in Kafka's notation. The other fields show effective values.
@@ -6635,7 +6658,7 @@ components:
       maxLength: 256
 
     IdWindow:
-      description: 'With ids: the current deduplication window in milliseconds. It is 24 hours, or less if the id cache is full.'
+      description: 'With ids: the current deduplication window in milliseconds. It is 24 hours, or less if memory is short; see `min_id_window_ms`.'
       type: integer
       format: int64
 
