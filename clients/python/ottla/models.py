@@ -36,6 +36,8 @@ class TopicSettings(TypedDict, total=False):
     cleanup_policy: Literal["delete", "compact", "compact,delete", "none"]
     timestamp_type: Literal["create_time", "log_append_time"]
     schema_validation: Literal["off", "framed", "plain"]
+    #: The time for which an event id is never evicted, from 1 second to 24 hours. Default: 2 minutes.
+    min_id_window_ms: int
     #: Settings by their Kafka names.
     configs: Mapping[str, str | None]
 
@@ -67,6 +69,9 @@ class Topic(TypedDict):
     cleanup_policy: str
     timestamp_type: str
     schema_validation: str
+    min_id_window_ms: int
+    #: The current deduplication window. None unless this topic alone was described and all its partitions have a leader.
+    id_window_ms: int | None
     configs: dict[str, str]
 
 

@@ -78,7 +78,7 @@ var Partition;
  * @typedef {{topic_id: string, name: string, cluster: string, internal: boolean, partitions: number, retention_ms: number,
  *   retention_bytes: number, segment_bytes: number, compression: string, cleanup_policy: string,
  *   max_record_bytes: number, timestamp_type: string, replication_factor: ?number, configs: !Object<string, string>,
- *   schema_validation: string, created_at: string, partition_details: !Array<Partition>}}
+ *   schema_validation: string, min_id_window_ms: number, id_window_ms: ?number, created_at: string, partition_details: !Array<Partition>}}
  */
 var TopicDocument;
 

@@ -16,7 +16,7 @@ final class Shell implements AutoCloseable {
       {"topic_id":"id2","name":"liked","cluster":"c1","internal":false,"partitions":2,\
       "retention_ms":604800000,"retention_bytes":-1,"segment_bytes":134217728,\
       "compression":"lz4","cleanup_policy":"delete","max_record_bytes":1048576,\
-      "timestamp_type":"create_time",\
+      "timestamp_type":"create_time","min_id_window_ms":120000,"id_window_ms":86400000,\
       "created_at":"2026-01-01T00:00:00Z","partition_details":[{"partition":0,"leader":1,\
       "replicas":[1],"start_offset":0,"end_offset":2,"last_stable_offset":2,"replica_details":[{"broker":1,\
       "directory":"d","start_offset":0,"end_offset":2,"size_bytes":77,"remote_bytes":0}]},\

@@ -38,14 +38,16 @@ class TopicCommandsTest {
             "--compression=zstd",
             "--cleanup-policy=compact",
             "--max-record-size=7KiB",
-            "--timestamp-type=log_append_time");
+            "--timestamp-type=log_append_time",
+            "--min-id-window=1h");
 
     assertThat(shell.server.received().getFirst().body())
         .isEqualTo(
             """
             {"name":"liked","cluster":"c1","partitions":2,"retention_ms":-1,\
             "retention_bytes":5368709120,"segment_bytes":6,"compression":"zstd",\
-            "cleanup_policy":"compact","max_record_bytes":7168,"timestamp_type":"log_append_time"}\
+            "cleanup_policy":"compact","max_record_bytes":7168,"timestamp_type":"log_append_time",\
+            "min_id_window_ms":3600000}\
             """);
     assertThat(result.exitCode()).isZero();
   }

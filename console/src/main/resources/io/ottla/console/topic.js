@@ -3,7 +3,7 @@
 import { get, pathOf, sendJson } from './api.js';
 import { DeleteSection } from './delete.js';
 import { Events } from './events.js';
-import { bytes, number, pluralize, retention, time } from './format.js';
+import { bytes, duration, number, pluralize, retention, time } from './format.js';
 import { NO_POLLING, useAction, useLive } from './live.js';
 import { canOperate, canProduce } from './permissions.js';
 import { h, useState } from './preact.js';
@@ -150,11 +150,17 @@ function retentionOf(topic) {
     : `${retention(topic.retention_ms)}${topic.cleanup_policy === 'delete' ? '' : ', compacted'}`;
 }
 
+function idWindowOf(topic) {
+  const minimum = `at least ${duration(topic.min_id_window_ms)}`;
+  return topic.id_window_ms === null ? minimum : `${duration(topic.id_window_ms)} now, ${minimum}`;
+}
+
 function propertiesOf(topic) {
   return [
     ['Id', h('code', null, topic.topic_id)],
     ['Created', time(topic.created_at)],
     ['Retention', retentionOf(topic)],
+    ['Deduplication window', idWindowOf(topic)],
     ['Maximum event size', bytes(topic.max_record_bytes)],
     ['Segment size', bytes(topic.segment_bytes)],
     ['Timestamp type', topic.timestamp_type === 'log_append_time' ? 'Log append time' : 'Producer timestamp'],

@@ -109,6 +109,7 @@ public final class ErrorReporter
       REPLACEMENTS.put("\"max_record_bytes\"", "--max-record-size in bytes");
       REPLACEMENTS.put("\"timestamp_type\"", "--timestamp-type");
       REPLACEMENTS.put("\"schema_validation\"", "--schema-validation");
+      REPLACEMENTS.put("\"min_id_window_ms\"", "--min-id-window in milliseconds");
       REPLACEMENTS.put("\"replication_factor\"", "--replication-factor");
       REPLACEMENTS.put("\"log_directory\"", "--log-directory");
       REPLACEMENTS.put("\"kafka_port\"", "--kafka-port");

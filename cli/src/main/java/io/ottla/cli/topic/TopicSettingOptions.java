@@ -80,6 +80,15 @@ final class TopicSettingOptions {
   private @Nullable String schemaValidation;
 
   @Option(
+      names = "--min-id-window",
+      paramLabel = "DURATION",
+      converter = QuantityConverter.Millis.class,
+      description =
+          "Time for which a retry with the same event id is always recognized, from 1s to 24h."
+              + " Default for a new topic: 2m.")
+  private @Nullable Long minIdWindowMs;
+
+  @Option(
       names = "--replication-factor",
       paramLabel = "N",
       description =
@@ -111,6 +120,7 @@ final class TopicSettingOptions {
         .with("max_record_bytes", maxRecordBytes)
         .with("timestamp_type", timestampType)
         .with("schema_validation", schemaValidation)
+        .with("min_id_window_ms", minIdWindowMs)
         .with("replication_factor", replicationFactor)
         .with("configs", changes.isEmpty() ? null : changes);
   }

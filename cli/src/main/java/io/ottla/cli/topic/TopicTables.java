@@ -6,6 +6,7 @@ import io.ottla.cli.terminal.Table;
 import io.ottla.client.admin.PartitionDescription;
 import io.ottla.client.admin.PartitionDescription.Replica;
 import io.ottla.client.admin.TopicDescription;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Function;
@@ -33,11 +34,26 @@ final class TopicTables {
     return table;
   }
 
+  /** Formats a deduplication window. It is rounded down, so that no more is shown than holds. */
+  private static String formatWindow(long windowMs) {
+    Duration window = Duration.ofMillis(windowMs);
+    if (window.toHours() >= 2) {
+      return window.toHours() + " h";
+    }
+    return window.toMinutes() >= 2 ? window.toMinutes() + " min" : window.toSeconds() + " s";
+  }
+
   static void printDetails(Console console, TopicDescription topic) {
     topics(List.of(topic)).print(console);
     new Table("SEGMENT BYTES", "MAX RECORD BYTES", "TIMESTAMPS", "CREATED")
         .addRow(
             topic.segmentBytes(), topic.maxRecordBytes(), topic.timestampType(), topic.createdAt())
+        .printSection(console);
+    Long idWindowMs = topic.idWindowMs();
+    new Table("ID WINDOW", "MIN ID WINDOW")
+        .addRow(
+            idWindowMs == null ? null : formatWindow(idWindowMs),
+            formatWindow(topic.minIdWindowMs()))
         .printSection(console);
     Table settings = new Table("KAFKA SETTING", "VALUE");
     if (topic.replicationFactor() != null) {

@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  * @param cleanupPolicy {@code delete}, {@code compact}, both, or {@code none}
  * @param maxRecordBytes the maximum record size
  * @param timestampType {@code create_time} or {@code log_append_time}
+ * @param minIdWindowMs the time in milliseconds for which an event id is never evicted
+ * @param idWindowMs the current deduplication window in milliseconds, which is the shortest of the
+ *     partitions. Null unless this topic alone was described and all its partitions have a leader
  * @param replicationFactor the replication factor that was declared for Kafka clients, or null if
  *     there is none
  * @param configs the settings that were given, sorted by their Kafka names
@@ -44,6 +47,8 @@ public record TopicDescription(
     String cleanupPolicy,
     int maxRecordBytes,
     String timestampType,
+    long minIdWindowMs,
+    @Nullable Long idWindowMs,
     @Nullable Long replicationFactor,
     Map<String, String> configs,
     String createdAt,
@@ -65,6 +70,8 @@ public record TopicDescription(
         fields.text("cleanup_policy"),
         fields.integer("max_record_bytes"),
         fields.text("timestamp_type"),
+        fields.number("min_id_window_ms"),
+        fields.optionalNumber("id_window_ms"),
         fields.optionalNumber("replication_factor"),
         fields.textMap("configs"),
         fields.text("created_at"),
