@@ -150,7 +150,7 @@ public final class EventIdTracker {
 
   /** Returns the usage that eviction cannot free, once the given partition has a window. */
   private long unevictableBytes(PartitionId partition) {
-    long windowCount = windows.size() + (windows.containsKey(partition) ? 0 : 1);
+    long windowCount = (long) windows.size() + (windows.containsKey(partition) ? 0 : 1);
     return protectedBytes().used() + windowCount * (WINDOW_OVERHEAD_BYTES + bytesOf(1));
   }
 
