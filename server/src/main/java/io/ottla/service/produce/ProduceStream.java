@@ -76,9 +76,9 @@ public interface ProduceStream {
   ValidPrefix<NumberedEvent> applySchemas(List<NumberedEvent> events, EncodingBudget budget);
 
   /**
-   * Makes {@link #append} wait at the limit on event ids instead of failing, once the stream has
-   * committed a few thousand events. A stream may have more ids than the limit holds, so a retry
-   * from its beginning might never get further, and would store the evicted ids again.
+   * Makes {@link #append} wait at the limit on event ids instead of failing, once the stream
+   * exceeds a few thousand events. A stream may have more ids than the limit holds, so a retry from
+   * its beginning might never get further, and would store the evicted ids again.
    *
    * @param mayWait is asked before each further attempt, about once a second
    */

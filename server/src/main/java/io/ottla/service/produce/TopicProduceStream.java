@@ -169,7 +169,7 @@ final class TopicProduceStream implements ProduceStream {
   /** Resends only rejected events. A partition rejects all of its events, so they stay in order. */
   private Optional<ServiceError> sendUntilIdsFit(List<NumberedEvent> events) {
     long waitUntilNanos = System.nanoTime() + MAX_ID_LIMIT_WAIT.toNanos();
-    boolean isLarge = progress().count() >= MAX_IDS_PER_SEND;
+    boolean isLarge = progress().count() + events.size() > MAX_IDS_PER_SEND;
     List<NumberedEvent> unsent = events;
     while (true) {
       ProduceResult result = sendWithIds(unsent);
